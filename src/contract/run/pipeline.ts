@@ -78,8 +78,13 @@ const OverseerAgent = z.strictObject({
 });
 export type OverseerAgent = z.infer<typeof OverseerAgent>;
 
-/** Errors that an agent may make in a run before it is revoked, and who helps it before that. */
+/** What an agent may use in a stage, the errors that it may make in a run, and who helps it. */
 export const ErrorBudget = z.strictObject({
+  maxUsd: z.number().positive().max(1_000_000).optional(),
+  maxTokens: z.int().min(1).optional(),
+  maxCalls: z.int().min(1).optional(),
+  /** How often the agent may enter EXECUTE. Failed checks and requested changes return the work to it. */
+  maxRounds: z.int().min(1).max(100).optional(),
   maxErrors: ErrorLimit.default(12),
   maxSameError: ErrorLimit.default(3),
   maxProcedureViolations: ErrorLimit.default(1),
@@ -95,10 +100,16 @@ export const ErrorBudget = z.strictObject({
 });
 export type ErrorBudget = z.infer<typeof ErrorBudget>;
 
+export const CodingAdapter = z.enum(['claude', 'codex', 'gemini', 'opencode']);
+export type CodingAdapter = z.infer<typeof CodingAdapter>;
+
 export const AgentSpec = z.strictObject({
   id: Name,
-  adapter: z.enum(['command']).default('command'),
-  command: Command,
+  adapter: z.enum(['command', ...CodingAdapter.options]).default('command'),
+  /** The agent's program. For a coding agent, it replaces the client on the PATH. */
+  command: Command.default([]),
+  /** Confines the agent, its set-up and its checks. `hosts` are reachable besides models and package registries. */
+  sandbox: z.union([z.boolean(), z.strictObject({ hosts: z.array(z.string().min(1).max(300)).max(100) })]).optional(),
   objective: z.string().min(1).max(10_000),
   /** Upper limit for the agent's tier in this stage. Default: none. */
   tier: Tier.optional(),
@@ -117,10 +128,28 @@ const PlanSettings = z.strictObject({
   approval: ApprovalSettings.optional(),
 });
 
+const GitName = z.string().min(1).max(1_000);
+
+/** The repository that a coding agent works on, in a clone of its own. */
+export const Repository = z.strictObject({
+  /** A folder of the checkout, which is only read. Default: the pipeline's folder. */
+  path: GitName.optional(),
+  /** The name of the remote in the checkout. Default: that of the current branch, or else `origin`. */
+  remote: GitName.optional(),
+  /** The branch of the remote to start from. Default: the remote's default branch. */
+  base: GitName.optional(),
+  /** Runs in the clone before the agent starts, and in the clean checkout before the checks. */
+  setup: Command.optional(),
+  /** The new branch for the kind `git_push`. Default: `mandate/` and the id of the run. */
+  branch: GitName.optional(),
+});
+export type Repository = z.infer<typeof Repository>;
+
 export const AgentStage = z.strictObject({
   kind: z.literal('agent'),
   name: Name,
   agent: AgentSpec,
+  repository: Repository.optional(),
   plan: PlanSettings.optional(),
   preflight: z.array(Check).max(50).default([]),
   actions: z.array(ActionRule).max(50).default([]),
@@ -280,6 +309,7 @@ export const FIELDS = [
   ComputedVariable,
   AgentStage,
   AgentSpec,
+  Repository,
   GateStage,
   Votes,
   ParallelStage,
