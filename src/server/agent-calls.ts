@@ -1,5 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Context } from 'hono';
+import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
+import { explainStop } from '../activities/agent/calls/explain.ts';
 import { loadCodingAgentRules } from '../config/agent-rules.ts';
 import { truncate } from '../contract/text.ts';
 import { explainDenial } from '../judge/hook/decide.ts';
@@ -14,13 +16,11 @@ import type { HookCall, HookEvent } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import type { Store } from '../store/open.ts';
 import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
-import { askPeopleAndAnswerHook } from './agent-calls/ask-people.ts';
-import type { AskingOptions } from './agent-calls/ask-people.ts';
-import { toRecordedCall, toSessionId } from './agent-calls/describe-call.ts';
+import { answerAskingCall } from './agent-calls/asking-call.ts';
+import type { AskingOptions } from './agent-calls/asking-call.ts';
 import { judgeCallInProject } from './agent-calls/judge-call.ts';
 import { answerAllowedCallAndReportDecisions, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createOutageTolerantStatusReader } from './agent-calls/session-status.ts';
-import { explainStopToCodingAgent } from './agent-calls/stop.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { AgentCallSettings } from './routes.ts';
 
@@ -78,7 +78,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       return formatRefusalAnswer(call.client, answer);
     };
     if (status.stop !== undefined)
-      return recordDenialAndFormatAnswer('stopped', status.stop.reason, explainStopToCodingAgent(status.stop));
+      return recordDenialAndFormatAnswer('stopped', status.stop.reason, explainStop(status.stop));
     const { decision, rules, faults } = await judgeCallInProject(call);
     switch (decision.verdict) {
       case 'allow':
@@ -92,7 +92,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       case 'deny':
         return recordDenialAndFormatAnswer(decision.rule, decision.because, explainDenial(decision, call));
       case 'ask':
-        return askPeopleAndAnswerHook(call, decision, rules, options, signal);
+        return answerAskingCall(call, decision, rules, options, signal);
     }
   };
 

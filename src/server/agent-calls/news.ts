@@ -1,4 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { isApprovalUsableInSession, hasUnexpiredDecision } from '../../activities/agent/calls/decision-validity.ts';
+import { toSessionId } from '../../activities/agent/calls/describe-call.ts';
+import { explainRejection } from '../../activities/agent/calls/explain.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,
@@ -10,8 +13,6 @@ import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
 import type { Store } from '../../store/open.ts';
-import { isApprovalUsableInSession, hasUnexpiredDecision } from './decision-validity.ts';
-import { toSessionId } from './describe-call.ts';
 
 type NewsStore = Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
 
@@ -81,15 +82,10 @@ function describeDecision(result: ApprovalResult, sessionId: string, isUsed: boo
   if (status !== 'approved' && status !== 'rejected') return `Request ${requestId} ended without a decision. ${again}`;
   if (!hasUnexpiredDecision(result))
     return `The decision about your request ${requestId} is older than 24 hours, so it no longer counts. ${again}`;
-  if (status === 'rejected') return `Request ${requestId}: ${explainRejectionToCodingAgent(result)}`;
+  if (status === 'rejected') return `Request ${requestId}: ${explainRejection(result)}`;
   if (!isApprovalUsableInSession(result, sessionId)) {
     return `Request ${requestId} was approved for another session only. ${again}`;
   }
   if (isUsed) return `Another session has used the approval of request ${requestId}. ${again}`;
   return `Request ${requestId}: Mandate's hook now allows the call. Make exactly the same call again.`;
-}
-
-export function explainRejectionToCodingAgent({ decisions }: ApprovalResult): string {
-  const reason = decisions.findLast(({ verdict }) => verdict === 'reject')?.reason;
-  return `A person rejected this call${reason === undefined ? '' : `: ${reason}`}. Do not try another way to do the same.`;
 }

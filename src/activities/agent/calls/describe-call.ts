@@ -1,19 +1,22 @@
-import { truncate } from '../../contract/text.ts';
-import type { HookCall, HookSession } from '../../judge/hook/message.ts';
-import type { Judgement } from '../../judge/rule-set.ts';
-import { redactSecrets } from '../../policy/secrets.ts';
-import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
+import { truncate } from '../../../contract/text.ts';
+import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
+import type { Judgement } from '../../../judge/rule-set.ts';
+import { redactSecrets } from '../../../policy/secrets.ts';
+import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
+
+const MAX_TITLE_LENGTH = 150;
 
 /** Returns the id of a session: its client, a slash, and the client's own id. */
 export function toSessionId({ client, session }: HookSession): string {
   return `${client}/${session.replaceAll(/[^\w-]/g, '_').slice(0, 100) || 'unknown'}`;
 }
 
-/** Returns one line with the command, or with the tool and its file. */
+/** Returns one line with the command, or with the tool and its file. Marks line breaks and a cut. */
 export function createCallTitle({ tool, input }: HookCall): string {
   const { command, file_path: file } = input;
   const what = typeof command === 'string' ? command : typeof file === 'string' ? `${tool} ${file}` : tool;
-  return truncate(redactSecrets(what.replaceAll(/\s+/g, ' ').trim()), 150) || tool;
+  const line = redactSecrets(what.trim()).replaceAll(/\s+/g, (gap) => (/[\n\r]/.test(gap) ? ' ↵ ' : ' '));
+  return line.length > MAX_TITLE_LENGTH ? `${truncate(line, MAX_TITLE_LENGTH - 1)}…` : line || tool;
 }
 
 export function toRecordedCall(

@@ -1,57 +1,64 @@
 import { randomUUID } from 'node:crypto';
-import type { Mandate } from '../../client.ts';
-import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
-import type { ApprovalResult } from '../../contract/approval/request.ts';
-import { digestOf } from '../../contract/canonical.ts';
-import type { JsonObject } from '../../contract/json.ts';
-import { truncateAndSanitizeTitle } from '../../contract/text.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
-import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
-import { isShellTool } from '../../judge/tools.ts';
-import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
-import { redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
-import type { Store } from '../../store/open.ts';
+import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
+import type { ApprovalRequestInput, ApprovalResult } from '../../../contract/approval/request.ts';
+import { digestOf } from '../../../contract/canonical.ts';
+import type { JsonObject } from '../../../contract/json.ts';
+import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { truncateAndSanitizeTitle } from '../../../contract/text.ts';
+import type { Decision } from '../../../judge/hook/decide.ts';
+import type { HookCall } from '../../../judge/hook/message.ts';
+import { isShellTool } from '../../../judge/tools.ts';
+import { toApprovalResult } from '../../../policy/approval/inbox-item.ts';
+import { redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
+import type { Store } from '../../../store/open.ts';
 import { isApprovalUsableInSession, hasUnexpiredDecision } from './decision-validity.ts';
 import { toRecordedCall, toSessionId, createCallTitle } from './describe-call.ts';
-import { explainRejectionToCodingAgent } from './news.ts';
-import { explainStopToCodingAgent } from './stop.ts';
+import { explainRejection, explainStop } from './explain.ts';
 
-export interface AskingOptions {
-  readonly mandate: Pick<Mandate, 'ask'>;
-  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
-  /** The person who runs the agents. */
-  readonly user?: string | undefined;
+export interface AskingTerms {
+  readonly approvers: ApprovalRequestInput['approvers'];
+  /** How long the call waits for the decision. The request stays open afterwards. */
+  readonly waitSeconds: number;
+  /** Further fields of the request. With `run`, a decision applies only to calls of that run. */
+  readonly request?: Partial<Omit<ApprovalRequestInput, 'action' | 'approvers' | 'digest' | 'editable' | 'title'>>;
+  /** Called when the call starts to wait for an open request. */
+  readonly onWaiting?: (requestId: string) => void | Promise<void>;
 }
 
-const APPROVAL_SECONDS = 24 * 3600;
-// Claude Code and Codex end a hook after 15 minutes.
-const LONGEST_WAIT_SECONDS = 14 * 60;
+export interface AskingDeps {
+  /** Starts a request, or finds the open one with this id. */
+  readonly ask: (
+    request: ApprovalRequestInput,
+    options: { readonly requestId: string },
+  ) => Promise<{ result(): Promise<ApprovalResult> }>;
+  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
+}
+
+/** The model reads `reason`. After `waiting`, the same call finds its request again. */
+export type CallAnswer =
+  | { readonly verdict: 'allow' }
+  | { readonly verdict: 'deny'; readonly reason: string }
+  | { readonly verdict: 'waiting'; readonly requestId: string; readonly reason: string };
+
 // Enough for one approval of the same call per hour for a year. Each earlier approval costs a look-up.
 const MAX_REPETITIONS = 10_000;
+// Longer timers of Node end immediately.
+const MAX_TIMER_MS = 2 ** 31 - 1;
 
-/** Asks people about a call. Refuses it for now if they take too long, or if `signal` ends the wait. */
-export async function askPeopleAndAnswerHook(
+/** Asks people about a call. Returns `waiting` if they take too long, or if `signal` ends the wait. */
+export async function askAboutCall(
   call: HookCall,
   decision: Decision,
-  rules: RuleSet,
-  { mandate, store, user }: AskingOptions,
+  terms: AskingTerms,
+  { ask, store }: AskingDeps,
   signal: AbortSignal,
-): Promise<string> {
-  const approvers = rules.approvers ?? (user === undefined ? [] : [user]);
-  if (approvers.length === 0) {
-    return formatRefusalAnswer(
-      call.client,
-      `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,
-    );
-  }
+): Promise<CallAnswer> {
   const sessionId = toSessionId(call);
   const input = selectInputCoveredByApproval(call);
-  const question = createQuestion(call, input, decision, approvers);
+  const question = createQuestion(call, input, decision, terms);
   const actionDigest = digestOf(question.action);
   // The id is derived from the exact call, so that a repeated call finds its request, even in a new session.
-  const callDigest = digestOf({ tool: call.tool, folder: call.folder, input, allowedFor: ONE_CALL });
+  const callDigest = digestOf({ ...question.action.target, input, allowedFor: ONE_CALL });
   for (let repetition = 0; repetition < MAX_REPETITIONS; repetition += 1) {
     const requestId = deriveRequestId(callDigest, repetition);
     if (await store.usedApprovals.isUsed(requestId)) continue;
@@ -59,60 +66,59 @@ export async function askPeopleAndAnswerHook(
     // Other clients can choose the id of a request, so its action is compared.
     if (ended !== undefined && (ended.digests[0] !== actionDigest || !isDecisionValidForSession(sessionId, ended)))
       continue;
-    const request = ended ? { result: () => Promise.resolve(ended) } : await mandate.ask(question, { requestId });
+    const request = ended ? { result: () => Promise.resolve(ended) } : await ask(question, { requestId });
     const described = { ...toRecordedCall(call, decision), requestId };
     await store.agentSessions.recordCall({ ...described, result: 'asked', id: requestId });
-    const result = await awaitWithTimeout(
-      request.result(),
-      Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS) * 1_000,
-      signal,
-    );
+    if (ended === undefined) await terms.onWaiting?.(requestId);
+    const result = await awaitWithTimeout(request.result(), Math.min(terms.waitSeconds * 1_000, MAX_TIMER_MS), signal);
     if (result === undefined) {
       await store.agentSessions.saveRequestToReportLater(sessionId, requestId);
-      return formatRefusalAnswer(
-        call.client,
-        `Waiting for approval: request ${requestId} (rule ${decision.rule}). Continue with other work, and make exactly the same call again later.`,
-      );
+      const reason = `Waiting for approval: request ${requestId} (rule ${decision.rule}). Continue with other work, and make exactly the same call again later.`;
+      return { verdict: 'waiting', requestId, reason };
     }
     await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
-    const answer = await answerHookAndUseApproval(call, decision, result, store);
+    if (result.digests[0] !== actionDigest) continue;
+    const answer = await applyResult(call, decision, result, store);
     if (answer !== undefined) return answer;
   }
-  return formatRefusalAnswer(
-    call.client,
+  return deny(
     `This exact call was approved ${MAX_REPETITIONS} times, which is the limit. Ask the person who runs you to make the call instead.`,
   );
 }
 
+function deny(reason: string): CallAnswer {
+  return { verdict: 'deny', reason };
+}
+
 /**
- * Returns undefined if the approval is for another session or was used in the meantime, so that people are asked again.
+ * Uses up an approval of one call. Returns undefined if the approval is for another session or was used in the
+ * meantime, so that people are asked again.
  */
-async function answerHookAndUseApproval(
+async function applyResult(
   call: HookCall,
   decision: Decision,
   result: ApprovalResult,
-  { agentSessions, usedApprovals }: AskingOptions['store'],
-): Promise<string | undefined> {
+  { agentSessions, usedApprovals }: AskingDeps['store'],
+): Promise<CallAnswer | undefined> {
   const { requestId, status } = result;
-  if (status === 'rejected') return formatRefusalAnswer(call.client, explainRejectionToCodingAgent(result));
+  if (status === 'rejected') return deny(explainRejection(result));
   if (status !== 'approved') {
-    return formatRefusalAnswer(
-      call.client,
+    return deny(
       `Request ${requestId} ${status === 'expired' ? 'has expired' : 'was withdrawn'} without a decision. Continue with other work. If you still need this call, make it again later, and people are asked again.`,
     );
   }
   const sessionId = toSessionId(call);
   // Operators may have stopped the session while it waited.
   const { stop } = await agentSessions.getStopAndDecidedRequests(sessionId);
-  if (stop !== undefined) return formatRefusalAnswer(call.client, explainStopToCodingAgent(stop));
+  if (stop !== undefined) return deny(explainStop(stop));
   const approved = { ...toRecordedCall(call, decision), requestId, result: 'approved', id: randomUUID() } as const;
   const allowedFor = result.action.payload[ALLOWED_FOR];
   if (allowedFor === sessionId) {
     await agentSessions.recordCall(approved);
-    return NO_OBJECTION;
+    return { verdict: 'allow' };
   }
   return allowedFor === ONE_CALL && (await usedApprovals.markUsedAndRecordCall(requestId, approved))
-    ? NO_OBJECTION
+    ? { verdict: 'allow' }
     : undefined;
 }
 
@@ -124,21 +130,22 @@ function createQuestion(
   call: HookCall,
   input: HookCall['input'],
   { rule, because, reason }: Decision,
-  approvers: readonly string[],
-): Parameters<Mandate['ask']>[0] {
+  { approvers, request }: AskingTerms,
+): ApprovalRequestInput {
   return {
     requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
-    approvers: approvers.map((id) => ({ id })),
+    irreversible: true,
+    ...request,
+    approvers,
     title: truncateAndSanitizeTitle(createCallTitle(call)),
     action: {
       kind: AGENT_CALL_KIND,
-      target: { tool: call.tool, folder: call.folder },
+      target: { tool: call.tool, folder: call.folder, ...omitUndefined({ run: request?.run }) },
       payload: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
     },
-    irreversible: true,
     editable: [ALLOWED_FOR],
-    timeoutSeconds: APPROVAL_SECONDS,
     context: {
+      ...request?.context,
       session: toSessionId(call),
       rule,
       because: redactSecrets(because),

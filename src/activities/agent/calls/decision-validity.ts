@@ -1,5 +1,5 @@
-import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
-import type { ApprovalResult } from '../../contract/approval/request.ts';
+import { ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
+import type { ApprovalResult } from '../../../contract/approval/request.ts';
 
 const VALID_MS = 24 * 3600 * 1_000;
 

@@ -1,0 +1,19 @@
+import type { ApprovalResult } from '../../../contract/approval/request.ts';
+import { EVERYTHING } from '../../../store/agent/agent-sessions.ts';
+import type { SessionStatus } from '../../../store/agent/agent-sessions.ts';
+
+type Stop = NonNullable<SessionStatus['stop']>;
+
+export function explainStop({ what, by, reason }: Stop): string {
+  const who = by ?? 'a policy';
+  const why = reason === '' ? '' : `: ${reason}`;
+  const next = 'Stop now: make no further calls, and tell the person who runs you.';
+  return what === EVERYTHING
+    ? `${who} has stopped all agents${why}. ${next}`
+    : `${who} has revoked your agent ${what}${why}. ${next}`;
+}
+
+export function explainRejection({ decisions }: ApprovalResult): string {
+  const reason = decisions.findLast(({ verdict }) => verdict === 'reject')?.reason;
+  return `A person rejected this call${reason === undefined ? '' : `: ${reason}`}. Do not try another way to do the same.`;
+}
