@@ -69,7 +69,7 @@ describe('an agent', () => {
 
   it('is told how to make its program executable where only that is missing', async () => {
     const { agent, ...stage } = anAgentStage();
-    const [, script = ''] = agent.command;
+    const [, script = ''] = agent.command ?? [];
     const report = await finish(aRunRequest([{ ...stage, agent: { ...agent, command: [script] } }]));
 
     expect(report.stages[0]?.error).toContain(`program: "${script}" is not executable; run: chmod +x ${script}`);

@@ -55,7 +55,7 @@ function breaking(script: Script, agent: Partial<Stage['agent']> = {}, overrides
 
 /** Another program than that of the stage. */
 function scripted(id: string, script: Script): { id: string; command: string[] } {
-  return { id, command: anAgentStage(script).agent.command };
+  return { id, command: anAgentStage(script).agent.command ?? [] };
 }
 
 const plansNothing = { PLAN: [{ type: 'plan', plan: { actions: [] } }, DONE], EXECUTE: [aProposal(), 'answer', DONE] };
