@@ -17,7 +17,8 @@ beforeAll(async () => {
 });
 afterAll(() => there.stop());
 
-const NIGHTLY = { name: 'nightly', cron: '0 2 * * *', timeZone: 'Europe/Berlin' };
+// Half a day away, so that the clock starts no run during the tests.
+const NIGHTLY = { name: 'nightly', cron: `0 ${(new Date().getUTCHours() + 12) % 24} * * *`, timeZone: 'Europe/Berlin' };
 
 /** Triggers a scheduled run immediately. */
 const comesDue = (name: string): Promise<void> => there.client.schedule.getHandle(scheduleId(name)).trigger('SKIP');

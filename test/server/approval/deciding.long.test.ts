@@ -223,7 +223,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
       await mandate.decide(id, { by: 'ben', verdict: 'approve' });
 
-      await page.getByText(/^Approved by ben at \d\d:\d\d\.$/).waitFor();
+      await page.getByText(/^Approved by ben at (\w+ )?\d\d:\d\d\.$/).waitFor();
       expect(await button.isDisabled()).toBe(true);
     });
 

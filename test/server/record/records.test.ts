@@ -12,7 +12,8 @@ import { executeAction } from '../../support/executed-action.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 import { PageWorld } from '../../support/page-world.ts';
 
-const NOW = Date.parse('2026-12-24T12:00:00.000Z');
+// In the past, because the set-up also writes entries at the real time.
+const NOW = Date.parse('2020-12-24T12:00:00.000Z');
 const OPERATORS = { operators: [{ id: 'ana' }] };
 
 function textOf(page: string): string {
@@ -46,11 +47,11 @@ describeOnEachDatabase('the page of an agent', (fresh) => {
     await world.people('ana');
     const ana = `${await world.signIn('ana')}; zone=Pacific/Auckland`;
     // In Auckland it is the 16th already.
-    await executeAction(world.store, {}, { proposed: '2026-12-15T11:30:00.000Z' });
+    await executeAction(world.store, {}, { proposed: '2020-12-15T11:30:00.000Z' });
     const find = async (date: string): Promise<boolean> =>
       (await (await world.get(`/agents/packer?from=${date}&to=${date}`, ana)).text()).includes('acme/site#7');
 
-    expect([await find('2026-12-15'), await find('2026-12-16'), await find('2026-12-17')]).toEqual([
+    expect([await find('2020-12-15'), await find('2020-12-16'), await find('2020-12-17')]).toEqual([
       false,
       true,
       false,
@@ -60,8 +61,8 @@ describeOnEachDatabase('the page of an agent', (fresh) => {
 
 it('lists failures of approved actions, and rejections only of rejected requests', async () => {
   const votes = [
-    { by: 'ben', verdict: 'reject', at: '2026-12-24T11:00:00.000Z', reason: 'too risky' },
-    { by: 'ana', verdict: 'approve', at: '2026-12-24T11:01:00.000Z' },
+    { by: 'ben', verdict: 'reject', at: '2020-12-24T11:00:00.000Z', reason: 'too risky' },
+    { by: 'ana', verdict: 'approve', at: '2020-12-24T11:01:00.000Z' },
   ] as const;
   const approved = toInboxRow(anInboxItem({ status: 'approved', votes }));
   const alike = [
@@ -132,14 +133,14 @@ describeOnEachDatabase('the page of the ledger', (fresh) => {
       return Array.from(page.matchAll(/<span class="stage-name">([^<]*) </g), ([, title = '']) => title);
     };
 
-    const shown = await titles('from=2026-12-23&to=2026-12-23&run=7719204416350938');
-    const all = await titles('from=2026-12-23&to=2026-12-23&run=7719204416350938&technical=yes');
+    const shown = await titles('from=2020-12-23&to=2020-12-23&run=7719204416350938');
+    const all = await titles('from=2020-12-23&to=2020-12-23&run=7719204416350938&technical=yes');
 
     expect(shown).toEqual(['Run ended', 'Run started']);
     expect(all.length).toBeGreaterThan(shown.length);
     expect(all).toContain('Stage ended');
-    expect(await titles('to=2026-12-22')).toEqual(['Run started']);
-    expect(await titles('from=2026-12-25&to=2026-12-25')).toEqual([]);
+    expect(await titles('to=2020-12-22')).toEqual(['Run started']);
+    expect(await titles('from=2020-12-25&to=2020-12-25')).toEqual([]);
   });
 
   it('says that technical entries are hidden only if they are', async () => {

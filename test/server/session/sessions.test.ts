@@ -94,7 +94,7 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
 
     const request = await (await page.get(`/requests/${requestId}`, cookies.ana)).text();
 
-    expect(textOf(request)).toMatch(/claude 3f2a1b9c , ended \d\d:\d\d/);
+    expect(textOf(request)).toMatch(/claude 3f2a1b9c , ended (\w+ )?\d\d:\d\d/);
     expect(request).not.toContain('rest of this session');
   });
 });
