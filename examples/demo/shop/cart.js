@@ -1,0 +1,4 @@
+export function total(prices) {
+  const sum = prices.reduce((all, price) => all + price, 0);
+  return sum;
+}
