@@ -26,6 +26,8 @@ export interface StartedGrant {
   readonly workflowId: string;
   /** Returns its current status. */
   fetchOutcome(): Promise<GrantOutcome>;
+  /** @deprecated Use `fetchOutcome`. */
+  state(): Promise<GrantOutcome>;
   /** Waits until it is granted or not. */
   result(): Promise<GrantOutcome>;
 }
@@ -57,10 +59,12 @@ export async function requestStandingApproval(
     // No approver was asked.
     return { ...mandate, status: 'refused', error: error.message };
   };
+  const fetchOutcome = (): Promise<GrantOutcome> => fetchGrantOutcome().catch(toRefusedOutcomeOrThrow);
   return {
     mandateId: id,
     workflowId: asked.workflowId,
-    fetchOutcome: () => fetchGrantOutcome().catch(toRefusedOutcomeOrThrow),
+    fetchOutcome,
+    state: fetchOutcome,
     result: () => waitForOutcome().catch(toRefusedOutcomeOrThrow),
   };
 }

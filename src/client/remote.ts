@@ -129,6 +129,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
         mandateId,
         workflowId: approvalWorkflowId(mandateId),
         fetchOutcome: fetchRemoteGrantOutcome,
+        state: fetchRemoteGrantOutcome,
         result: () => pollUntil(fetchRemoteGrantOutcome, ({ status }) => status !== 'pending'),
       };
     },
