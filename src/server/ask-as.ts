@@ -27,7 +27,7 @@ export async function askForSignedInRequester(
   return mandate.ask(request, { requestId });
 }
 
-/** Requests a standing approval on behalf of the requester, who is signed in or whose request was just approved. */
+/** Requests a standing approval on behalf of the requester, who must be signed in. */
 export async function requestGrantForVerifiedRequester(
   request: GrantRequest,
   { mandate, store }: Deps,
@@ -39,4 +39,14 @@ export async function requestGrantForVerifiedRequester(
     await store.requesters.saveRequester({ workflowId, request: createGrantRequest(data), person: data.requester });
   }
   return mandate.grant(request);
+}
+
+/**
+ * Requests a standing approval for the rest of a run, on behalf of the run's requester. The request is proven only if
+ * the run was.
+ */
+export async function requestRunGrant(request: GrantRequest, deps: Deps): Promise<StartedGrant> {
+  const run = await deps.store.runs.get(request.mandate.scope.run ?? '');
+  const isProven = run?.isRequesterProven === true && run.request.requester === request.requester;
+  return isProven ? requestGrantForVerifiedRequester(request, deps) : deps.mandate.grant(request);
 }

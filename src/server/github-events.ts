@@ -7,7 +7,7 @@ import type { CommitActivities } from '../activities/commit/commit-activities.ts
 import { parseJsonOrUndefined } from '../activities/kinds/provider/api.ts';
 import { MandateError } from '../client/error.ts';
 import type { GithubEvent } from '../config/events.ts';
-import { TASK_QUEUES } from '../contract/ids.ts';
+import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import type { RunCommit } from '../contract/run/commit.ts';
 import { readValidPipeline } from '../pipeline/load-pipeline.ts';
@@ -34,7 +34,10 @@ type Event = z.infer<typeof Event>;
  * Adds the web hook that starts runs for signed events of GitHub. An event that is delivered again starts no second
  * run.
  */
-export function addGithubWebhookIfConfigured(app: Page, { github, page, log = logToStderr }: ServerOptions): void {
+export function addGithubWebhookIfConfigured(
+  app: Page,
+  { github, store, page, log = logToStderr }: ServerOptions,
+): void {
   if (github === undefined) return;
   app.post('/events/github', async (context) => {
     const body = await context.req.text();
@@ -49,7 +52,7 @@ export function addGithubWebhookIfConfigured(app: Page, { github, page, log = lo
     try {
       for (const [index, rule] of wanted.entries()) {
         const runId = `github-${delivery}${index === 0 ? '' : `-${index}`}`;
-        await startRunAndCommitStatusReports(github, { runId, rule, event, page: page?.url });
+        await startRunAndCommitStatusReports(github, { runId, rule, event, page: page?.url }, store);
         runs.push(runId);
       }
     } catch (error) {
@@ -78,6 +81,7 @@ interface EventRun {
 async function startRunAndCommitStatusReports(
   { client, mandate }: GithubEvents,
   { runId, rule, event, page }: EventRun,
+  store: ServerOptions['store'],
 ): Promise<void> {
   const pipeline = await readValidPipeline(rule.run);
   const names = { event: event as unknown as JsonObject };
@@ -85,7 +89,9 @@ async function startRunAndCommitStatusReports(
     Object.entries(rule.inputs).map(([name, text]) => [name, renderTemplate(text, names)]),
   );
   const baseDirectory = path.dirname(path.resolve(rule.run));
-  await mandate.start({ pipeline, inputs, requester: `github:${event.sender.login}`, baseDirectory }, { runId });
+  const request = { pipeline, inputs, requester: `github:${event.sender.login}`, baseDirectory };
+  await store.requesters.saveRequester({ workflowId: runWorkflowId(runId), request, person: request.requester });
+  await mandate.start(request, { runId });
   const sha = event.pull_request?.head.sha ?? event.after;
   if (sha === undefined) return;
   const link = page && `${page}/runs/${encodeURIComponent(runId)}`;

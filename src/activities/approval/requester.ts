@@ -59,7 +59,7 @@ async function isFromSignedInRequester(
 
 /** Returns whether the requester of an agent's run is proven, or needs no proof. */
 export async function isRunRequesterTrusted(run: string, { store, trustNamespace }: RequesterDeps): Promise<boolean> {
-  return trustNamespace || (await store.runs.get(run))?.isRequesterProven !== false;
+  return trustNamespace || (await store.runs.get(run))?.isRequesterProven === true;
 }
 
 const HOW_TO_PROVE =

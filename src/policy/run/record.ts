@@ -18,8 +18,8 @@ export interface RunRecord {
   readonly execution: string;
   /** The validated request with the defaults of its inputs. */
   readonly request: RunInput;
-  /** Whether the requester is proven, or needs no proof. Missing in records of earlier versions. */
-  readonly isRequesterProven?: boolean;
+  /** Whether the requester is proven, or needs no proof. */
+  readonly isRequesterProven: boolean;
   /** The values of the pipeline's variables, evaluated at the start of the run. */
   readonly variables: JsonObject;
   /** A paused run keeps this status and has `pause`. */
@@ -76,7 +76,7 @@ export function createRunRecord(
   // The number of entries of a list is known only when its stage starts.
   const stages = listAllStages(request.pipeline, 0).map(createStageRecord);
   const its = { ...name, request: { ...request, inputs }, variables };
-  return { ...its, version: 0, status: 'running', startedAt, stages, refused: 0 };
+  return { ...its, isRequesterProven: false, version: 0, status: 'running', startedAt, stages, refused: 0 };
 }
 
 export function createStageRecord({ path, stage }: PlacedStage): StageRecord {

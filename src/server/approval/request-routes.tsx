@@ -11,7 +11,7 @@ import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
 import { REPEAT_LIMITS, createRepeatScopeIfAllowed } from '../../policy/grant/repeat-scope.ts';
-import { requestGrantForVerifiedRequester } from '../ask-as.ts';
+import { requestRunGrant } from '../ask-as.ts';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { mayDecide } from './decision-state.ts';
@@ -223,10 +223,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     try {
       const { rule, timeoutSeconds, escalation } = terms;
       const approval = { approvers: [approver], rule, timeoutSeconds, escalation };
-      const asked = await requestGrantForVerifiedRequester(
-        { mandate: wanted, requester: item.requester, approval },
-        { mandate, store },
-      );
+      const asked = await requestRunGrant({ mandate: wanted, requester: item.requester, approval }, { mandate, store });
       const { error } = await asked.fetchOutcome();
       if (error !== undefined) return { refused: createApprovedOnlyOnceNotice(error) };
     } catch (error) {

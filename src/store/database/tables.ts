@@ -58,6 +58,43 @@ export const TABLES = {
     endedAt: asNullable(text),
     /** Stages, variables and other fields that change, as JSON. */
     state: text,
+    /** Whether the requester is proven, or needs no proof. Null for runs that an earlier version started. */
+    requesterProven: asNullable(whole),
+  },
+
+  /** The newest known state of pull requests, issues, releases, branches and tags. */
+  github_subjects: {
+    id: asKey(text),
+    isClosed: whole,
+    sha: asNullable(text),
+    previousSha: asNullable(text),
+    /** By GitHub's clock. */
+    changedAt: asNullable(text),
+  },
+
+  /** Runs of events on GitHub. A row is written before its run starts. */
+  github_runs: {
+    run: asKey(text),
+    /** `owner/name` in lower case. */
+    repo: text,
+    /** Null if the run does not end with a subject. */
+    subject: asNullable(text),
+    sha: asNullable(text),
+    /** The name of the commit status. */
+    context: text,
+    /** The address of the page. */
+    page: asNullable(text),
+    /** The logins of the people whose work the run is about, as JSON. */
+    authors: text,
+    createdAt: text,
+    /** Set when the subject has ended or has a newer commit. */
+    cancelReason: asNullable(text),
+    /** The last status of the run that needs no more reporting. */
+    reported: asNullable(textOf<RunStatus>()),
+    /** GitHub's answer if it refused the token for that status. */
+    refusal: asNullable(text),
+    /** 0 once the end of the run is reported. */
+    isWatched: whole,
   },
 
   effect_claims: {
@@ -276,6 +313,8 @@ export const TABLES = {
     usedBy: asNullable(text),
     /** Null for mail. */
     channel: asNullable(text),
+    /** The part of the request that the message does not show; null if it shows all. Its code then only rejects. */
+    hidden: asNullable(text),
   },
 
   /** Addresses that people linked to a channel, such as a phone. */

@@ -5,9 +5,10 @@ import type { Tables } from '../database/tables.ts';
 
 /** A message to one person, with the use of its code. */
 export type FoundMail = Tables['mails'];
-export type SentMail = Omit<Tables['mails'], 'usedAt' | 'usedBy' | 'channel'> & {
+export type SentMail = Omit<Tables['mails'], 'usedAt' | 'usedBy' | 'channel' | 'hidden'> & {
   /** Missing for mail. */
   readonly channel?: string;
+  readonly hidden?: string;
 };
 
 /** A decision in the answer to a message. */

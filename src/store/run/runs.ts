@@ -120,7 +120,7 @@ async function saveRun(
     const made = { id, workflowId, execution, request: JSON.stringify(request), pipeline, startedAt };
     await tx
       .insertInto('runs')
-      .values({ ...made, ...columns })
+      .values({ ...made, ...columns, requesterProven: run.isRequesterProven ? 1 : 0 })
       .execute();
     await insertMissingItems(
       tx,
@@ -151,7 +151,16 @@ async function saveOrRemoveRunPause(tx: Transaction<Tables>, id: string, pause: 
 }
 
 async function toRunRecord(db: Kysely<Tables>, row: Selectable<Tables['runs']>): Promise<RunRecord> {
-  const { id, request, state, pipeline: _pipeline, lastCall: _call, lastAnswer: _answer, ...run } = row;
+  const {
+    id,
+    request,
+    state,
+    requesterProven,
+    pipeline: _pipeline,
+    lastCall: _call,
+    lastAnswer: _answer,
+    ...run
+  } = row;
   const pause = await db
     .selectFrom('pauses')
     .select(['by', 'reason', 'since'])
@@ -161,6 +170,8 @@ async function toRunRecord(db: Kysely<Tables>, row: Selectable<Tables['runs']>):
     ...omitNull(run),
     runId: id,
     request: JSON.parse(request) as RunInput,
+    // Runs of earlier versions go on acting, because nothing tells how they were started.
+    isRequesterProven: requesterProven !== 0,
     ...(JSON.parse(state) as StoredRunState),
     ...omitUndefined({ pause }),
   };
