@@ -1,0 +1,150 @@
+import { spawn } from 'node:child_process';
+import { devNull } from 'node:os';
+import { redactSecrets } from '../../policy/secrets.ts';
+
+export interface GitOptions {
+  /** The user's environment, in which git finds credentials. */
+  readonly env: Readonly<Record<string, string | undefined>>;
+  readonly signal?: AbortSignal | undefined;
+  /** Settings of git in addition to the user's global ones. */
+  readonly config?: readonly Setting[] | undefined;
+}
+
+export type Setting = readonly [name: string, value: string];
+
+/** One call of git. */
+export interface GitCall extends GitOptions {
+  /** The folder in which git runs. */
+  readonly cwd: string;
+  /** Whether the user's configuration applies. Without it, no filter or diff driver exists, and results are the same everywhere. */
+  readonly asUser?: boolean;
+  readonly variables?: Readonly<Record<string, string>>;
+  readonly input?: string | Buffer;
+  /** Ends git when its output is longer. */
+  readonly maxBytes?: number;
+}
+
+export interface GitResult {
+  readonly ok: boolean;
+  readonly stdout: Buffer;
+  /** Git's error output in one line, without credentials. */
+  readonly said: string;
+}
+
+/** A problem with a repository or a remote. The message is written for users. */
+export class GitError extends Error {
+  override readonly name = 'GitError';
+}
+
+const NO_PROGRAMS: readonly Setting[] = [
+  ['core.hooksPath', devNull],
+  ['core.fsmonitor', 'false'],
+  ['gc.auto', '0'],
+  ['maintenance.auto', 'false'],
+  ['protocol.ext.allow', 'never'],
+];
+// Git reads these files even without a configuration.
+const NO_USER_FILES: readonly Setting[] = [
+  ['core.attributesFile', devNull],
+  ['core.excludesFile', devNull],
+];
+// Other variables of git could select another repository, as in a hook, or change the output.
+const USER_VARIABLE = /^GIT_(?:SSH|SSL|ASKPASS|PROXY|HTTP|CONFIG_(?:GLOBAL|SYSTEM|NOSYSTEM)|AUTHOR|COMMITTER|CEILING)/;
+const MAX_SAID = 2_000;
+
+/** Runs git and returns its output without the last line break. Throws a `GitError` if git fails. */
+export async function git(args: readonly string[], call: GitCall): Promise<string> {
+  return (await gitBytes(args, call)).toString().replace(/\n$/, '');
+}
+
+/** Runs git and returns its exact output. Throws a `GitError` if git fails. */
+export async function gitBytes(args: readonly string[], call: GitCall): Promise<Buffer> {
+  const { ok, stdout, said } = await tryGit(args, call);
+  if (!ok) throw new GitError(`The command git ${args[0]} failed in ${call.cwd}: ${said}`);
+  return stdout;
+}
+
+/** Runs git and returns its output, or undefined if it fails. */
+export async function askGit(args: readonly string[], call: GitCall): Promise<string | undefined> {
+  const { ok, stdout } = await tryGit(args, call);
+  return ok ? stdout.toString().trim() : undefined;
+}
+
+/** Runs git. Throws only if git cannot start or the signal aborts. */
+export function tryGit(args: readonly string[], call: GitCall): Promise<GitResult> {
+  const { cwd, signal, input, maxBytes = Infinity } = call;
+  return new Promise((resolve, reject) => {
+    signal?.throwIfAborted();
+    // A new session has no terminal on which ssh could ask for a password.
+    const child = spawn('git', args, { cwd, env: createEnvironment(call), detached: true, windowsHide: true });
+    const chunks: Buffer[] = [];
+    let size = 0;
+    let stderr = '';
+    const end = (): void => {
+      try {
+        if (child.pid !== undefined) process.kill(-child.pid);
+      } catch {
+        child.kill();
+      }
+    };
+    const abort = (): void => {
+      end();
+      reject(signal?.reason);
+    };
+    signal?.addEventListener('abort', abort, { once: true });
+    child.stdout.on('data', (chunk: Buffer) => {
+      size += chunk.length;
+      chunks.push(chunk);
+      if (size > maxBytes) end();
+    });
+    child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-10 * MAX_SAID)));
+    child.stdin.on('error', () => undefined).end(input);
+    child.once('error', ({ message }) =>
+      reject(new GitError(`Git cannot be started (${message}). Install it, then check with: git --version`)),
+    );
+    child.once('close', (code) => {
+      signal?.removeEventListener('abort', abort);
+      const said = redactSecrets(stderr)
+        .replace(/[\s\p{Cc}]+/gu, ' ')
+        .trim()
+        .slice(-MAX_SAID);
+      resolve({ ok: code === 0, stdout: Buffer.concat(chunks), said });
+    });
+  });
+}
+
+function createEnvironment({ env, asUser = false, config = [], variables }: GitCall): NodeJS.ProcessEnv {
+  const kept = Object.entries(env).filter(([name]) => !name.startsWith('GIT_') || (asUser && USER_VARIABLE.test(name)));
+  const settings = [...(asUser ? listSettings(env) : NO_USER_FILES), ...config, ...NO_PROGRAMS];
+  const numbered = settings.flatMap(([name, value], index) => [
+    [`GIT_CONFIG_KEY_${index}`, name],
+    [`GIT_CONFIG_VALUE_${index}`, value],
+  ]);
+  return {
+    GIT_ASKPASS: '',
+    ...Object.fromEntries([...kept, ...numbered]),
+    ...(asUser ? {} : { GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1', GIT_ATTR_NOSYSTEM: '1' }),
+    GIT_CONFIG_COUNT: String(settings.length),
+    GIT_TERMINAL_PROMPT: '0',
+    GCM_INTERACTIVE: 'never',
+    SSH_ASKPASS_REQUIRE: 'never',
+    // Reading a checkout must neither refresh its index nor download the missing objects of a partial clone.
+    GIT_OPTIONAL_LOCKS: '0',
+    GIT_NO_LAZY_FETCH: '1',
+    LC_ALL: 'C',
+    ...variables,
+  };
+}
+
+/** Returns the settings that an environment gives to git. */
+function listSettings(env: GitOptions['env']): Setting[] {
+  return Array.from({ length: Number(env['GIT_CONFIG_COUNT']) || 0 }, (_, index) => [
+    env[`GIT_CONFIG_KEY_${index}`] ?? '',
+    env[`GIT_CONFIG_VALUE_${index}`] ?? '',
+  ]);
+}
+
+/** Splits the output of a command with the option `-z`. */
+export function splitEntries(output: string): string[] {
+  return output.split('\0').slice(0, -1);
+}

@@ -1,0 +1,72 @@
+import { cp, mkdtemp, rm } from 'node:fs/promises';
+import path from 'node:path';
+import { listChanges, SUBMODULE } from './diff.ts';
+import { git, GitError, splitEntries, tryGit } from './git.ts';
+import type { GitCall, GitOptions } from './git.ts';
+import { inGitFolder } from './repository.ts';
+
+export interface Workspace {
+  readonly tree: string;
+  readonly gitFolder: string;
+  /** The result of `treeDigest` after the set-up. Files that have not changed since count as those of the base. */
+  readonly setUp?: string | undefined;
+}
+
+/** Stores the files of a clone that git does not ignore, and returns the id of their tree. Never reads the clone's `.git`. */
+export async function treeDigest({ tree, gitFolder, setUp }: Workspace, options: GitOptions): Promise<string> {
+  const own = inGitFolder(gitFolder, options);
+  // An index for each call leaves no lock behind if the process dies.
+  const scratch = await mkdtemp(path.resolve(gitFolder, 'index-'));
+  const index = path.join(scratch, 'index');
+  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(tree), GIT_INDEX_FILE: index };
+  const call = { ...own, cwd: tree, variables };
+  try {
+    await cp(path.join(gitFolder, 'index'), index, { preserveTimestamps: true });
+    await addFiles(call);
+    if (setUp !== undefined) await dropSetUp(setUp, call);
+    return await git(['write-tree'], call);
+  } finally {
+    await rm(scratch, { recursive: true, force: true });
+  }
+}
+
+/** Adds all files, and an entry for each nested repository. Git would enter those, and run what they configure. */
+async function addFiles(call: GitCall): Promise<void> {
+  const [tracked, untracked, base] = await Promise.all([
+    git(['ls-files', '-z', '--stage'], call),
+    git(['ls-files', '-z', '--others', '--exclude-standard'], call),
+    git(['rev-parse', 'HEAD'], call),
+  ]);
+  const submodules = splitEntries(tracked)
+    .filter((entry) => entry.startsWith(SUBMODULE))
+    .map((entry) => entry.slice(entry.indexOf('\t') + 1));
+  const nested = splitEntries(untracked)
+    .filter((name) => name.endsWith('/'))
+    .map((name) => name.slice(0, -1));
+  const input = ['.', ...[...submodules, ...nested].map((name) => `:(exclude,literal)${name}`)].join('\0');
+  const { ok, said } = await tryGit(['add', '--all', '--pathspec-from-file=-', '--pathspec-file-nul'], {
+    ...call,
+    input,
+  });
+  if (!ok) throw new GitError(`The files in ${call.cwd} cannot be stored. Git said: ${said}`);
+  await setEntries(
+    nested.map((name) => `${SUBMODULE} ${base}\t${name}`),
+    call,
+  );
+}
+
+/** Restores the base's version of each file that the set-up changed and the agent did not. */
+async function dropSetUp(setUp: string, call: GitCall): Promise<void> {
+  const byAgent = await listChanges(setUp, await git(['write-tree'], call), call);
+  const touched = new Set(byAgent.map(({ name }) => name));
+  const restored = (await listChanges(setUp, 'HEAD', call)).filter(({ name }) => !touched.has(name));
+  await setEntries(
+    restored.map(({ mode, id, name }) => `${mode} ${id}\t${name}`),
+    call,
+  );
+}
+
+async function setEntries(entries: readonly string[], call: GitCall): Promise<void> {
+  if (entries.length === 0) return;
+  await git(['update-index', '-z', '--index-info'], { ...call, input: `${entries.join('\0')}\0` });
+}

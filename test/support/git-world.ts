@@ -1,0 +1,76 @@
+import { execFileSync } from 'node:child_process';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { onTestFinished } from 'vitest';
+import { findBase } from '../../src/activities/git/base.ts';
+import { createClone } from '../../src/activities/git/clone.ts';
+import { commitTree } from '../../src/activities/git/commit.ts';
+
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+export function writeFiles(folder: string, files: Files, mode?: number): void {
+  for (const [name, content] of Object.entries(files)) {
+    mkdirSync(path.dirname(path.join(folder, name)), { recursive: true });
+    writeFileSync(path.join(folder, name), content, mode === undefined ? {} : { mode });
+  }
+}
+
+/** Creates a home, a checkout with one commit on `main` and its bare remote, which exist until the test ends. */
+export function createGitWorld(files: Files = { 'cart.js': 'const total = 1;\n' }, init: readonly string[] = []) {
+  const root = realpathSync(mkdtempSync(path.join(tmpdir(), 'mandate-git-')));
+  onTestFinished(() => rmSync(root, { recursive: true, force: true }));
+  const [home, folder, remote] = [path.join(root, 'home'), path.join(root, 'shop'), path.join(root, 'shop.git')];
+  const env = { PATH: process.env['PATH'] ?? '', HOME: home, GIT_CONFIG_NOSYSTEM: '1' };
+  const git = (cwd: string, ...args: string[]): string =>
+    execFileSync('git', args, { cwd, env, encoding: 'utf8', stdio: 'pipe' }).trim();
+  const commit = (changed: Files, where = folder): string => {
+    writeFiles(where, changed);
+    git(where, 'add', '--all', '--force');
+    git(where, 'commit', '--message', 'Change the shop');
+    return git(where, 'rev-parse', 'HEAD');
+  };
+  writeFiles(home, { '.gitconfig': '[user]\nname = Test User\nemail = user@example.com\n' });
+  git(root, 'init', '--bare', '--initial-branch=main', ...init, remote);
+  git(root, 'init', '--initial-branch=main', ...init, folder);
+  git(folder, 'remote', 'add', 'origin', '../shop.git');
+  commit(files);
+  git(folder, 'push', '--set-upstream', 'origin', 'main');
+
+  const options = { env };
+  const places = { folder, tree: path.join(root, 'work', 'tree'), gitFolder: path.join(root, 'work', 'git') };
+  return {
+    ...places,
+    root,
+    home,
+    remote,
+    options,
+    git,
+    commit,
+    /** Pushes a commit to `main` from another checkout. */
+    pushElsewhere(changed: Files): string {
+      const other = mkdtempSync(path.join(root, 'other-'));
+      git(root, 'clone', remote, other);
+      const id = commit(changed, other);
+      git(other, 'push');
+      return id;
+    },
+    /** Creates the agent's clone. */
+    async clone() {
+      const base = await findBase({ folder }, options);
+      await createClone({ ...places, base }, options);
+      const work = { ...places, base, message: 'Round to cents', into: path.join(root, 'work', 'out') };
+      return {
+        base,
+        work,
+        /** Writes files as the agent, and commits the tree. */
+        async change(changed: Files = {}, more: { setUp?: string; message?: string } = {}) {
+          writeFiles(places.tree, changed);
+          const made = await commitTree({ ...work, ...more }, options);
+          if (made === undefined) throw new Error('The diff is empty.');
+          return made;
+        },
+      };
+    },
+  };
+}
