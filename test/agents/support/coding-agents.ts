@@ -130,6 +130,33 @@ export const CODING_AGENTS = {
   },
 } as const satisfies Readonly<Record<string, CodingAgent>>;
 
+/** The clients that `mandate init` adds hooks to, and that can be installed. */
+export const HOOKED_AGENTS = {
+  ...CODING_AGENTS,
+  opencode2: {
+    ...CODING_AGENTS.opencode,
+    name: 'opencode 2',
+    package: '@opencode/cli',
+    version: '2.2.5',
+    tool: 'shell',
+    input: (command) => ({ command }),
+    // Otherwise it leaves a server running.
+    args: ['run', '--standalone'],
+  },
+  copilot: {
+    name: 'Copilot CLI',
+    package: '@github/copilot',
+    version: '1.0.102',
+    program: 'copilot',
+    tool: 'bash',
+    input: withDescription,
+    files: () => ({ '.copilot/settings.json': '{}' }),
+    args: ['--allow-all', '--no-auto-update', '--prompt'],
+    continues: true,
+    env: (url) => ({ COPILOT_OFFLINE: 'true', COPILOT_PROVIDER_BASE_URL: `${url}/v1`, COPILOT_MODEL: 'gpt-5.5' }),
+  },
+} as const satisfies Readonly<Record<string, CodingAgent>>;
+
 /** Installs a client once from the npm registry. Returns undefined if it does not run on this platform. */
 export async function installCodingAgent(agent: CodingAgent): Promise<string | undefined> {
   const cache = join(getCacheFolder(process.env), 'coding-agents');
