@@ -83,6 +83,8 @@ export interface Decision {
   reason?: string;
   /** Details of the execution, such as the address of a publication. */
   receipt?: JsonObject;
+  /** The action as an approver changed it. The outcome is about this action, not about the proposed one. */
+  edited?: Proposal['action'];
   note?: string;
   correction?: JsonObject;
   /** New instructions that an operator gave during this turn. */

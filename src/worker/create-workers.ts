@@ -40,7 +40,7 @@ import {
   createErrorRedactionInterceptor,
   refuseEffectsOnShutdown,
 } from './interceptors.ts';
-import { failAgentActivitiesOrphanedLocally } from './orphaned-activities.ts';
+import { createSilenceWatch, failAgentActivitiesOrphanedLocally, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
 import { logDecisionsAndEffects } from './log-facts.ts';
 import { createActionChecker } from './check-action.ts';
@@ -208,6 +208,11 @@ async function createWorker(
             limits: shared.limits,
             onTrouble: createWarningLogger('cannot clean up after a closed workflow; retrying'),
           }),
+          runInBackground(
+            createSilenceWatch(client),
+            createWarningLogger('cannot check the heartbeats of agents; retrying'),
+            (config.heartbeatSeconds * 1_000) / LOOKS,
+          ),
           runInBackground(
             createNeededExecutorOutageRecorder({ store }),
             createWarningLogger('cannot check whether an executor is running; retrying'),

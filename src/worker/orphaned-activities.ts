@@ -1,49 +1,92 @@
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { ActivityNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
+import type { Payload } from '@temporalio/common';
 import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
+import { TASK_QUEUES } from '../contract/ids.ts';
 
 // Running agents send a heartbeat every second.
 const SILENT_MS = 5_000;
 const AT_WORK = 'WorkflowType = "agentRun" AND ExecutionStatus = "Running"';
-// PENDING_ACTIVITY_STATE_STARTED
-const STARTED = 2;
+// PENDING_ACTIVITY_STATE_STARTED and _CANCEL_REQUESTED
+const STARTED: readonly number[] = [2, 3];
+/** How often workers look at the heartbeats of agents within `heartbeatSeconds`. */
+export const LOOKS = 4;
 
-interface OrphanedActivity {
-  readonly workflowId: string;
-  readonly runId: string;
-  readonly activityId: string;
+interface AgentActivity {
+  readonly activity: { readonly workflowId: string; readonly runId: string; readonly activityId: string };
+  readonly worker: string;
+  /** Changes with each heartbeat. */
   readonly lastBeat: string;
+  readonly details: Payload | undefined;
 }
 
 /**
- * Fails the activities of killed processes on this machine, so that the server does not wait a minute for their
- * heartbeats. Ignores other machines, because their processes may be alive.
+ * Returns a check that fails the activities of agents whose machine has sent no heartbeat since {@link LOOKS} checks.
+ * It counts checks instead of seconds, so that time in which this machine slept or the server was away does not count.
+ */
+export function createSilenceWatch(client: Client): () => Promise<void> {
+  let silentLooks = new Map<string, number>();
+  return async () => {
+    const before = silentLooks;
+    silentLooks = new Map();
+    const working = await listAgentActivities(client);
+    silentLooks = new Map(working.map(({ lastBeat }) => [lastBeat, (before.get(lastBeat) ?? -1) + 1]));
+    for (const { activity, lastBeat, details } of working) {
+      if ((silentLooks.get(lastBeat) ?? 0) < LOOKS) continue;
+      const last = details && client.options.loadedDataConverter.payloadConverter.fromPayload(details);
+      const message = 'The machine of the worker stopped responding. Check that the worker is running.';
+      await failActivity(client, activity, ApplicationFailure.retryable(message, 'AgentFailed', last ?? {}));
+    }
+  };
+}
+
+/**
+ * Fails the activities of killed processes on this machine, so that workers do not wait a minute for their heartbeats.
+ * Ignores other machines, because their processes may be alive.
  */
 export async function failAgentActivitiesOrphanedLocally(client: Client, signal: AbortSignal): Promise<void> {
-  const silent = new Set((await findActivitiesPossiblyOrphanedLocally(client)).map(({ lastBeat }) => lastBeat));
+  const listLocal = async (): Promise<AgentActivity[]> =>
+    (await listAgentActivities(client)).filter(({ worker }) => isDeadOrOwnLocalProcess(worker));
+  const silent = new Set((await listLocal()).map(({ lastBeat }) => lastBeat));
   if (silent.size === 0) return;
   await sleep(SILENT_MS, undefined, { signal });
-  for (const { lastBeat, ...work } of await findActivitiesPossiblyOrphanedLocally(client)) {
+  for (const { activity, lastBeat } of await listLocal()) {
     if (!silent.has(lastBeat)) continue;
-    // The server retries a repeatable activity. Otherwise the stage ends.
     const lost = ApplicationFailure.retryable(`The agents' worker was killed. ${NOT_REPEATABLE}`, 'AgentFailed');
-    await client.activity.fail(work, lost);
+    await failActivity(client, activity, lost);
   }
 }
 
-async function findActivitiesPossiblyOrphanedLocally({ workflow }: Client): Promise<OrphanedActivity[]> {
-  const left: OrphanedActivity[] = [];
+/** The server retries a repeatable activity. Otherwise the stage ends. */
+async function failActivity(client: Client, activity: AgentActivity['activity'], failure: Error): Promise<void> {
+  try {
+    await client.activity.fail(activity, failure);
+  } catch (error) {
+    // Another worker was faster.
+    if (!(error instanceof ActivityNotFoundError)) throw error;
+  }
+}
+
+/** Returns the started activities of the role `agents`. */
+async function listAgentActivities({ workflow }: Client): Promise<AgentActivity[]> {
+  const started: AgentActivity[] = [];
   for await (const { workflowId, runId } of workflow.list({ query: AT_WORK })) {
     const { raw } = await workflow.getHandle(workflowId, runId).describe();
-    for (const { activityId, attempt, state, lastWorkerIdentity, lastHeartbeatTime } of raw.pendingActivities ?? []) {
-      if (Number(state) !== STARTED || !isDeadOrOwnLocalProcess(lastWorkerIdentity ?? '')) continue;
-      const lastBeat = JSON.stringify([workflowId, activityId, attempt, lastHeartbeatTime]);
-      left.push({ workflowId, runId, activityId: activityId ?? '', lastBeat });
+    for (const pending of raw.pendingActivities ?? []) {
+      const { activityId, activityOptions, attempt, state, lastWorkerIdentity, lastHeartbeatTime } = pending;
+      if (!STARTED.includes(Number(state)) || activityOptions?.taskQueue?.name !== TASK_QUEUES.agents) continue;
+      started.push({
+        activity: { workflowId, runId, activityId: activityId ?? '' },
+        worker: lastWorkerIdentity ?? '',
+        lastBeat: JSON.stringify([runId, activityId, attempt, lastHeartbeatTime]),
+        details: pending.heartbeatDetails?.payloads?.[0],
+      });
     }
   }
-  return left;
+  return started;
 }
 
 /** Returns whether a worker's process on this machine has ended. This process may have received its ID. */

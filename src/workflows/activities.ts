@@ -158,12 +158,14 @@ export function pollChildResult(workflowId: string): Promise<StageOutcome> {
   return ended.endOfChild({ workflowId });
 }
 
-/** For activities of the role `agents`. Heartbeats detect a lost machine and deliver cancellations. */
+/**
+ * For activities of the role `agents`. Heartbeats deliver cancellations. They have no timeout, because the server would
+ * count the time in which a laptop slept; workers watch them instead (worker/orphaned-activities.ts).
+ */
 const AT_WORK = {
   taskQueue: TASK_QUEUES.agents,
   // The activity enforces the timeout of the agent's program. Decisions about its proposals may take any time.
   startToCloseTimeout: '3650 days',
-  heartbeatTimeout: '60 seconds',
   cancellationType: 'WAIT_CANCELLATION_COMPLETED',
   // The activity counts interrupted attempts and ends the retries.
   retry: { initialInterval: '1 second', backoffCoefficient: 2, maximumInterval: '30 seconds' },
@@ -186,12 +188,11 @@ export function verifyAndReportAgentWork(): Promise<NextAgentStep> {
  * request to people failed.
  */
 export function runAgentTurn(turn: Turn, secret: string | undefined, requestError?: string): Promise<NextAgentStep> {
-  const { phase, repeatable, summary, asked, heartbeatSeconds } = turn;
+  const { phase, repeatable, summary, asked } = turn;
   const { takeTurn: take } = proxyActivities<AgentActivities>({
     ...AT_WORK,
     summary,
     ...(repeatable ? {} : { retry: { maximumAttempts: 1 } }),
-    ...(heartbeatSeconds === undefined ? {} : { heartbeatTimeout: heartbeatSeconds * 1_000 }),
   });
   return unwrapActivityFailure(
     take({
@@ -229,10 +230,17 @@ export function isWorkerStoppedOrLost(failed: unknown): boolean {
 
 export function toAgentEndReason(failed: unknown): WhyEnded {
   const error = getFailureReason(failed);
+  const last = findLastHeartbeat(failed) as { readonly isWaiting?: boolean } | undefined;
+  return last === undefined ? { error } : { error, fellSilent: last.isWaiting !== true };
+}
+
+/** Returns the details of the last heartbeat if an agent's machine fell silent. */
+function findLastHeartbeat(failed: unknown): unknown {
+  if (failed instanceof ApplicationFailure) return failed.type === 'AgentFailed' ? failed.details?.[0] : undefined;
+  // Activities that earlier versions scheduled have a heartbeat timeout.
   const cause = failed instanceof ActivityFailure ? failed.cause : undefined;
-  if (!(cause instanceof TimeoutFailure) || cause.timeoutType !== 'HEARTBEAT') return { error };
-  const last = cause.lastHeartbeatDetails as { readonly isWaiting?: boolean } | undefined;
-  return { error, fellSilent: last?.isWaiting !== true };
+  const isSilent = cause instanceof TimeoutFailure && cause.timeoutType === 'HEARTBEAT';
+  return isSilent ? (cause.lastHeartbeatDetails ?? {}) : undefined;
 }
 
 // For calls that can wait until a worker or a service is available again.

@@ -29,12 +29,13 @@ export interface ChildWorker {
   held(): Promise<unknown>;
   /** Kills the process with SIGKILL, so that it cannot clean up. */
   kill(): Promise<void>;
+  signal(name: 'SIGSTOP' | 'SIGCONT'): void;
 }
 
 /** Starts workers in another process with the same store, data folder and credentials. */
 export async function startChildWorker(
   { address, namespace, folder, config }: Mandate,
-  { roles, holdAt }: Pick<ChildOptions, 'roles' | 'holdAt'>,
+  { roles, holdAt, env }: Pick<ChildOptions, 'roles' | 'holdAt'> & { readonly env?: Record<string, string> },
 ): Promise<ChildWorker> {
   const options: ChildOptions = {
     address,
@@ -50,6 +51,7 @@ export async function startChildWorker(
     env: {
       PATH: process.env['PATH'] ?? '',
       MANDATE_DATA: folder,
+      ...env,
       ...(config.databaseUrl === undefined ? {} : { DATABASE_URL: config.databaseUrl }),
       MANDATE_TRUST_NAMESPACE: config.trustNamespace ? 'yes' : 'no',
       MANDATE_WEBHOOK_URLS: config.webhookUrls.join(','),
@@ -79,6 +81,7 @@ export async function startChildWorker(
   await says('ready');
   return {
     held: () => says('held'),
+    signal: (name) => void child.kill(name),
     async kill() {
       child.kill('SIGKILL');
       await child;

@@ -21,7 +21,7 @@ export interface AgentActivities {
 }
 
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
-  const { store, heartbeatSeconds } = deps;
+  const { store } = deps;
   const runAgentStep = (step: (id: string, work: AgentWork) => Promise<AgentRecord>): Promise<NextAgentStep> =>
     runAgentActivityWithHeartbeats(async (work) => {
       const { workflowId: id } = requireCallFromWorkflow();
@@ -29,8 +29,7 @@ export function createAgentActivities(deps: AgentDeps): AgentActivities {
         retryWhileUnavailable(() => !work.signal.aborted, step);
       const agent = await retryIfUnavailable(() => getOrCreateAgent(id, store));
       const after = await acquireTaskLockAndRun(id, agent, deps, work, (its) => step(id, its));
-      const next = await retryIfUnavailable(() => getNextAgentStep(id, after, store));
-      return 'turn' in next ? { ...next, turn: { ...next.turn, heartbeatSeconds } } : next;
+      return retryIfUnavailable(() => getNextAgentStep(id, after, store));
     });
   return {
     prepareAgent: async () => ({

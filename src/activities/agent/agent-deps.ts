@@ -7,8 +7,6 @@ export interface AgentDeps extends EnforcementDeps {
   readonly artifacts: ArtifactStore;
   /** Seconds without renewal after which another agent may take a task. */
   readonly lockSeconds: number;
-  /** Seconds without a heartbeat after which this machine counts as lost. */
-  readonly heartbeatSeconds: number;
   /** Permissions of each trust tier. */
   readonly tierRules: TierRules;
 }

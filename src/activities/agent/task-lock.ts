@@ -15,6 +15,9 @@ export interface TaskDeps {
 
 // Polls slowly, because another agent may hold the task for days.
 const ASK_EVERY_MS = 2_000;
+// After its machine has slept, a holder renews its expired lock within this time.
+const AWAKE_WITHIN_MS = 1_000;
+const GRACE_MS = 3 * AWAKE_WITHIN_MS;
 
 /**
  * Runs `work` while the agent holds the lock of its stage's task. Only one agent of all runs can hold it, and keeps it
@@ -65,6 +68,7 @@ async function awaitLockOrRetryActivity(
 ): Promise<void> {
   const retryIfUnavailable: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !signal.aborted, step);
   for (let isTold = hasWaited; ; isTold = true) {
+    if (await retryIfUnavailable(() => store.locks.hasExpired(lock))) await sleep(GRACE_MS);
     const holder = await retryIfUnavailable(() => store.locks.tryAcquiringAndGetHolder(lock));
     if (holder === lock.holder) break;
     if (!isTold) {
@@ -95,11 +99,14 @@ async function renewLockUntilLost(
   onLost: () => void,
 ): Promise<void> {
   const ms = lock.seconds * 1_000;
-  let keptMs = performance.now();
+  // The wall clock, because the lock also expires while this machine sleeps.
+  let keptMs = Date.now();
+  let askedMs = keptMs;
   for (;;) {
-    await sleep(ms / 10, undefined, { signal }).catch(() => undefined);
+    await sleep(Math.min(ms / 10, AWAKE_WITHIN_MS), undefined, { signal }).catch(() => undefined);
     if (signal.aborted) return;
-    const askedMs = performance.now();
+    if (Math.abs(Date.now() - askedMs) < ms / 10) continue;
+    askedMs = Date.now();
     const late = sleep(ms / 10, undefined, { ref: false });
     const holder = await Promise.race([store.locks.tryAcquiringAndGetHolder(lock).catch(() => undefined), late]);
     if (holder === lock.holder) keptMs = askedMs;

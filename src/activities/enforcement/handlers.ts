@@ -5,6 +5,7 @@ import { BUILT_IN, applyHandlerAnswer } from '../../policy/enforcement/handling.
 import type { HandlerAnswer, Enforced } from '../../policy/enforcement/handling.ts';
 import type { Ladder } from '../../policy/enforcement/ladder.ts';
 import type { PlugIn } from '../../policy/enforcement/settings.ts';
+import { setAwakeTimeout } from '../awake.ts';
 
 /** The time that a handler has for loading, and again for answering. */
 const LIMIT_MS = 5_000;
@@ -86,21 +87,21 @@ function loadOrCallPlugInInThread(
       execArgv: [],
     });
     const finishThread = (answer: HandlerAnswer): void => {
-      clearTimeout(timer);
+      stopTimeout();
       resolve(answer);
       void thread.terminate();
     };
     const startTimeout = (doing: string, ms: number) =>
-      setTimeout(
+      setAwakeTimeout(
         () => finishThread({ fault: `the module ${module} was still ${doing} after ${ms} ms; make the module faster` }),
         ms,
       );
-    let timer = startTimeout('loading', Math.max(limitMs, LIMIT_MS));
+    let stopTimeout = startTimeout('loading', Math.max(limitMs, LIMIT_MS));
     thread.once('message', (first: Message) => {
       if (!('loaded' in first)) return finishThread(first);
       if (recommendation === undefined) return finishThread({ given: undefined });
-      clearTimeout(timer);
-      timer = startTimeout('at work', limitMs);
+      stopTimeout();
+      stopTimeout = startTimeout('at work', limitMs);
       thread.once('message', finishThread);
     });
     thread.once('error', (error: unknown) =>

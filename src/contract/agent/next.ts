@@ -6,8 +6,6 @@ export interface Turn {
   readonly phase: 'PLAN' | 'EXECUTE';
   /** Whether the turn may run again after an interruption. */
   readonly repeatable: boolean;
-  /** Seconds without a heartbeat after which the agent's machine counts as lost. */
-  readonly heartbeatSeconds?: number;
   /** Shown in Temporal's web interface. */
   readonly summary: string;
   /** The request that was decided before this turn. */

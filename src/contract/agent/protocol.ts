@@ -170,6 +170,7 @@ export const DecisionLine = z.strictObject({
   outcome: DecisionOutcome,
   reason: z.string().optional(),
   receipt: JsonObject.optional(),
+  edited: Action.optional().describe('the action as an approver changed it; the outcome is about this action'),
   note: z.string().optional().describe('a concern about the action, which was executed anyway'),
   correction: JsonObject.optional().describe(
     'sent in place of a result when nothing was executed: the reason and what to do',

@@ -84,6 +84,8 @@ export const DispatchOutcome = z.object({
   digest: z.string(),
   /** Set if people edited the action: the original digest, followed by one per edit. The last equals `digest`. */
   digests: z.array(z.string()).readonly().exactOptional(),
+  /** The action as people edited it. The status is about this action. */
+  edited: Action.exactOptional(),
   /** The standing approval that covers the action. */
   mandate: z.string().exactOptional(),
   /** The approval request, if there was one. */

@@ -75,7 +75,7 @@ export function draftIdentity({ request }: DraftState): DraftIdentity {
 
 /** Returns the result of the workflow `action`. */
 export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean): DispatchOutcome {
-  const { request, digests, deferred, mandate, result, receipt, error } = draft;
+  const { request, digests, edited, deferred, mandate, result, receipt, error } = draft;
   const { draftId, action, run, agent } = request;
   return {
     draftId,
@@ -87,7 +87,7 @@ export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean
     digest: currentDigest(draft),
     ...(digests.length === 1 ? {} : { digests }),
     ...(hasApprovalRequest ? { requestId: draftId } : {}),
-    ...omitUndefined({ mandate, default: draft.default, result, receipt, error }),
+    ...omitUndefined({ edited, mandate, default: draft.default, result, receipt, error }),
     ...(deferred === undefined || deferred.result === 'nothing_started'
       ? {}
       : {

@@ -17,6 +17,8 @@ export interface Locks {
     readonly holder: string;
     readonly seconds: number;
   }): Promise<string>;
+  /** Returns whether another holder has a lock on the task that has expired. */
+  hasExpired(lock: { readonly task: string; readonly holder: string }): Promise<boolean>;
   /**
    * Removes the expiry of the holder's locks, because no program renews them now. The locks are released when the agent
    * ends.
@@ -40,6 +42,19 @@ export function createTaskLocks(database: Database): Locks {
         // The holder may have released the lock in the meantime.
         return has?.holder ?? '';
       }),
+
+    async hasExpired({ task, holder }) {
+      const expired = await database.read((db) =>
+        db
+          .selectFrom('locks')
+          .select('task')
+          .where('task', '=', task)
+          .where('holder', '!=', holder)
+          .where('until', '<=', sqlNowPlusSeconds(database, 0))
+          .executeTakeFirst(),
+      );
+      return expired !== undefined;
+    },
 
     keepUntilAgentEnds: (holder) =>
       database.write(async (tx) => {

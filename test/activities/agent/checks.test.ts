@@ -27,7 +27,6 @@ async function check(script: string, timeoutSeconds = 60, signal?: AbortSignal):
     tierRules: nothing,
     enforcement: nothing,
     lockSeconds: 300,
-    heartbeatSeconds: 60,
     workspaces: '',
     hostEnv: process.env,
   };

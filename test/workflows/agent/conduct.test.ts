@@ -15,7 +15,6 @@ import { until } from '../../support/until.ts';
 
 // The initial tier T1 allows everything except the shop and production.
 const CONFIG = `
-heartbeatSeconds: 20
 trust:
   pools: { shop: [{ item: 'shop-*' }] }
   environments: { production: [{ item: 'live-*' }] }
@@ -289,14 +288,4 @@ it('holds the whole run until people have decided about a finding', async () => 
   await until('the program to continue', () => !isHalted());
   await client.operate(runId, { order: 'cancel', by: 'gus' });
   expect((await client.result(runId)).status).toBe('cancelled');
-});
-
-it('counts the machine of an agent as dead after the time that the configuration says', async () => {
-  const { runId } = await client.start(aRunRequest([anAgentStage()]));
-  await client.result(runId);
-  const { events } = await mandate.client.workflow.getHandle(agentWorkflowId(runId, 'work')).fetchHistory();
-  const scheduled = events?.map((event) => event.activityTaskScheduledEventAttributes);
-
-  const turn = scheduled?.find((each) => each?.activityType?.name === 'takeTurn');
-  expect(Number(turn?.heartbeatTimeout?.seconds)).toBe(20);
 });

@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import { AgentPacket } from '../../../contract/agent/protocol.ts';
 import type { AgentAnswer } from '../../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { setAwakeTimeout } from '../../awake.ts';
 import { waitForExit, startProgram } from './process.ts';
 import type { StartOptions } from './process.ts';
 import { keepLogTail } from './streams.ts';
@@ -33,9 +34,6 @@ export interface CommandAgentOptions extends TurnHandlers, Omit<StartOptions, 'k
 /** The reason for stopping a turn early. */
 type Stopped = Failure | { readonly status: 'cancelled' };
 
-// Longer timers fire immediately.
-const MAX_TIMER_MS = 2 ** 31 - 1;
-
 /**
  * Runs an agent's program for one turn. Writes the packet and answers to its standard input, and reads events from
  * standard output and the log from standard error. Resolves when all processes of its group have ended.
@@ -63,15 +61,10 @@ export async function runCommandAgent(options: CommandAgentOptions): Promise<Age
   options.signal.addEventListener('abort', cancelTurn, { signal: stopper.signal });
 
   // The timeout is suspended while the agent is paused or waits for decisions.
-  let [leftMs, sinceMs] = [turnMs, 0];
-  let timer: NodeJS.Timeout | undefined;
-  const startTurnTimeout = (): void => {
-    sinceMs = performance.now();
-    timer = setTimeout(
-      () => stopTurnEarly(createTimeoutFailure(packet.agentId, turnMs)),
-      Math.min(leftMs, MAX_TIMER_MS),
-    );
-  };
+  let leftMs = turnMs;
+  const startTurnTimeout = (): (() => number) =>
+    setAwakeTimeout(() => stopTurnEarly(createTimeoutFailure(packet.agentId, turnMs)), leftMs);
+  let stopTimeout = startTurnTimeout();
   const idleReasons = { isWaiting: false, isHalted: false };
   const updateIdleStateAndTimeout = (changes: Partial<typeof idleReasons>): void => {
     if (stopper.signal.aborted) return;
@@ -79,12 +72,10 @@ export async function runCommandAgent(options: CommandAgentOptions): Promise<Age
     Object.assign(idleReasons, changes);
     const isIdle = idleReasons.isWaiting || idleReasons.isHalted;
     if (isIdle === before) return;
-    clearTimeout(timer);
-    if (isIdle) leftMs -= performance.now() - sinceMs;
-    else startTurnTimeout();
+    if (isIdle) leftMs = stopTimeout();
+    else stopTimeout = startTurnTimeout();
     options.onWaiting?.(isIdle);
   };
-  startTurnTimeout();
 
   // The agent may close its input early.
   const sendMessageIfInputOpen = (message: AgentPacket | AgentAnswer): void => {
@@ -124,7 +115,7 @@ export async function runCommandAgent(options: CommandAgentOptions): Promise<Age
     const stderrTail = await log.readFinalTail();
     return ending.status === 'failed' ? { ...ending, stderrTail } : ending;
   } finally {
-    clearTimeout(timer);
+    stopTimeout();
     for (const pipe of [agent.stdin, agent.stdout, agent.stderr]) pipe.destroy();
   }
 }

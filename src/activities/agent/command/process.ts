@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { setAwakeTimeout } from '../../awake.ts';
 import type { AgentUser } from '../agent-user.ts';
 import { endWindowsProcessTree } from './windows-process.ts';
 
@@ -86,14 +87,11 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
 }
 
 /** Waits for a program's exit. Returns undefined after the timeout. */
-export async function waitForExit(program: Program, timeoutMs: number): Promise<ProcessExit | undefined> {
-  const timer = new AbortController();
-  const elapsed = sleep(timeoutMs, undefined, { signal: timer.signal }).catch(() => undefined);
-  try {
-    return await Promise.race([program.exited, elapsed]);
-  } finally {
-    timer.abort();
-  }
+export function waitForExit(program: Program, timeoutMs: number): Promise<ProcessExit | undefined> {
+  return new Promise((resolve) => {
+    const stopTimeout = setAwakeTimeout(() => resolve(undefined), timeoutMs);
+    void program.exited.then(resolve).finally(stopTimeout);
+  });
 }
 
 const POLL_MS = 20;

@@ -94,20 +94,21 @@ export async function waitForDraftOutcome(
       status,
       error: reason,
       receipt,
+      edited,
     } = (await readDraftStatusIfAvailable(draftId, store, lookMs === MAX_LOOK_MS)) ?? {};
     const { data: outcome } = DecisionOutcome.safeParse(status);
     if (outcome === undefined) {
       await sleep(lookMs, undefined, { signal }).catch(() => undefined);
       continue;
     }
-    const line = { type: 'decision', proposal, outcome, ...omitUndefined({ reason, receipt, note }) } as const;
+    const line = { type: 'decision', proposal, outcome, ...omitUndefined({ reason, receipt, edited, note }) } as const;
     // The correction is sent only if the action was never executed.
     return NEVER_BEGAN.has(outcome) ? { ...line, ...omitUndefined({ correction }) } : line;
   }
   return undefined;
 }
 
-type DraftStatusAndReceipt = Partial<Pick<DraftState, 'status' | 'error' | 'receipt'>>;
+type DraftStatusAndReceipt = Partial<Pick<DraftState, 'status' | 'error' | 'receipt' | 'edited'>>;
 
 /** Returns undefined while the database is unavailable, because people may take days to decide. */
 async function readDraftStatusIfAvailable(

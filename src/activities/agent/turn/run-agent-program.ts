@@ -7,6 +7,7 @@ import type { AgentSpec } from '../../../contract/run/pipeline.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
 import { createCommandContext, renderCommand } from '../../../policy/run/template.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
+import { createAwakeClock } from '../../awake.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCommandAgent } from '../command/command.ts';
 import { findProcessRunningAsRoot } from '../command/root-process.ts';
@@ -42,14 +43,15 @@ export async function runAgentProgram(program: AgentProgram, deps: AgentDeps): P
   const { pauses, globalStops } = deps.store;
   const [ended, over] = [new AbortController(), new AbortController()];
   let watching: Promise<void> | undefined;
-  let heardMs = performance.now();
+  const awakeMs = createAwakeClock();
+  let heardMs = awakeMs();
   // An agent need not send events while it is paused or waits for decisions.
   let isIdle = false;
-  const resetSilenceTimer = (): void => void (heardMs = performance.now());
+  const resetSilenceTimer = (): void => void (heardMs = awakeMs());
 
   const reportViolations = async (groupId: number): Promise<void> => {
     const { heartbeatSeconds = Infinity } = agent;
-    if (!isIdle && performance.now() - heardMs > heartbeatSeconds * 1_000) {
+    if (!isIdle && awakeMs() - heardMs > heartbeatSeconds * 1_000) {
       const message = `Agent ${agent.id} sent no event for more than ${heartbeatSeconds} seconds. Send heartbeat events, or raise heartbeatSeconds.`;
       return onViolation('HEARTBEAT_TIMEOUT', message, { heartbeatSeconds });
     }

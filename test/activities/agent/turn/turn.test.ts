@@ -43,7 +43,6 @@ describeOnSqlite('a turn of an agent', (fresh) => {
       tierRules: TierRules.parse({}),
       enforcement: ENFORCEMENT,
       lockSeconds: 300,
-      heartbeatSeconds: 60,
       workspaces: folder,
       hostEnv: process.env,
     };
