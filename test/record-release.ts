@@ -1,9 +1,11 @@
 // Saves the current workflows as those of the last release: run `npm run record-release` after each release.
-// test/upgrade.long.test.ts then starts runs under them.
+// test/upgrade.long.test.ts then starts runs under them. Also adds today's exports, commands, routes and settings to
+// those that test/surface.test.ts requires.
 import { writeFile } from 'node:fs/promises';
 import { gzipSync } from 'node:zlib';
 import { transform } from 'esbuild';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
+import { listSurface, readReleasedSurface, RELEASED_SURFACE } from './support/public-surface.ts';
 
 const { code } = await bundleWorkflows();
 const [script = ''] = code.split('//# sourceMappingURL=');
@@ -14,4 +16,6 @@ const map = Buffer.from(JSON.stringify({ version: 3, sources: [], names: [], map
 const whole = `${small.code}//# sourceMappingURL=data:application/json;charset=utf-8;base64,${map}`;
 const file = new URL('releases/last.js.gz', import.meta.url);
 await writeFile(file, gzipSync(whole, { level: 9 }));
-process.stdout.write(`wrote ${file.pathname}\n`);
+const surface = new Set([...readReleasedSurface(), ...(await listSurface())]);
+await writeFile(RELEASED_SURFACE, gzipSync([...surface].sort().join('\n'), { level: 9 }));
+process.stdout.write(`wrote ${file.pathname} and ${RELEASED_SURFACE.pathname}\n`);

@@ -128,7 +128,8 @@ function toUsageError({ message }: CommanderError, commandPrefix: string): Comma
   return usageError(message.replace(/^error: /, '').replace('\n', ' '), { hint });
 }
 
-async function createProgram(isWanted: (name: string) => boolean): Promise<Command> {
+/** Returns the command line with the wanted commands. */
+export async function createProgram(isWanted: (name: string) => boolean): Promise<Command> {
   const { version } = JSON.parse(readFileSync(new URL('../package.json', CODE_FOLDER), 'utf8')) as {
     version: string;
   };
