@@ -1,8 +1,7 @@
-import { createRequire } from 'node:module';
-import { CODE_FOLDER } from '../../code-folder.ts';
 import { parseReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Kind, Reversibility } from '../../contract/dispatch/kinds.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { importUserModule } from '../own-package.ts';
 import type { KindContext, KindDefinition } from './define-kind.ts';
 
 type AnyDefinition = KindDefinition<unknown, unknown, KindContext<unknown, unknown>>;
@@ -12,10 +11,6 @@ export interface LoadedKind {
   readonly undo: Reversibility;
   readonly definition: AnyDefinition;
 }
-
-const { importModule } = createRequire(CODE_FOLDER)('./activities/import-module.cjs') as {
-  importModule(this: void, module: string): Promise<{ readonly kind?: unknown }>;
-};
 
 /** Loads the module of a kind. Throws an Error that names the kind, the module and the problem. */
 export async function loadKind({
@@ -29,7 +24,7 @@ export async function loadKind({
     new Error(`The kind ${name} cannot be loaded from ${module} (see docs/kinds.md): ${why}`, { cause });
   let exported: unknown;
   try {
-    exported = (await importModule(module)).kind;
+    exported = (await importUserModule(module))['kind'];
   } catch (error) {
     throw createLoadError(errorMessage(error), error);
   }
