@@ -91,7 +91,11 @@ async function startEmbeddedServerAndWorkers({
         : 'Decisions on this server need a proof of identity, such as a personal token, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON',
     );
     const serverInfo = omitUndefined({ address, uiAddress, pid: process.pid });
-    await saveDevServerAddress(config, serverInfo);
+    await saveDevServerAddress(config, {
+      ...serverInfo,
+      variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
+      searchPath: serverEnv['PATH'] ?? '',
+    });
     return {
       ...workers,
       ...serverInfo,

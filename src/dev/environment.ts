@@ -29,6 +29,9 @@ export interface DevServer {
   readonly address: string;
   readonly uiAddress?: string;
   readonly pid: number;
+  /** The names of its environment variables, and its PATH. Older versions record neither. */
+  readonly variables?: readonly string[];
+  readonly searchPath?: string;
 }
 
 /**

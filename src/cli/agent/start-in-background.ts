@@ -1,5 +1,6 @@
+import type { ChildProcess } from 'node:child_process';
 import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
+import { dirname, join, resolve } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { findRunningHookServer, STARTING_FILE, STOPPED_FILE } from './hook-server.ts';
 
@@ -22,6 +23,8 @@ const MAX_LOG_BYTES = 5_000_000;
 // The client's environment has the key of its model, and settings of the project such as DATABASE_URL.
 const NEEDED_SETTING =
   /^(?:PATH|HOME|USER|LOGNAME|LANG|LC_\w+|TZ|TMPDIR|XDG_\w+|GO\w+|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+|(?:HTTPS?|NO|ALL)_PROXY|TEMPORAL_CLI_PATH|MANDATE_(?!TOKEN|URL)\w+|TEMP|TMP|PATHEXT|COMSPEC|SYSTEMROOT|SYSTEMDRIVE|USERNAME|USERPROFILE|APPDATA|LOCALAPPDATA|PROGRAMDATA)$/i;
+// The server runs in another folder, where a relative path would name another file.
+const PATH_SETTING = /^MANDATE_(?:CONFIG|REGISTRIES|CACHE|\w+_FILE)$/;
 
 export function getBackgroundLogPath(dataFolder: string): string {
   return join(dataFolder, 'dev.log');
@@ -40,15 +43,23 @@ export function ensureServerStartsInBackground(hookFolder: string): boolean {
     rmSync(join(hookFolder, STARTING_FILE), { force: true });
     return true;
   }
+  spawnServer(program, hookFolder);
+  return true;
+}
+
+/** Starts Mandate as a process that outlives this one, with the needed settings and `variables`. */
+export function spawnServer(program: string, hookFolder: string, variables: NodeJS.ProcessEnv = {}): ChildProcess {
   const dataFolder = dirname(hookFolder);
   const logFile = getBackgroundLogPath(dataFolder);
   if (existsSync(logFile) && statSync(logFile).size > MAX_LOG_BYTES) truncateSync(logFile);
   const log = openSync(logFile, 'a', 0o600);
-  const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => NEEDED_SETTING.test(name)));
+  const settings = Object.entries(process.env)
+    .filter(([name]) => NEEDED_SETTING.test(name))
+    .map(([name, value = '']) => [name, PATH_SETTING.test(name) && /^[^~]/.test(value) ? resolve(value) : value]);
   const { spawn } = process.getBuiltinModule('node:child_process');
   const child = spawn(process.execPath, [program, 'dev', '--idle-timeout', IDLE_TIMEOUT], {
     cwd: dataFolder,
-    env: { ...env, MANDATE_DATA: dataFolder },
+    env: { ...variables, ...Object.fromEntries(settings), MANDATE_DATA: dataFolder },
     detached: true,
     // Standard output has a link that signs in, which agents must not find in the log.
     stdio: ['ignore', 'ignore', log],
@@ -58,7 +69,7 @@ export function ensureServerStartsInBackground(hookFolder: string): boolean {
   child.unref();
   closeSync(log);
   writeFileSync(join(hookFolder, STARTING_FILE), String(child.pid ?? ''));
-  return true;
+  return child;
 }
 
 function readServerProgramPath(hookFolder: string): string | undefined {

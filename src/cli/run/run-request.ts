@@ -14,7 +14,7 @@ import { Chaos } from '../../contract/run/chaos.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import type { RunInput } from '../../contract/run/run.ts';
-import { getDevServerFilePath } from '../../dev/environment.ts';
+import { findDevServer, getDevServerFilePath } from '../../dev/environment.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
@@ -29,6 +29,7 @@ import {
 } from '../../pipeline/pipeline-file.ts';
 import { invalidInput } from '../errors.ts';
 import type { CommandError } from '../errors.ts';
+import { describeServerLack, listMissingVariables } from '../setup/server-environment.ts';
 import type { ParsedYaml } from '../../config/yaml.ts';
 
 export interface RunRequestOptions {
@@ -73,7 +74,7 @@ export async function createRunRequestFromFile(options: RunRequestOptions): Prom
   const faults = options.sharesFiles
     ? await validateInputPaths({ pipeline: request.pipeline, given, resolved, baseDirectory })
     : [];
-  faults.push(...findMissingLocalExecutorSettings(request.pipeline));
+  faults.push(...findMissingLocalExecutorSettings(request.pipeline), ...(await findServerLacks(request.pipeline)));
   if (faults.length > 0) throw createInvalidPipelineError(file, source, faults);
   const addPipelineLinesToError = (error: unknown): unknown =>
     error instanceof MandateError && error.faults.length > 0
@@ -202,6 +203,21 @@ function findMissingLocalExecutorSettings(pipeline: Pipeline): Fault[] {
       return [createFault(['pipeline', ...toPipelineSegments(place), 'actions', index, 'kind'], message)];
     }),
   );
+}
+
+/** Returns problems of stages that need variables which the running Mandate of this data folder does not have. */
+async function findServerLacks(pipeline: Pipeline): Promise<Fault[]> {
+  const server = isNoServerConfigured(process.env) ? await findDevServer(readConfig(process.env)) : undefined;
+  if (server === undefined) return [];
+  return listAllStages(pipeline, 1).flatMap(({ path: place, stage }) => {
+    if (stage.kind !== 'agent') return [];
+    const settings = stage.actions.flatMap(({ kind }) => NEEDED[kind]?.setting ?? []);
+    const names = [...stage.agent.environment.filter((name) => !name.includes('{{')), ...settings];
+    const missing = listMissingVariables(server, names).join(', ');
+    if (missing === '') return [];
+    const fix = `Run "mandate dev --stop", then repeat the command in a shell that has ${missing}`;
+    return [createFault(['pipeline', ...toPipelineSegments(place)], `${describeServerLack(server, missing)} ${fix}`)];
+  });
 }
 
 /** Returns the values of `name=value` with their types in the pipeline. Paths are relative to the current folder. */
