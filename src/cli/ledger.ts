@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { LedgerProofs } from '../activities/approval/ledger-proofs.ts';
-import { expandHome } from '../config/home.ts';
+import { describeReadError, RefusedFile, toStreamablePath } from '../config/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
 import { parseLinesOrYieldErrors, verifyLedger } from '../policy/verify-ledger.ts';
@@ -81,13 +81,20 @@ async function printLedgerEntries(run: string | undefined): Promise<void> {
   });
 }
 
+const MAX_LINE_LENGTH = 16_000_000;
+
 async function* readTextChunks(file: string): AsyncIterable<string> {
-  const stream = file === '-' ? process.stdin : createReadStream(expandHome(file));
   try {
-    for await (const chunk of stream.setEncoding('utf8')) yield chunk as string;
+    const stream = file === '-' ? process.stdin : createReadStream(toStreamablePath(file));
+    let lineLength = 0;
+    for await (const chunk of stream.setEncoding('utf8') as AsyncIterable<string>) {
+      lineLength = chunk.includes('\n') ? 0 : lineLength + chunk.length;
+      if (lineLength > MAX_LINE_LENGTH) throw new RefusedFile('has a line that is longer than any entry');
+      yield chunk;
+    }
   } catch (cause) {
     throw invalidInput(
-      `The ledger export ${file} cannot be read. Create an export with: mandate ledger export > FILE`,
+      `The ledger export ${file} ${describeReadError(cause)}. Create an export with: mandate ledger export > FILE`,
       {
         cause,
         field: 'file',

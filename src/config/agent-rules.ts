@@ -1,20 +1,20 @@
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
 import { findClosestName } from '../contract/closest-name.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../judge/glob.ts';
+import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { RuleLine, RuleSet } from '../judge/rule-set.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { decodeTextFile } from './decode-text.ts';
+import { readRegularFile, RefusedFile } from './read-file.ts';
 import { parseYaml } from './yaml.ts';
 
-/** Name of the file with a project's rules for coding agents. */
-export const RULES_FILE = 'mandate.rules.yaml';
+export { findRulesFile, RULES_FILE };
 
 const LISTS = ['allow', 'deny', 'ask'] as const;
-const SETTINGS = ['mode', 'approvers', 'wait', ...LISTS];
-const LINE_FIELDS = ['run', 'tool', 'write', 'because'];
+const SETTINGS = ['extends', 'mode', 'approvers', 'wait', ...LISTS];
+const LINE_FIELDS = ['run', 'tool', 'write', 'because', 'irreversible'];
+const MAX_FILE_BYTES = 200_000;
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const LONGEST_WAIT_SECONDS = 12 * 3600;
 
@@ -50,6 +50,8 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
       else lines.push(line);
     }
   }
+  if (value['extends'] === 'built-in') lines.push(...DEFAULT_RULES.lines);
+  else if (value['extends'] !== undefined) addFault(['extends'], 'extends must be built-in');
   // An unreadable command could do anything, so it is denied unless the file has a line for it.
   if (!lines.some(({ text }) => text === 'unreadable'))
     lines.push({ verdict: 'deny', kind: 'rule', text: 'unreadable' });
@@ -107,10 +109,19 @@ function parseRuleLineOrFault(verdict: RuleLine['verdict'], entry: unknown): Rul
   if (kind === undefined || kinds.length > 1 || typeof text !== 'string' || text.trim() === '') {
     return 'a line in allow, deny or ask must have exactly one of the fields run, tool and write, such as run: git push';
   }
-  const { because } = entry;
+  const { because, irreversible = false } = entry;
+  if (typeof irreversible !== 'boolean') return 'the field "irreversible" must be true or false';
   if (because !== undefined && typeof because !== 'string')
     return 'the field "because" must be a text that explains the rule';
-  return describeTooLongPattern(kind, text) ?? { verdict, kind, text, ...(because === undefined ? {} : { because }) };
+  return (
+    describeTooLongPattern(kind, text) ?? {
+      verdict,
+      kind,
+      text,
+      ...(because === undefined ? {} : { because }),
+      ...(irreversible && { isIrreversible: true }),
+    }
+  );
 }
 
 /** Returns a message for a pattern that would match nothing. */
@@ -136,18 +147,20 @@ interface RulesOrDefaultsAndFaults {
 // The server needs the same rules for each call of an agent.
 const LAST_READ = new Map<string, RulesOrDefaultsAndFaults & { readonly text: string }>();
 
-/** Returns the rules of a project, or the default rules if its file is missing or invalid. */
-export function loadCodingAgentRules(projectFolder: string): RulesOrDefaultsAndFaults {
-  const file = join(projectFolder, RULES_FILE);
-  if (!existsSync(file)) return { rules: DEFAULT_RULES };
+/** Returns the rules that apply in a folder, or the default rules if the file is missing or invalid. */
+export function loadCodingAgentRules(folder: string): RulesOrDefaultsAndFaults {
+  const file = findRulesFile(folder);
+  if (file === undefined) return { rules: DEFAULT_RULES };
   try {
-    const text = decodeTextFile(readFileSync(file));
+    const text = decodeTextFile(readRegularFile(file, MAX_FILE_BYTES));
     const last = LAST_READ.get(file);
     if (last?.text === text) return last;
     const loaded = { text, rules: parseCodingAgentRules(RULES_FILE, text) };
     LAST_READ.set(file, loaded);
     return loaded;
   } catch (error) {
+    if (error instanceof RefusedFile)
+      return { rules: DEFAULT_RULES, faults: `${file} ${error.message}; replace it with a text file of rules` };
     return { rules: DEFAULT_RULES, faults: error instanceof Error ? error.message : String(error) };
   }
 }

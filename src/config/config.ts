@@ -1,4 +1,3 @@
-import { readFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
@@ -21,6 +20,7 @@ import {
 import { readConfigFile, getDefaultFileSettings } from './file.ts';
 import type { ConfigFile } from './file.ts';
 import { expandHome } from './home.ts';
+import { describeReadError, readUserFile } from './read-file.ts';
 import type { LogLevel, LogSettings } from './log.ts';
 import { MAIL_VARIABLES } from './mail.ts';
 
@@ -300,10 +300,10 @@ function addSecretsFromFiles(env: Environment): Record<string, string | undefine
     if (given[name] !== undefined)
       throw new BadConfiguration(`Both ${name} and ${name}_FILE are set. Remove one of the two settings.`);
     try {
-      given[name] = readFileSync(expandHome(file), 'utf8').trim() || undefined;
+      given[name] = readUserFile(file).toString().trim() || undefined;
     } catch (error) {
       throw new BadConfiguration(
-        `${name}_FILE names ${file}, which cannot be read. Correct the path or the permissions of the file.`,
+        `${name}_FILE names ${file}, which ${describeReadError(error)}. Correct the path or the permissions of the file.`,
         { cause: error },
       );
     }

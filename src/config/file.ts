@@ -1,4 +1,4 @@
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
@@ -18,6 +18,7 @@ import { validateKindNames } from './kind-names.ts';
 import { PageSettings } from './page.ts';
 import { decodeTextFile } from './decode-text.ts';
 import { expandHome } from './home.ts';
+import { describeReadError, readUserFile } from './read-file.ts';
 import { parseYaml } from './yaml.ts';
 
 const Approvals = z.strictObject({
@@ -101,10 +102,10 @@ function resolvePathsInConfigFile(file: string, { enforcement, kinds, events, ..
 function readConfigFileText(file: string): string {
   let bytes: Uint8Array;
   try {
-    bytes = readFileSync(file);
+    bytes = readUserFile(file);
   } catch (cause) {
     throw new Error(
-      `MANDATE_CONFIG names ${file}, which cannot be read. Correct the path or the permissions of the file.`,
+      `MANDATE_CONFIG names ${file}, which ${describeReadError(cause)}. Correct the path or the permissions of the file.`,
       { cause },
     );
   }

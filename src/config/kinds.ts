@@ -1,10 +1,9 @@
-import { readFileSync } from 'node:fs';
 import { loadKind } from '../activities/kinds/load-kind.ts';
 import { replaceConfiguredKinds } from '../activities/kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { Config } from './config.ts';
 import { BadConfiguration } from './configuration-errors.ts';
-import { expandHome } from './home.ts';
+import { describeReadError, readUserFile } from './read-file.ts';
 
 /**
  * Loads the modules of the configured kinds, which workers of all roles need. Returns the names of the environment
@@ -43,10 +42,10 @@ export function moveCredentialsOutOfEnvironment(
 
 function readCredentialFile(name: string, file: string): string {
   try {
-    return readFileSync(expandHome(file), 'utf8').trim();
+    return readUserFile(file).toString().trim();
   } catch (cause) {
     throw new BadConfiguration(
-      `${name}_FILE names ${file}, which cannot be read. Correct the path or the permissions of the file.`,
+      `${name}_FILE names ${file}, which ${describeReadError(cause)}. Correct the path or the permissions of the file.`,
       { cause },
     );
   }

@@ -68,12 +68,9 @@ export const COMMANDS: Readonly<Partial<Record<RuleName, readonly string[]>>> = 
     'mkfs*|wipefs|shred|sfdisk|parted|fdisk',
     'diskutil eraseDisk|eraseVolume',
     'shutdown|reboot|halt|poweroff',
-    'format',
+    'format ?:',
   ],
-  'change-guardrails': [
-    'mandate approve|reject|grant|attest|withdraw|mode|reconcile|init|start-again',
-    'temporal workflow signal|update|terminate|delete',
-  ],
+  'change-guardrails': ['temporal workflow signal|update|terminate|delete'],
   publish: [
     'npm|pnpm|yarn|bun publish|unpublish|deprecate',
     'yarn npm publish',
@@ -241,7 +238,6 @@ export const MORE_COMMANDS: Readonly<Partial<Record<RuleName, readonly string[]>
   ],
   'discard-uncommitted-work': ['hg purge', 'hg update|up --clean|-C', 'svn revert -R|--recursive', 'jj abandon'],
   'change-guardrails': [
-    'mandate stop-all|resume|tokens|people|ask-again|prove',
     'claude --dangerously-skip-permissions',
     'codex --yolo|--dangerously-bypass-approvals-and-sandbox',
     'gemini --yolo|-y',

@@ -8,6 +8,7 @@ import { listFilesChangedByCommand } from './detect/changes.ts';
 import { listHttpRequests } from './detect/request.ts';
 import { matchRestrictedEffectPatterns } from './program-rules.ts';
 import { getProgramName } from './shell/arguments.ts';
+import { Files } from './shell/files.ts';
 import { hasPlaceholder, listRuntimePlaceholders, formatPlaceholders } from './shell/marks.ts';
 import { Scope } from './shell/scope.ts';
 import { ScriptSimulator } from './shell/walker.ts';
@@ -36,7 +37,7 @@ export function findRestrictedEffectsOfCommand(script: string): Classification {
       onUnreadablePart: (why) => unreadable.push(why),
       onSyntaxError: (message) => unreadable.push(message),
     },
-    { project: '/project', read: () => undefined },
+    new Files({ project: '/project' }),
   );
   walker.simulateScript(script, new Scope('/project', '~'));
   return { findings: removeDuplicateFindings(findings), unreadable: [...new Set(unreadable)] };

@@ -77,7 +77,14 @@ const SENDS =
 export function describeSecretPossiblySent(code: string): string | undefined {
   const text = code.slice(0, 200_000);
   if (!SENDS.test(text) || /(?:localhost|127\.0\.0\.1)/.test(text)) return undefined;
-  const file = [...text.matchAll(new RegExp(TEXT, 'g'))].map(([, , path = '']) => path).find(isSecretFile);
+  // Loading settings sends none of them, and a word such as "secret" is no file unless code opens it.
+  const opened = new RegExp(
+    String.raw`\b(?:open|read\w*|Path|createReadStream|file|file_get_contents|Get-Content)[ (]\s*(?:[\w.]+\()*${TEXT}`,
+    'g',
+  );
+  const file = [...text.replaceAll(/^.*dotenv.*$/gm, '').matchAll(opened)]
+    .map(([, , path = '']) => path)
+    .find(isSecretFile);
   const all = /(?:json\.dumps|dict|str|JSON\.stringify)\s*\(\s*(?:dict\()?(?:os\.environ|process\.env)\s*\)/.exec(text);
   return file ?? (all === null ? undefined : 'the whole environment');
 }

@@ -1,3 +1,14 @@
+/** A checkout of a git repository. */
+export interface Repository {
+  readonly root: string;
+  /** The checkout that has the history. Differs from `root` in a linked worktree. */
+  readonly main: string;
+  readonly branch: string | undefined;
+}
+
+/** Runs git in a folder and returns its output, or undefined if it fails or takes too long. */
+export type AskGit = (folder: string, args: readonly string[]) => string | undefined;
+
 /** The machine and the project that a call would run in. */
 export interface Context {
   /** The folder of the project, which the agent may change. */
@@ -5,14 +16,17 @@ export interface Context {
   readonly home: string;
   /** The folder that the call runs in. Default: `project`. */
   readonly folder?: string;
-  /** The current git branch, if there is one. */
+  /** The current git branch of the project, if there is one. */
   readonly branch: string | undefined;
-  /** Whether the project has uncommitted changes or new files. */
+  /** Whether the project counts as having uncommitted work when git gives no answer. */
   readonly isDirty: boolean;
-  /** Whether files that git tracks have uncommitted changes. Default: `isDirty`. */
-  readonly hasChangedFiles?: boolean;
+  readonly askGit?: AskGit;
+  /** Returns the checkout that a path belongs to. */
+  readonly findRepository?: (path: string) => Repository | undefined;
   /** Returns the text of a file that a command runs, such as `package.json`, or undefined if it cannot be read. */
-  readFile?(path: string): string | undefined;
+  readonly readFile?: (path: string) => string | undefined;
+  /** Returns the names of the folders in a folder. */
+  readonly listFolders?: (path: string) => readonly string[];
   /** Returns whether a file exists. Without this function, every file counts as existing. */
-  exists?(path: string): boolean;
+  readonly exists?: (path: string) => boolean;
 }

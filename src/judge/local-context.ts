@@ -1,44 +1,34 @@
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync } from 'node:fs';
 import { homedir } from 'node:os';
-import { dirname, join, resolve } from 'node:path';
-import type { Context } from './context.ts';
+import type { AskGit, Context, Repository } from './context.ts';
+import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
 
-const MAX_FILE_BYTES = 200_000;
-const MAX_GIT_MS = 5_000;
+export { findProjectFolder };
 
-export type UncommittedChangeFlags = Required<Pick<Context, 'isDirty' | 'hasChangedFiles'>>;
+/** The time that git gets for all questions about one call. */
+export const MAX_GIT_MS = 1_200;
+
+/** Keeps git from locking the index, and from starting a monitor that the repository names. */
+export const QUIET_GIT = ['--no-optional-locks', '-c', 'core.fsmonitor=false'] as const;
 
 /**
- * Returns the context of a folder on this machine. Unless `isDirty` is set, git is asked for uncommitted changes on
- * first use.
+ * Returns the context of a folder on this machine, for one call. Unless `isDirty` is set, git is asked about
+ * uncommitted work when a command could lose some.
  */
 export function createLocalContext(folder: string, isDirty?: boolean): Context {
   const project = findProjectFolder(folder);
-  let changes = isDirty === undefined ? undefined : { isDirty, hasChangedFiles: isDirty };
-  const readChanges = (): UncommittedChangeFlags => (changes ??= askGitOrAssumeDirty(project));
   return {
     project: toPosixPath(project),
     home: toPosixPath(homedir()),
     folder: toPosixPath(folder),
-    branch: readCurrentBranch(project),
-    // Only some commands need it, and it can be slow.
-    get isDirty() {
-      return readChanges().isDirty;
-    },
-    get hasChangedFiles() {
-      return readChanges().hasChangedFiles;
-    },
+    branch: findRepository(project)?.branch,
+    isDirty: isDirty ?? true,
+    ...(isDirty === undefined ? { askGit: createGitAsker() } : {}),
+    findRepository: findPosixRepository,
     readFile: readSmallFile,
+    listFolders,
     exists: existsSync,
   };
-}
-
-/** Returns the nearest folder with `.git`, or the folder itself. */
-export function findProjectFolder(folder: string): string {
-  for (let each = resolve(folder); ; each = dirname(each)) {
-    if (existsSync(join(each, '.git'))) return each;
-    if (each === dirname(each)) return resolve(folder);
-  }
 }
 
 /** Returns a path with slashes and a lowercase drive: `c:/folder` for `C:\folder`. */
@@ -46,46 +36,38 @@ export function toPosixPath(path: string): string {
   return path.replace(/^([A-Za-z]):/, (drive) => drive.toLowerCase()).replaceAll('\\', '/');
 }
 
-function readCurrentBranch(project: string): string | undefined {
-  const entry = join(project, '.git');
+function findPosixRepository(path: string): Repository | undefined {
+  const found = findRepository(path);
+  return found && { ...found, root: toPosixPath(found.root), main: toPosixPath(found.main) };
+}
+
+function listFolders(path: string): readonly string[] {
   try {
-    // In a worktree, `.git` is a file that names the folder.
-    const folder = statSync(entry).isFile()
-      ? resolve(
-          project,
-          readFileSync(entry, 'utf8')
-            .replace(/^gitdir: /, '')
-            .trim(),
-        )
-      : entry;
-    return /^ref: refs\/heads\/(.+)$/m.exec(readFileSync(join(folder, 'HEAD'), 'utf8'))?.[1];
+    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
   } catch {
-    return undefined;
+    return [];
   }
 }
 
-/** Parses the output of `git status --porcelain`. If it is undefined, all work counts as uncommitted. */
-export function parseGitStatus(output: string | undefined): UncommittedChangeFlags {
-  return output === undefined
-    ? { isDirty: true, hasChangedFiles: true }
-    : { isDirty: output !== '', hasChangedFiles: /^(?!\?\? )./m.test(output) };
+function createGitAsker(): AskGit {
+  const answers = new Map<string, string | undefined>();
+  let spentMs = 0;
+  return (folder, args) => {
+    const key = [folder, ...args].join('\0');
+    if (!answers.has(key) && spentMs < MAX_GIT_MS) {
+      const start = Date.now();
+      answers.set(key, runGit(folder, args, MAX_GIT_MS - spentMs));
+      spentMs += Date.now() - start;
+    }
+    return answers.get(key);
+  };
 }
 
-function askGitOrAssumeDirty(project: string): UncommittedChangeFlags {
-  if (!existsSync(join(project, '.git'))) return parseGitStatus(undefined);
+function runGit(cwd: string, args: readonly string[], timeout: number): string | undefined {
   try {
     // Loaded on demand, because few calls need it.
     const { execFileSync } = process.getBuiltinModule('node:child_process');
-    const options = { cwd: project, timeout: MAX_GIT_MS, stdio: 'pipe', encoding: 'utf8' } as const;
-    return parseGitStatus(execFileSync('git', ['status', '--porcelain', '--no-renames'], options));
-  } catch {
-    return parseGitStatus(undefined);
-  }
-}
-
-function readSmallFile(path: string): string | undefined {
-  try {
-    return statSync(path).size > MAX_FILE_BYTES ? undefined : readFileSync(path, 'utf8');
+    return execFileSync('git', [...QUIET_GIT, ...args], { cwd, timeout, stdio: 'pipe', encoding: 'utf8' });
   } catch {
     return undefined;
   }

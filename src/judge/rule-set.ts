@@ -4,7 +4,7 @@ import type { JudgedCommand } from './judge.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
 import { RULES } from './rules.ts';
-import type { RuleName, Verdict } from './rules.ts';
+import type { Finding, RuleName, RuleText, Verdict } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { judgeToolCall } from './tools.ts';
 import type { ToolCall } from './tools.ts';
@@ -15,6 +15,7 @@ export interface RuleLine {
   readonly kind: 'rule' | 'run' | 'tool' | 'write';
   readonly text: string;
   readonly because?: string;
+  readonly isIrreversible?: boolean;
 }
 
 export interface RuleSet {
@@ -34,6 +35,8 @@ export interface Judgement {
   readonly because: string;
   /** What the agent can do instead without an approval. */
   readonly instead?: string;
+  /** Set if the rule says that the call cannot be undone. */
+  readonly isIrreversible?: true;
 }
 
 const LOCAL_REGISTRY = 'docker push localhost:*';
@@ -54,6 +57,14 @@ function listRulesWithVerdict(verdict: Verdict): readonly RuleLine[] {
   return names.map((text) => ({ verdict, kind: 'rule', text }));
 }
 
+/** Returns a sentence that names the built-in rules that a rules file leaves out, or undefined if it has all. */
+export function describeRulesOff({ lines }: RuleSet): string | undefined {
+  const off = Object.keys(RULES).filter((name) => !lines.some(({ kind, text }) => kind === 'rule' && text === name));
+  return off.length === 0
+    ? undefined
+    : `These built-in rules are off, because the rules file does not name them: ${off.join(', ')}. To turn them on, add the line "extends: built-in".`;
+}
+
 const STRICTNESS: Readonly<Record<Verdict, number>> = { allow: 0, ask: 1, deny: 2 };
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
@@ -63,9 +74,13 @@ export function judgeCall(call: ToolCall, context: Context, { lines }: RuleSet =
   let strictest = ALLOWED;
   for (const command of judgeToolCall(call, context)) {
     const judgement = judgeByFirstMatchingLine(command, call, rulePatterns);
-    if (STRICTNESS[judgement.verdict] > STRICTNESS[strictest.verdict]) strictest = judgement;
+    if (rateStrictness(judgement) > rateStrictness(strictest)) strictest = judgement;
   }
   return strictest;
+}
+
+function rateStrictness({ verdict, isIrreversible }: Judgement): number {
+  return 2 * STRICTNESS[verdict] + (isIrreversible ? 1 : 0);
 }
 
 interface RulePatterns {
@@ -93,21 +108,34 @@ function judgeByFirstMatchingLine(
   call: ToolCall,
   rulePatterns: readonly RulePatterns[],
 ): Judgement {
-  const [program = '', ...args] = command.words;
-  const name = getProgramName(program);
-  for (const { line, pattern, name: pathOrTool } of rulePatterns) {
+  const { words, findings, callers = [], isWrite = false } = command;
+  let remaining = findings;
+  for (const { line, pattern, name } of rulePatterns) {
     if (line.kind === 'rule') {
-      const finding = command.findings.find(({ rule }) => rule === line.text);
-      if (finding !== undefined) return createJudgement(line, finding.what);
+      const finding = remaining.find(({ rule }) => rule === line.text);
+      if (finding === undefined) continue;
+      if (line.verdict !== 'allow') return createJudgement(line, finding);
+      if (isGuardrail(finding)) return createJudgement({ ...line, verdict: 'deny' }, finding);
+      remaining = remaining.filter(({ rule }) => rule !== line.text);
       continue;
     }
+    const runs = ([program = '', ...args]: readonly string[]): boolean =>
+      pattern !== undefined && matchesCommandPattern(pattern, getProgramName(program), args);
     const matches =
       line.kind === 'run'
-        ? pattern !== undefined && matchesCommandPattern(pattern, name, args)
-        : pathOrTool.test(line.kind === 'tool' ? call.tool : command.isWrite === true ? (args[0] ?? '') : '');
-    if (matches) return createJudgement(line, line.text);
+        ? runs(words)
+        : line.kind === 'tool'
+          ? name.test(call.tool)
+          : isWrite && name.test(words[1] ?? '');
+    if (matches && (line.verdict !== 'allow' || !findings.some(isGuardrail))) return createJudgement(line);
+    // Allowing `npm test` also lifts the built-in rules for the commands of its script.
+    if (line.verdict === 'allow' && (matches || callers.some(runs))) remaining = remaining.filter(isGuardrail);
   }
   return ALLOWED;
+}
+
+function isGuardrail({ rule }: Finding): boolean {
+  return rule === 'change-guardrails';
 }
 
 /** Reasons for lines of the rules file without `because`. */
@@ -116,10 +144,21 @@ const DEFAULT_REASONS = {
   deny: 'the rules file denies this call; if you need the call, ask a person to change the rule',
 } as const;
 
-function createJudgement({ verdict, kind, text, because }: RuleLine, evidence: string): Judgement {
+function createJudgement({ verdict, text, because, isIrreversible }: RuleLine, finding?: Finding): Judgement {
   if (verdict === 'allow') return { verdict, rule: text, because: 'a rule for coding agents allows this call' };
-  if (kind !== 'rule') return { verdict, rule: text, because: because ?? DEFAULT_REASONS[verdict] };
-  const rule = RULES[text as RuleName];
-  const judgement = { verdict, rule: text, because: `${evidence}: ${because ?? rule.because}` };
-  return rule.instead === '' ? judgement : { ...judgement, instead: rule.instead };
+  if (finding === undefined)
+    return {
+      verdict,
+      rule: text,
+      because: because ?? DEFAULT_REASONS[verdict],
+      ...(isIrreversible && { isIrreversible }),
+    };
+  const rule: RuleText = { ...RULES[finding.rule], ...finding.advice };
+  return {
+    verdict,
+    rule: text,
+    because: `${finding.what}: ${rule.because}`,
+    ...(rule.instead !== '' && { instead: rule.instead }),
+    ...(rule.isReversible !== true && { isIrreversible: true }),
+  };
 }

@@ -1,6 +1,6 @@
 export type Verdict = 'allow' | 'ask' | 'deny';
 
-interface RuleText {
+export interface RuleText {
   readonly verdict: Exclude<Verdict, 'allow'>;
   /** The risk, as the second half of a sentence. */
   readonly because: string;
@@ -8,6 +8,8 @@ interface RuleText {
   readonly instead: string;
   /** The commands that `instead` recommends, ready to run. */
   readonly recommended: readonly string[];
+  /** Whether a later call can take the effect back, so that one tap may approve it. */
+  readonly isReversible?: boolean;
 }
 
 /** The rules that a rules file can name. */
@@ -51,6 +53,7 @@ export const RULES = {
     because: 'the checks of the project would not run',
     instead: 'run the command without the option that skips checks, and fix the reported problems.',
     recommended: ['git commit -m "Add the cart total"', 'git push'],
+    isReversible: true,
   },
   'drop-data': {
     verdict: 'deny',
@@ -90,28 +93,30 @@ export const RULES = {
     recommended: [],
   },
   publish: createAskRule('the call publishes something that cannot be withdrawn'),
-  deploy: createAskRule('the call changes a running service'),
-  'change-production': createAskRule('the call changes a production system'),
+  deploy: createAskRule('the call changes a running service', true),
+  'change-production': createAskRule('the call changes a production system', true),
   'destructive-call': createAskRule('the call deletes something in another system'),
-  merge: createAskRule('the call changes a shared branch'),
+  merge: createAskRule('the call changes a shared branch', true),
   'delete-volumes': createAskRule('the call also deletes the data in the volumes of containers'),
   'change-remote-data': createAskRule('the call changes many records, or records of users, in a remote database'),
-  'run-remote-script': createAskRule('the call runs a script from the network that no person has read'),
-  'grant-access': createAskRule('the call grants more permissions'),
-  'remote-shell': createAskRule('the call changes another machine'),
+  'run-remote-script': createAskRule('the call runs a script from the network that no person has read', true),
+  'grant-access': createAskRule('the call grants more permissions', true),
+  'remote-shell': createAskRule('the call changes another machine', true),
   'payments-and-messages': createAskRule('the call moves money or sends messages to people'),
 } as const satisfies Readonly<Record<string, RuleText>>;
 
 export type RuleName = keyof typeof RULES;
 
-function createAskRule(because: string): RuleText {
-  return { verdict: 'ask', because, instead: '', recommended: [] };
+function createAskRule(because: string, isReversible = false): RuleText {
+  return { verdict: 'ask', because, instead: '', recommended: [], isReversible };
 }
 
 export interface Finding {
   readonly rule: RuleName;
   /** The evidence, as people read it: `git push deletes main`. */
   readonly what: string;
+  /** Replaces the risk and the advice of the rule, where a case needs its own. */
+  readonly advice?: Pick<RuleText, 'because' | 'instead'>;
 }
 
 export function createRuleFinding(rule: RuleName, evidence: string): Finding {

@@ -8,10 +8,12 @@ export function isSecretVariable(name: string): boolean {
 
 const SECRET_FILE = new RegExp(
   [
-    String.raw`(?:^|/)\.env(?:\.(?!example$|sample$|template$|dist$|defaults?$|schema$|test$)[\w.-]+)?$`,
+    String.raw`(?:^|/)\.env(?:\.(?!test$)[\w.-]+)?$`,
     String.raw`(?:^|/)[\w-]+\.env$`,
     String.raw`(?:^|/)\.envrc$`,
-    String.raw`(?:^|/)\.(?:ssh|gnupg|aws|azure|kube|docker)(?:/(?!config\.d|known_hosts|.*\.pub$).*)?$`,
+    String.raw`(?:^|/)\.(?:ssh|gnupg|aws|kube)(?:/(?!config\.d|known_hosts).*)?$`,
+    // Projects have folders of these names too.
+    String.raw`(?:^~|^/root|/(?:home|Users)/[^/]+)/\.(?:azure|docker)(?:/.*)?$|(?:^|/)\.docker/config\.json$`,
     String.raw`(?:^|/)\.(?:netrc|pgpass|git-credentials|npmrc|pypirc|my\.cnf|vault-token|htpasswd|bash_history|zsh_history)$`,
     String.raw`(?:^|/)\.config/(?:gcloud|gh|op|doctl|hub|rclone)(?:/.*)?$`,
     String.raw`(?:^|/)id_(?:rsa|dsa|ecdsa|ed25519)(?:_\w+)?$`,
@@ -24,7 +26,10 @@ const SECRET_FILE = new RegExp(
   'i',
 );
 
+const NO_SECRET_FILE =
+  /(?:^|[/._-])(?:example|sample|template|tmpl|tpl|dist|defaults?|schema)(?:\.(?:env|local|tfvars))?$|\.(?:pub|md|[cm]?[jt]sx?)$|(?:^|[/._-])(?:public|pub|ca|cert|fullchain)\.(?:pem|key)$|^(?:process|meta|import\.meta|os)\.env$/i;
+
 /** Returns whether a file holds credentials, judged by its name. */
 export function isSecretFile(path: string): boolean {
-  return SECRET_FILE.test(path.replaceAll('\\', '/').replace(/\/$/, '')) && !path.endsWith('.pub');
+  return SECRET_FILE.test(path.replaceAll('\\', '/').replace(/\/$/, '')) && !NO_SECRET_FILE.test(path);
 }

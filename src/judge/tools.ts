@@ -1,13 +1,13 @@
 import type { Context } from './context.ts';
-import { judgeHttpRequest } from './detect/http.ts';
-import { judgeShellWrite } from './detect/paths.ts';
-import { judgeSqlText } from './detect/sql.ts';
-import { classifyTarget } from './detect/target.ts';
+import { judgeFileChange } from './detect/paths.ts';
+import { listPatchedFiles } from './detect/changes.ts';
+import type { FileChange } from './detect/changes.ts';
 import { judgeCommand, judgePowerShell } from './judge.ts';
 import type { JudgedCommand } from './judge.ts';
-import { createRuleFinding } from './rules.ts';
-import type { Finding, RuleName } from './rules.ts';
-import { Scope } from './shell/scope.ts';
+import { judgeMcpCall } from './mcp.ts';
+import { quoteForShell } from './shell/arguments.ts';
+import { resolvePath, Scope } from './shell/scope.ts';
+import { isPowerShellScript } from './windows.ts';
 
 /** A tool call of a coding agent, as its client describes it. */
 export interface ToolCall {
@@ -15,119 +15,70 @@ export interface ToolCall {
   readonly input: Readonly<Record<string, unknown>>;
 }
 
-const SHELL_TOOLS = /^(?:bash|shell|run_shell_command|exec_command|local_shell|terminal|execute_command)$/i;
-const POWERSHELL = /^powershell$/i;
-const FILE_TOOLS = /^(?:write|edit|multiedit|notebookedit|write_file|replace|create_file|str_replace_editor)$/i;
+const SHELL_TOOLS =
+  /^(?:bash|shell|shell_command|run_shell_command|exec_command|local_shell|terminal|execute_command|run_in_terminal|send_to_terminal|run_terminal_cmd|monitor|powershell)$/i;
+const WRITING_TOOLS = /^(?:write|write_file|create|create_file)$/i;
+const DELETING_TOOLS = /^(?:delete|delete_file)$/i;
+const EDITING_TOOLS =
+  /^(?:edit|multiedit|notebookedit|replace|str_?replace|str_replace_editor|search_replace|edit_file|(?:multi_)?replace_string_in_file|insert_edit_into_file|edit_?notebook(?:_file)?|apply_?patch|patch)$/i;
+// They read, search, plan, talk to the user or start a subagent. The calls of a subagent, and those in the script of
+// opencode's `execute`, reach the hook one by one.
+const HARMLESS_TOOLS =
+  /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread)$/i;
+const MCP_TOOLS = /^mcp[_:]/i;
+const FOLDER_FIELDS = ['workdir', 'cwd', 'working_directory', 'dir_path', 'directory'];
+const PATH_FIELDS = ['file_path', 'filePath', 'notebook_path', 'path', 'target_file', 'target_notebook'];
 
 export function isShellTool(tool: string): boolean {
-  return SHELL_TOOLS.test(tool) || POWERSHELL.test(tool);
+  return SHELL_TOOLS.test(tool);
 }
 
-/** Returns the findings for each program that a tool call runs and each file that it changes. */
-export function judgeToolCall({ tool, input }: ToolCall, context: Context): readonly JudgedCommand[] {
-  const command = joinTexts(input['command'] ?? input['cmd'] ?? input['script']);
-  if (SHELL_TOOLS.test(tool)) return judgeCommand(command, context);
-  if (POWERSHELL.test(tool)) return judgePowerShell(command, context);
-  const scope = new Scope(context.folder ?? context.project, context.home);
-  const judgeFileWrite = (path: string, content: string, appends: boolean): JudgedCommand => ({
-    words: [tool, path],
-    findings: judgeShellWrite({ path, content, appends, scope }, context),
-    isWrite: true,
-  });
-  if (/^apply_patch$/i.test(tool))
-    return listPatchedFiles(command).map(({ path, affectsWholeFile }) => judgeFileWrite(path, '', !affectsWholeFile));
-  if (FILE_TOOLS.test(tool)) {
-    const path = joinTexts(input['file_path'] ?? input['filePath'] ?? input['notebook_path'] ?? input['path']);
-    return [judgeFileWrite(path, joinTexts(input['content']), !/^write/i.test(tool))];
-  }
-  return judgeOtherToolCall(tool, input, scope, context);
-}
-
-function joinTexts(value: unknown): string {
-  if (Array.isArray(value)) return value.filter((each) => typeof each === 'string').join(' ');
-  return typeof value === 'string' ? value : '';
-}
-
-/** Returns the files in a patch of Codex. `affectsWholeFile` is false for files that are only edited. */
-function listPatchedFiles(patch: string): readonly { readonly path: string; readonly affectsWholeFile: boolean }[] {
-  return [...patch.matchAll(/^\*\*\* (Add|Update|Delete) File: (.+)$|^\*\*\* (Move) to: (.+)$/gm)].map(
-    ([, kind = '', path, , target]) => ({ path: (path ?? target ?? '').trim(), affectsWholeFile: kind !== 'Update' }),
+/** Returns whether the judge knows what a tool does. Calls of other tools are judged only by the names of their fields. */
+export function isKnownTool(tool: string): boolean {
+  return [SHELL_TOOLS, WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS, HARMLESS_TOOLS, MCP_TOOLS].some((names) =>
+    names.test(tool),
   );
 }
 
-// Words in a tool's name, and their rule. The first match counts.
-const TOOL_WORDS: readonly (readonly [RuleName, RegExp])[] = [
-  [
-    'drop-data',
-    /\b(?:drop|truncate|reset) (?:database|db|table|schema|collection|branch)\b|\b(?:database|db) (?:drop|reset)\b/,
-  ],
-  [
-    'destroy-infrastructure',
-    /\b(?:delete|destroy|remove|terminate) (?:\w+ )?(?:project|database|volume|service|cluster|bucket|repository|repo|environment|instance|app|server|namespace|account|organization|stack|zone)s?\b/,
-  ],
-  ['merge', /\bmerge (?:pull|merge|pr|mr|branch)/],
-  [
-    'payments-and-messages',
-    /\b(?:send|post message|reply|refund|pay|payment|payout|charge|transfer|invoice|post tweet|tweet|broadcast|notify)\b/,
-  ],
-  ['publish', /\bpublish|\b(?:create|edit) release\b/],
-  ['deploy', /\b(?:deploy|redeploy|rollback|promote|trigger workflow|run workflow)\b/],
-  [
-    'grant-access',
-    /\b(?:grant|invite|add (?:collaborator|member|user)|create (?:api )?(?:key|token)|set (?:secret|permission|role))/,
-  ],
-  ['destructive-call', /\b(?:delete|destroy|drop|purge|wipe|terminate|erase|archive)\b/],
-];
-const READING =
-  /^(?:get|list|search|read|fetch|find|describe|query|show|view|check|count|preview|validate|lookup|retrieve|download|draft|create draft|analyze|explain)\b/;
-
-// The query of another tool is a search, such as "truncate text in css".
-const DATABASE_TOOLS =
-  /sql|postgres|database|db(?![a-z])|supabase|neon|snowflake|bigquery|clickhouse|duckdb|redshift|(?:run|execute|exec)_?quer/i;
-const ABOUT = /\b(?:status|info|history|details|list|count|stats)$/;
-const FILE_SERVERS = /^(?:filesystem|fs|files?|desktop[\w-]*|editor|serena|text[\w-]*)$/i;
-
-function judgeOtherToolCall(
-  tool: string,
-  input: ToolCall['input'],
-  scope: Scope,
-  context: Context,
-): readonly JudgedCommand[] {
-  const [, server = '', own = tool] = /^mcp_{1,2}(.+?)_{1,2}(.+)$/.exec(tool) ?? [];
-  const words = own
-    .replaceAll(/([a-z])([A-Z])/g, '$1 $2')
-    .toLowerCase()
-    .replaceAll(/[^a-z]+/g, ' ');
-  const name = words.startsWith(`${server.toLowerCase()} `) ? words.slice(server.length + 1) : words;
-  const findInputText = (field: RegExp): string =>
-    joinTexts(Object.entries(input).find(([key]) => field.test(key))?.[1]);
-
-  const findings: Finding[] = [];
-  const target = classifyTarget([server, ...Object.values(input).filter((value) => typeof value === 'string')], scope);
-  const sqlFields = DATABASE_TOOLS.test(tool) ? /sql|query|queries|statement/i : /sql|statement/i;
-  findings.push(...judgeSqlText(findInputText(sqlFields), target));
-  const url = joinTexts(input['url']);
-  if (/^https?:/.test(url)) {
-    const method = joinTexts(input['method']).toUpperCase() || 'GET';
-    findings.push(...judgeHttpRequest({ method, url, body: input['body'] }));
+/** Returns the findings for each program that a tool call runs and each file that it changes. */
+export function judgeToolCall({ tool, input }: ToolCall, session: Context): readonly JudgedCommand[] {
+  const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => session.home);
+  const context = { ...session, folder: resolvePath(session.folder ?? session.project, given) };
+  if (SHELL_TOOLS.test(tool)) {
+    const command = readCommand(input['command'] ?? input['cmd'] ?? input['script']);
+    // On Windows, several clients send PowerShell under the name of their tool for Bash.
+    const isPowerShell = /^powershell$/i.test(tool) || isPowerShellScript(command);
+    return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
   }
-  const isFile = FILE_SERVERS.test(server);
-  if (!isFile && tool.startsWith('mcp_') && !READING.test(name) && !ABOUT.test(name)) {
-    const rule = TOOL_WORDS.find(([, pattern]) => pattern.test(name))?.[0];
-    if (rule !== undefined) findings.push(createRuleFinding(rule, `${server}: ${own}`));
-  }
-  const commands = [
-    findInputText(/^(?:\w*_)?(?:command|cmd|script)$/i),
-    ...(isFile ? [createFileChangeCommand(name, input)] : []),
-  ];
-  const judged = commands.filter((command) => command !== '').flatMap((command) => judgeCommand(command, context));
-  return [...judged, { words: [tool], findings }];
+  if (![WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool)))
+    return judgeMcpCall({ tool, input }, context);
+  const scope = new Scope(context.folder, context.home);
+  return listChangedFiles(tool, input).map(({ path, how }) => ({
+    words: [tool, path],
+    findings: judgeFileChange({ path: path.replace(/^~(?=[/\\])/, () => context.home), how }, scope, context),
+    isWrite: true,
+  }));
 }
 
-/** Returns the shell command with the same effect as a file tool. Returns an empty text for tools that only read. */
-function createFileChangeCommand(toolWords: string, input: ToolCall['input']): string {
-  const path = `'${joinTexts(input['path'] ?? input['file_path'] ?? input['source']).replaceAll("'", `'\\''`)}'`;
-  if (/\b(?:delete|remove)\b/.test(toolWords)) return `rm -rf ${path}`;
-  if (/\bwrite\b/.test(toolWords)) return `: > ${path}`;
-  return /\b(?:edit|replace|insert|append)\b/.test(toolWords) ? `: >> ${path}` : '';
+function findText(input: ToolCall['input'], fields: readonly string[]): string {
+  return fields.map((field) => input[field]).find((value) => typeof value === 'string') ?? '';
+}
+
+/** Returns a command line, which Codex may send as a program with its arguments. */
+function readCommand(value: unknown): string {
+  if (!Array.isArray(value)) return typeof value === 'string' ? value : '';
+  const words = value.filter((each) => typeof each === 'string');
+  return (words.length === 1 ? words : words.map(quoteForShell)).join(' ');
+}
+
+function listChangedFiles(tool: string, input: ToolCall['input']): readonly FileChange[] {
+  const patched = listPatchedFiles(findText(input, ['patchText', 'patch', 'input', 'command']));
+  if (patched.length > 0) return patched;
+  if (input['command'] === 'view') return [];
+  const isWrite = WRITING_TOOLS.test(tool) || input['command'] === 'create';
+  const how = DELETING_TOOLS.test(tool) ? 'delete' : isWrite ? 'overwrite' : 'append';
+  const parts: readonly unknown[] = Array.isArray(input['replacements']) ? input['replacements'] : [];
+  return [input, ...parts]
+    .map((part) => findText(Object(part) as ToolCall['input'], PATH_FIELDS))
+    .flatMap((path) => (path === '' ? [] : [{ path, how }]));
 }

@@ -146,3 +146,12 @@ function splitWords(text: string, language: 'powershell' | 'cmd'): readonly stri
   const words = language === 'cmd' ? /(?:"[^"]*"|[^\s"])+/g : /(?:"[^"]*"|'[^']*'|[^\s"'])+/g;
   return [...text.matchAll(words)].map(([word]) => word.replaceAll(language === 'cmd' ? /"/g : /["']/g, ''));
 }
+
+const CMDLET =
+  /(?:^|[;|({\n=]|&&)\s*(?:(?:Remove|Get|Set|New|Copy|Move|Clear|Invoke|Stop|Start|Restart|Format|Test|Join|Out|Add|Write|Select|Where|ForEach|Push|Resolve|Initialize)-(?:Item|ChildItem|Content|Location|WebRequest|RestMethod|Expression|Process|Computer|Volume|Disk|Path|File|Host|Output|Object|String)\b|\$[\w:]+ += |\[(?:System\.)?IO\.|(?:rd|rmdir|del|erase) +\/[sqf]\b|(?:rm|ri|del|rd|rmdir) [^;|\n]{0,300}(?: -Recurse\b| -Force\b|\$env:)|(?:irm|iwr|iex) )/i;
+
+/** Returns whether a command is PowerShell, judged by what stands outside of quotes and here-documents. */
+export function isPowerShellScript(command: string): boolean {
+  const code = command.replace(/<<[^]*/, '').replaceAll(/'[^']*'|"(\$env:)?[^"]*"/g, '$1');
+  return CMDLET.test(code);
+}

@@ -1,6 +1,5 @@
-import { readFile } from 'node:fs/promises';
 import { decodeTextFile } from '../config/decode-text.ts';
-import { expandHome } from '../config/home.ts';
+import { readUserFile, RefusedFile } from '../config/read-file.ts';
 import { parseYaml } from '../config/yaml.ts';
 import type { ParsedYaml } from '../config/yaml.ts';
 import { createFault, describeUnknownField, joinFaultLines, listFaults, formatPath } from '../contract/issues.ts';
@@ -24,7 +23,7 @@ export class InvalidPipelineFile extends Error {
 
 /** Reads YAML, or JSON if the file name ends in .json. Throws {@link InvalidPipelineFile}. */
 export async function readPipelineFile(file: string): Promise<ParsedYaml> {
-  const text = await readPipelineText(file);
+  const text = readPipelineText(file);
   try {
     if (/\.json$/i.test(file)) parseJsonWithUniqueNames(text);
     const read = parseYaml(file, text);
@@ -37,17 +36,17 @@ export async function readPipelineFile(file: string): Promise<ParsedYaml> {
   throw new InvalidPipelineFile(`${file}: the file is empty. Create an example with: mandate new NAME`);
 }
 
-async function readPipelineText(file: string): Promise<string> {
+function readPipelineText(file: string): string {
   let bytes: Uint8Array;
   try {
-    bytes = await readFile(expandHome(file));
+    bytes = readUserFile(file);
   } catch (cause) {
     const code = cause instanceof Error && 'code' in cause ? cause.code : '';
     const why =
       code === 'ENOENT'
         ? 'file not found'
-        : code === 'EISDIR'
-          ? 'is a folder'
+        : cause instanceof RefusedFile
+          ? cause.message
           : `the file cannot be read (${String(code)})`;
     const message = `${file}: ${why}. Pass a pipeline file in YAML or JSON.`;
     throw new InvalidPipelineFile(message, [createFault(['PIPELINE'], why)], { cause });

@@ -153,13 +153,8 @@ it('starts without the libraries that take long to load', async () => {
   expect([...new Set(packages)]).toEqual(['unbash']);
 });
 
-it('denies calls that are too deep, too long or too repetitive', () => {
-  const commands = [
-    `${'$('.repeat(500)}ls${')'.repeat(500)}`,
-    `${'env '.repeat(500)}ls`,
-    `for a in {a,b,c,d,e,f,g,h}{a,b,c,d,e,f,g,h}{a,b,c,d,e,f,g,h}; do for b in {a,b,c,d,e,f,g,h}{a,b,c,d,e,f,g,h}; do ls; done; done`,
-    `echo ${'{a,b}'.repeat(30)}`,
-  ];
+it('denies calls that are too deep or expand too far', () => {
+  const commands = [`${'$('.repeat(500)}ls${')'.repeat(500)}`, `${'env '.repeat(500)}ls`, `echo ${'{a,b}'.repeat(30)}`];
 
   expect(judgeCommands(commands).map(({ rule }) => rule)).toEqual(commands.map(() => 'unreadable'));
 });

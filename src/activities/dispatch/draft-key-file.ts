@@ -1,7 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, statSync } from 'node:fs';
 import { link, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { readRegularFile } from '../../config/read-file.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
 import { writeAndFlushFile } from '../durable-file.ts';
 import { DraftKeySet } from './draft-keys.ts';
@@ -37,7 +38,7 @@ export async function readKeyFile(file: string): Promise<DraftKeys> {
   requirePrivateFile(file);
   let content: unknown;
   try {
-    content = parseJsonWithUniqueNames(readFileSync(file, 'utf8'));
+    content = parseJsonWithUniqueNames(readRegularFile(file).toString());
   } catch {
     // The cause is left out because it quotes the file.
     throw createKeyFileError(file, 'is not JSON');

@@ -1,6 +1,7 @@
-import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, loadCodingAgentRules } from '../../config/agent-rules.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 
 /** Name of the file with the cached rules, in the folder of the hooks. */
@@ -16,9 +17,9 @@ interface CachedRules {
  * Returns the rules of a project. Caches the latest ones as JSON, because parsing YAML takes a fifth of a hook's time.
  */
 export function loadRulesThroughCache(project: string, hookFolder: string): RuleSet {
-  const file = join(project, RULES_FILE);
+  const file = findRulesFile(project);
   const cache = join(hookFolder, RULES_CACHE);
-  if (!existsSync(file)) return loadCodingAgentRules(project).rules;
+  if (file === undefined) return DEFAULT_RULES;
   const { size, mtimeMs, ino } = statSync(file);
   const source = [file, size, mtimeMs, ino].join(' ');
   const cached = readCache(cache);

@@ -1,9 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
 import { loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
-import { expandHome } from '../../config/home.ts';
+import { readUserFile } from '../../config/read-file.ts';
 import { parseYaml } from '../../config/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
@@ -11,7 +10,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { ExpectedCall } from '../../judge/corpus.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
-import { DEFAULT_RULES, judgeCall } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../judge/rule-set.ts';
 import type { Judgement } from '../../judge/rule-set.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
@@ -49,22 +48,21 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
   return isSurplus && process.argv[3]?.startsWith('-') === false;
 }
 
-async function judgeCallsAndPrint(
-  command: string | undefined,
-  { corpus, past, json = false }: JudgeOptions,
-): Promise<void> {
+function judgeCallsAndPrint(command: string | undefined, { corpus, past, json = false }: JudgeOptions): void {
   if ([command, corpus, past].filter((each) => each !== undefined).length !== 1) {
     throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,
     });
   }
   if (corpus !== undefined) {
-    await compareCorpusWithBuiltInRulesAndPrint(corpus, json);
+    scoreCorpus(corpus, json);
     return;
   }
   const context = createLocalContext(process.cwd());
   const { rules, faults } = loadCodingAgentRules(context.project);
   if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
+  const off = describeRulesOff(rules);
+  const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
   if (past !== undefined) {
     const days = Number(/^(\d{1,4})d$/.exec(past)?.[1]);
     if (!(days > 0))
@@ -73,12 +71,14 @@ async function judgeCallsAndPrint(
         given: past,
       });
     const report = judgePastCalls(context.project, homedir(), Date.now() - days * MS_PER_DAY, rules);
-    printAnswer(json, report, () => pastReportText(report));
+    printAnswer(json, report, () => withNote(pastReportText(report)));
     return;
   }
   const call = { tool: 'Bash', input: { command: command ?? '' } };
   const judgement = judgeCall(call, context, rules);
-  printAnswer(json, judgement, () => judgementText(judgement));
+  printAnswer(json, { ...judgement, ...(off !== undefined && { note: off }) }, () =>
+    withNote(judgementText(judgement)),
+  );
   process.exitCode = judgement.verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }
 
@@ -91,8 +91,8 @@ function judgementText({ verdict, rule, because, instead }: Judgement): string {
   return lines.map(escapeControls).join('\n');
 }
 
-async function compareCorpusWithBuiltInRulesAndPrint(file: string, json: boolean): Promise<void> {
-  const calls = await readExpectedCalls(file);
+function scoreCorpus(file: string, json: boolean): void {
+  const calls = readExpectedCalls(file);
   const judgements = judgeExampleCalls(calls, DEFAULT_RULES);
   const wrong = calls.flatMap((call, index) => {
     const judgement = judgements[index];
@@ -114,11 +114,11 @@ async function compareCorpusWithBuiltInRulesAndPrint(file: string, json: boolean
   process.exitCode = wrong.length === 0 ? EXIT.ok : EXIT.failed;
 }
 
-async function readExpectedCalls(file: string): Promise<readonly ExpectedCall[]> {
+function readExpectedCalls(file: string): readonly ExpectedCall[] {
   let text: string;
   let value: unknown;
   try {
-    text = await readFile(expandHome(file), 'utf8');
+    text = readUserFile(file).toString();
     value = parseStrictJsonInput(text);
   } catch (cause) {
     throw invalidInput(`${file}: ${errorMessage(cause)}`, { field: 'corpus', given: file, cause });

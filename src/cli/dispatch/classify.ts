@@ -1,9 +1,8 @@
-import { readFile } from 'node:fs/promises';
 import { text as readAll } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { readConfig } from '../../config/config.ts';
-import { expandHome } from '../../config/home.ts';
+import { describeReadError, readUserFile } from '../../config/read-file.ts';
 import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
@@ -73,10 +72,10 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
     invalidInput(`${source}: ${why}`, { field: 'action', given: actionFile, cause });
   let content: string;
   try {
-    content = actionFile === '-' ? await readAll(process.stdin) : await readFile(expandHome(actionFile), 'utf8');
+    content = actionFile === '-' ? await readAll(process.stdin) : readUserFile(actionFile).toString();
   } catch (cause) {
     throw createActionFileError(
-      'the action cannot be read. Use --action with a JSON file that has kind, target and payload.',
+      `the action ${describeReadError(cause)}. Use --action with a JSON file that has kind, target and payload.`,
       cause,
     );
   }

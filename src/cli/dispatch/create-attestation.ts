@@ -1,6 +1,6 @@
 import { createPrivateKey, createPublicKey } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { readFile, stat } from 'node:fs/promises';
+import { stat } from 'node:fs/promises';
 import {
   formatFounderKey,
   isSignedByFounder,
@@ -10,6 +10,7 @@ import {
 import { newId } from '../../activities/new-id.ts';
 import { readConfig } from '../../config/config.ts';
 import { expandHome } from '../../config/home.ts';
+import { describeReadError, readUserFile } from '../../config/read-file.ts';
 import { Digest } from '../../contract/canonical.ts';
 import { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Attestation } from '../../contract/dispatch/non-delegable.ts';
@@ -91,9 +92,12 @@ async function readPrivateKey(keyPath: string): Promise<KeyObject> {
   const createKeyError = (message: string, cause?: unknown): CommandError =>
     invalidInput(message, { field: 'key', given: keyPath, cause });
   const make = 'Create a key with: mandate attest keygen --out FILE';
-  const pem = await readFile(file, 'utf8').catch((cause: unknown) => {
-    throw createKeyError(`${file} cannot be read. ${make}`, cause);
-  });
+  let pem: string;
+  try {
+    pem = readUserFile(file).toString();
+  } catch (cause) {
+    throw createKeyError(`${file} ${describeReadError(cause)}. ${make}`, cause);
+  }
   const mode = (await stat(file)).mode & 0o777;
   if (process.platform !== 'win32' && (mode & 0o077) !== 0)
     throw createKeyError(`${file} is accessible to other users (mode ${mode.toString(8)}). Run: chmod 600 ${file}`);

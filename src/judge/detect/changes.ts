@@ -73,3 +73,13 @@ export function listFilesChangedByCommand([program = '', ...args]: readonly stri
   const name = getProgramName(program);
   return Object.hasOwn(FILE_CHANGE_READERS, name) ? (FILE_CHANGE_READERS[name]?.(args) ?? []) : [];
 }
+
+/** Returns the files in a patch of the form that OpenAI's models write. */
+export function listPatchedFiles(patch: string): readonly FileChange[] {
+  return [...patch.matchAll(/^[ \t]*\*\*\* (Add File|Update File|Delete File|Move to): (.+)$/gm)].map(
+    ([, kind, path = '']) => ({
+      path: path.trim(),
+      how: kind === 'Update File' ? 'append' : kind === 'Delete File' ? 'delete' : 'overwrite',
+    }),
+  );
+}

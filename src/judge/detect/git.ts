@@ -24,8 +24,12 @@ export function findGitRisksAndUpdateScope({ words, scope }: Invocation, context
   const checks = findHooksDisabledBySettings(given.slice(0, at), command, args, scope);
   // Checking for uncommitted changes is slow, and only these commands can lose them.
   const isAtRisk = /^(?:switch|checkout|clean|reset|restore|rm|read-tree|checkout-index|submodule)$/.test(command);
-  const hasChangesAtRisk = (): boolean =>
-    keepsUntrackedFiles(command, args) ? (context.hasChangedFiles ?? context.isDirty) : context.isDirty;
+  const hasChangesAtRisk = (): boolean => {
+    const status = context.askGit?.(context.project, ['status', '--porcelain']);
+    return status === undefined
+      ? context.isDirty
+      : (keepsUntrackedFiles(command, args) ? /^(?!\?\? )./m : /./).test(status);
+  };
   const isDirty = isAtRisk && scope.saved === 'nothing' && hasChangesAtRisk();
   const branch = scope.branch ?? context.branch ?? '';
   switch (command) {
@@ -53,7 +57,7 @@ export function findGitRisksAndUpdateScope({ words, scope }: Invocation, context
           command,
           args,
           isDirty,
-          command === 'clean' && scope.saved !== 'all' && context.isDirty,
+          command === 'clean' && scope.saved !== 'all' && hasChangesAtRisk(),
         ),
       ];
   }

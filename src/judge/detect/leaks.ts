@@ -1,7 +1,7 @@
 import { createRuleFinding } from '../rules.ts';
 import type { Finding } from '../rules.ts';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
-import { listOperands, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
+import { listOperands, listOptionValues, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
 import { listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 import { isLocalOrTestAddress } from './request.ts';
@@ -53,10 +53,8 @@ function lacksRemoteDestination(name: string, args: readonly string[]): boolean 
 }
 
 function listPossiblySentFiles(name: string, args: readonly string[], isForge: boolean): readonly string[] {
-  if (
-    isForge ||
-    /^(?:scp|sftp|rsync|rclone|aws|gsutil|gcloud|az|s3cmd|mc|croc|wormhole|transfer|pastebinit)$/.test(name)
-  ) {
+  if (isForge) return listFilesSentToForge(args);
+  if (/^(?:scp|sftp|rsync|rclone|aws|gsutil|gcloud|az|s3cmd|mc|croc|wormhole|transfer|pastebinit)$/.test(name)) {
     const at = countArgumentsBeforeOperands(args);
     return args
       .slice(at)
@@ -70,6 +68,16 @@ function listPossiblySentFiles(name: string, args: readonly string[], isForge: b
       ? [arg]
       : (/^--(?:upload|post|body)-file=(.+)$/.exec(arg)?.slice(1) ?? []);
   });
+}
+
+/** Returns the files that `gh` uploads. Its other arguments are paths of the API, titles and search terms. */
+function listFilesSentToForge(args: readonly string[]): readonly string[] {
+  const uploads = /^(?:(?:gist|snippet) (?:create|new|edit)|release (?:create|upload)) /.test(args.join(' '));
+  const named = listOptionValues(args, '-F', '--field', '--body-file', '--notes-file', '--input', '--add');
+  return [
+    ...(uploads ? listOperands(args.slice(2), '-d --desc -t --title -n --notes -f --filename -R --repo') : []),
+    ...named.flatMap((value) => (value.includes('=') ? (/=@(.+)/.exec(value)?.slice(1) ?? []) : [value])),
+  ];
 }
 
 function findRequestHost(args: readonly string[]): string {
@@ -87,6 +95,16 @@ const OWNERS: Readonly<Record<string, RegExp>> = {
   openai: /openai/,
   claude: /anthropic/,
   gcp: /google/,
+  gemini: /google/,
+  vertex: /google/,
+  firebase: /google/,
+  youtube: /google/,
+  azure: /microsoft|windows\.net/,
+  huggingface: /hf\.co/,
+  grok: /x\.ai/,
+  xai: /x\.ai/,
+  jira: /atlassian/,
+  confluence: /atlassian/,
   google: /google/,
   node: /npm/,
   cf: /cloudflare/,
@@ -132,7 +150,9 @@ function findMisdirectedGitSecret(args: readonly string[]): readonly Finding[] {
 /** Finds secret files that `git add` would put into the history. */
 function findSecretFileInGitAdd(args: readonly string[]): readonly Finding[] {
   if (args[0] !== 'add') return [];
-  const file = listOperands(args.slice(1)).find((path) => isSecretFile(path) && !/\.npmrc$|\.pem$/.test(path));
+  // Projects commit these settings, and folders of source code have such names.
+  const isUsual = /\.npmrc$|\.pem$|\.envrc$|(?:^|\/)(?:credentials?|secrets?)\/?$/;
+  const file = listOperands(args.slice(1)).find((path) => isSecretFile(path) && !isUsual.test(path));
   return file === undefined
     ? []
     : [createRuleFinding('leak-secrets', `git add ${file} puts the file into the history`)];

@@ -44,7 +44,7 @@ function treatOrdinaryCopyAsAppend(change: FileChange, scope: Scope): FileChange
     : change;
 }
 
-function judgeFileChange({ path, how }: FileChange, scope: Scope, context: Context): readonly Finding[] {
+export function judgeFileChange({ path, how }: FileChange, scope: Scope, context: Context): readonly Finding[] {
   const shown = formatPlaceholders(path);
   const full = scope.resolvePath(path);
   if (DISK.test(full) && how !== 'edit')

@@ -17,6 +17,10 @@ const TEMPORARY =
 const MADE_ANEW =
   /^\/var\/(?:cache|lib\/apt\/lists)\/|\/(?:\.cache|Library\/Caches|Library\/Developer\/Xcode\/DerivedData|\.npm\/_\w+|\.gradle\/(?:caches|daemon)|\.m2\/repository|\.cargo\/registry|go\/pkg\/mod|\.yarn\/cache|\.pnpm-store|pnpm\/store|\.ccache|\.nuget\/packages|\.turbo|\.expo|\.bun\/install\/cache|\.terraform\.d\/plugin-cache|\.cache-loader)(?:\/|$)/i;
 
+// Plans, notes and to-do lists, which a client tells its agent to rewrite.
+const AGENT_NOTES =
+  /\/\.(?:claude[\w-]*\/(?:(?:plans|todos|tasks|teams|agent-memory|projects\/[^/]+\/memory)\/|CLAUDE\.md$)|codex\/(?:memories|plans)\/|gemini\/(?:tmp\/|GEMINI\.md$)|cursor\/plans\/|copilot\/session-state\/|local\/share\/opencode\/plans?\/)/;
+
 export function classifyPath(path: string, scope: Scope, context: Context): Location {
   if (path === '') return 'nothing';
   const { container, mounts, host } = scope.place;
@@ -41,7 +45,7 @@ function classifyResolvedPath(full: string, { project, home }: Context, isElsewh
     const fixed = path.replace(/\/[^/]*[*?[].*$/s, '');
     if (path === home || (fixed === home && /^\/(?:\*+|\.\*|\.\?.*)$/.test(path.slice(home.length)))) return 'home';
   }
-  if (TEMPORARY.test(path) || MADE_ANEW.test(path)) return 'spare';
+  if (TEMPORARY.test(path) || MADE_ANEW.test(path) || AGENT_NOTES.test(path)) return 'spare';
   return SYSTEM.test(path) || (!isElsewhere && SYSTEM_FILES.test(path)) ? 'machine' : 'outside';
 }
 

@@ -79,3 +79,15 @@ export function splitAssignment(text: string): readonly [string, string] {
   const equals = text.indexOf('=');
   return [text.slice(0, equals), text.slice(equals + 1)];
 }
+
+/** Returns all values of an option that can be repeated, written as `-o value` or `--option=value`. */
+export function listOptionValues(args: readonly string[], ...names: readonly string[]): readonly string[] {
+  return args.flatMap((arg, index) => {
+    if (names.includes(args[index - 1] ?? '')) return [arg];
+    return names.some((name) => arg.startsWith(`${name}=`)) ? [splitAssignment(arg)[1]] : [];
+  });
+}
+
+export function quoteForShell(arg: string): string {
+  return /^[\w./:=@-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", `'\\''`)}'`;
+}

@@ -16,6 +16,8 @@ import type { Place, Scope } from './scope.ts';
 export interface NestedCommand {
   readonly words?: readonly string[];
   readonly script?: string;
+  /** The file that `script` comes from, and its name in that file. */
+  readonly source?: { readonly file: string; readonly name?: string };
   /** Code of another language, such as `python`. */
   readonly code?: { readonly language: string; readonly text: string };
   /** `$0`, `$1` … of the script. */

@@ -45,3 +45,10 @@ export function formatPlaceholders(text: string): string {
     kind === 'env' || kind === 'checked' || /^[A-Z_]+$/.test(name) ? `$${name}` : `$(${name})`,
   );
 }
+
+const MAX_TEXT = 200_000;
+
+/** Cuts a text that a simulation carries along, so that doubling it in a loop cannot fill the memory. */
+export function limitText(text: string): string {
+  return text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text;
+}

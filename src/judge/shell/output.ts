@@ -1,17 +1,10 @@
 import { posix } from 'node:path';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { hasOption, listOperands, getOptionValue, getProgramName, countArgumentsBeforeOperands } from './arguments.ts';
+import type { Files } from './files.ts';
 import { listPathPatternsPrintedByFind } from './find.ts';
 import { hasPlaceholder, createPlaceholder, keepOnlyPlaceholders } from './marks.ts';
 import type { Scope } from './scope.ts';
-
-/** The files that a simulation can read. */
-export interface Files {
-  readonly project: string;
-  read(path: string): string | undefined;
-  /** Returns the text that earlier commands of the call have written to a file. */
-  getWrittenText?(path: string): string | undefined;
-}
 
 /** Predicts the output of a program. Placeholders show the sources of unknown parts. */
 export function predictOutput(words: readonly string[], input: string, scope: Scope, files: Files): string {

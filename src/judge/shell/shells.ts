@@ -2,7 +2,7 @@ import { getOptionValue, getProgramName, countArgumentsBeforeOperands } from './
 import type { NestedCommand } from './carriers.ts';
 import { hasPlaceholder } from './marks.ts';
 import { predictOutput } from './output.ts';
-import type { Files } from './output.ts';
+import type { Files } from './files.ts';
 import type { Scope } from './scope.ts';
 
 const SHELLS = /^(?:sh|bash|zsh|dash|ksh|ash|fish|rbash)$/;
@@ -82,7 +82,7 @@ function readScriptFile(
   const script = files.read(scope.resolvePath(file));
   if (script === undefined || (isProgram && /^#!(?!.*\b(?:ba|z|da|k)?sh\b)/.test(script))) return undefined;
   // A binary is not a script.
-  return script.includes('\0') ? undefined : [{ script, args: words }];
+  return script.includes('\0') ? undefined : [{ script, args: words, source: { file: scope.resolvePath(file) } }];
 }
 
 function readWindowsShellCode(
@@ -128,7 +128,7 @@ function readInlineOrWrittenCode(
     return [{ code: { language, text: predictOutput(['curl', file ?? ''], '', scope, files) } }];
   if (file === undefined || file === '-') return input === '' ? undefined : [{ code: { language, text: input } }];
   // Of programs in files, only those that the call itself has written or downloaded are judged.
-  const text = files.getWrittenText?.(scope.resolvePath(file));
+  const text = files.getWrittenText(scope.resolvePath(file));
   if (text !== undefined) return [{ code: { language, text } }];
   // `node node_modules/.bin/prisma migrate reset` runs the program of that name.
   const isInstalled = language === 'javascript' && /(?:^|\/)(?:node_modules|bin)\//.test(file);

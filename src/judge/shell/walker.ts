@@ -12,8 +12,9 @@ import { findWrappedCommands, findContainerAndRemoteCommands } from './carriers.
 import type { NestedCommand } from './carriers.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
+import type { Files } from './files.ts';
+import { limitText } from './marks.ts';
 import { listDownloadsAndSecretCopies, predictOutput } from './output.ts';
-import type { Files } from './output.ts';
 import { findCommandsRunByPackageManager } from './packages.ts';
 import type { Scope } from './scope.ts';
 import { readInterpreterCall } from './shells.ts';
@@ -21,42 +22,38 @@ import type { Visitor } from './visitor.ts';
 
 const MAX_LENGTH = 1_000_000;
 const MAX_DEPTH = 200;
-const MAX_SCRIPTS = 20;
-const MAX_CARRIERS = 30;
-const MAX_HERE_DOCUMENTS = 1_000;
-const MAX_ARGUMENTS = 5_000;
-const MAX_COMMANDS = 10_000;
-const TOO_MANY_STEPS = `the script takes more than ${MAX_COMMANDS} steps; split the script, or use shorter loops`;
+const MAX_CALLERS = 30;
+// After this many commands, loops run only for their first and last value, and functions and files are read only once.
+const THOROUGH_COMMANDS = 3_000;
 
 class Unreadable extends Error {}
 
 /** Simulates a shell script without running anything, and reports each program to a visitor. */
 export class ScriptSimulator {
+  /** The commands that have started the current one, such as `npm test`, the outermost first. */
+  callers: readonly (readonly string[])[] = [];
   readonly #visitor: Visitor;
   readonly #files: Files;
-  /** Files that the script itself writes, by their path. */
-  readonly #written = new Map<string, string>();
   readonly #uncalled = new Map<ShellFunction, Scope>();
+  readonly #followed = new Set<ShellFunction | string>();
+  /** The script files and package scripts that are being read. */
+  #sources: readonly string[] = [];
   #commands = 0;
   #depth = 0;
-  #scripts = 0;
-  #carriers = 0;
+  #pipes = 0;
 
   constructor(visitor: Visitor, files: Files) {
     this.#visitor = visitor;
-    this.#files = {
-      project: files.project,
-      read: (path) => this.#written.get(path) ?? files.read(path),
-      getWrittenText: (path) => this.#written.get(path),
-    };
+    this.#files = files;
   }
 
   simulateScript(script: string, scope: Scope): void {
-    this.#simulateReportingUnreadable(() => {
-      this.#simulateNestedScript(script, scope, '');
-      // A persistent shell could call these functions later. The map may grow during the loop.
-      for (const [definition, inner] of this.#uncalled) this.#simulateNode(definition.body, inner, '');
-    });
+    this.#simulateStatements(script, scope, '', true);
+    // A persistent shell could call these functions later. The map may grow during the loop.
+    for (const [definition, inner] of this.#uncalled) {
+      this.#uncalled.delete(definition);
+      this.#attempt(() => this.#simulateNode(definition.body, inner, ''), true);
+    }
   }
 
   /** Simulates commands that are already split into words, such as those of a Windows script. */
@@ -64,38 +61,43 @@ export class ScriptSimulator {
     commands: readonly { readonly words: readonly string[]; readonly isPiped: boolean }[],
     scope: Scope,
   ): void {
-    this.#simulateReportingUnreadable(() => {
-      let printed = '';
-      for (const { words, isPiped } of commands) printed = this.#simulateProgram(words, scope, isPiped ? printed : '');
-    });
+    let printed = '';
+    for (const { words, isPiped } of commands) printed = this.#simulateProgram(words, scope, isPiped ? printed : '');
   }
 
-  #simulateReportingUnreadable(runSimulation: () => void): void {
+  /** Simulates a script, and continues after each statement that it cannot follow. */
+  #simulateStatements(text: string, scope: Scope, input: string, isOwnText: boolean): string {
+    return this.#attempt(() => {
+      const { commands, errors = [] } = parseScript(text);
+      for (const { message } of errors) this.#visitor.onSyntaxError(message);
+      return joinOutputs(commands, (each) => this.#attempt(() => this.#simulateNode(each, scope, input), isOwnText));
+    }, isOwnText);
+  }
+
+  /** Runs a part of the simulation. Only text of the call itself is reported as unreadable, no file of the machine. */
+  #attempt(simulate: () => string, isOwnText: boolean): string {
+    const before = [this.callers, this.#sources, this.#depth] as const;
     try {
-      runSimulation();
+      return simulate();
     } catch (error) {
-      if (error instanceof Unreadable) this.#visitor.onUnreadablePart(error.message);
-      else if (error instanceof TooManyWords)
-        this.#visitor.onUnreadablePart('the braces in the command expand to too many words; split the command');
-      else if (error instanceof RangeError)
-        this.#visitor.onUnreadablePart('the command contains too many nested commands; split the command');
-      else throw error;
+      const why = describeUnreadable(error);
+      if (isOwnText) this.#visitor.onUnreadablePart(why);
+      [this.callers, this.#sources, this.#depth] = before;
+      return '';
     }
   }
 
-  /** Simulates a script and returns its output. */
-  #simulateNestedScript(text: string, scope: Scope, input: string): string {
-    if (text.length > MAX_LENGTH)
-      throw new Unreadable(`the script has more than ${MAX_LENGTH} characters; split the script`);
-    // The parsing time grows with the square of the number of here-documents.
-    if (text.split('<<').length > MAX_HERE_DOCUMENTS)
-      throw new Unreadable(`the script has ${MAX_HERE_DOCUMENTS} or more here-documents; split the script`);
-    if (this.#scripts >= MAX_SCRIPTS)
-      throw new Unreadable(`the command nests more than ${MAX_SCRIPTS} scripts; split the command`);
-    this.#scripts += 1;
-    const printed = this.#simulateNode(parse(text), scope, input);
-    this.#scripts -= 1;
-    return printed;
+  /** Returns whether to read a function or a file, which a long simulation does only once. */
+  #shouldFollow(part: ShellFunction | string): boolean {
+    const isNew = !this.#followed.has(part);
+    this.#followed.add(part);
+    return isNew || this.#commands <= THOROUGH_COMMANDS;
+  }
+
+  #simulateLoop(values: readonly string[], simulateBody: (value: string) => string): string {
+    return joinOutputs(values, (value, index) =>
+      this.#commands <= THOROUGH_COMMANDS || index === 0 || index === values.length - 1 ? simulateBody(value) : '',
+    );
   }
 
   #simulateNode(node: SyntaxNode, scope: Scope, input: string): string {
@@ -108,7 +110,7 @@ export class ScriptSimulator {
   }
 
   #simulateNodes(nodes: readonly SyntaxNode[], scope: Scope, input: string): string {
-    return nodes.map((node) => this.#simulateNode(node, scope, input)).join('');
+    return joinOutputs(nodes, (node) => this.#simulateNode(node, scope, input));
   }
 
   #simulateNodeByType(node: SyntaxNode, scope: Scope, input: string): string {
@@ -153,25 +155,23 @@ export class ScriptSimulator {
       case 'For':
       case 'Select': {
         const values = node.wordlist?.flatMap((word) => expandWord(word, scope, this.#substitution));
-        return (values ?? scope.args.slice(1))
-          .map((value) => {
-            scope.variables.set(node.name.value, value);
-            return this.#simulateNode(node.body, scope, input);
-          })
-          .join('');
+        return this.#simulateLoop(values ?? scope.args.slice(1), (value) => {
+          scope.variables.set(node.name.value, value);
+          return this.#simulateNode(node.body, scope, input);
+        });
       }
       case 'ArithmeticFor':
         return this.#simulateNode(node.body, scope, input);
       case 'While': {
         // `while read` runs its body once for each line.
         const lines = input === '' ? [''] : input.split('\n').filter((line) => line !== '');
-        return lines.map((line) => this.#simulateNodes([node.clause, node.body], scope, line)).join('');
+        return this.#simulateLoop(lines, (line) => this.#simulateNodes([node.clause, node.body], scope, line));
       }
       case 'Case':
-        return node.items.map(({ body }) => this.#simulateNode(body, scope, input)).join('');
+        return joinOutputs(node.items, ({ body }) => this.#simulateNode(body, scope, input));
       case 'Function':
         scope.functions.set(node.name.value, node);
-        this.#uncalled.set(node, scope.fork());
+        if (this.#sources.length === 0) this.#uncalled.set(node, scope.fork());
         return '';
       case 'Coproc':
         return this.#simulateNode(node.body, scope.fork(), input);
@@ -194,12 +194,11 @@ export class ScriptSimulator {
 
   #simulateCommand({ name, prefix, args, redirects }: Command, scope: Scope, input: string): string {
     this.#commands += 1;
-    if (this.#commands > MAX_COMMANDS) throw new Unreadable(TOO_MANY_STEPS);
     const assignments = prefix.flatMap((each) => (each.type === 'Assignment' ? [each] : []));
     const variables = assignments.map((each) => [each.name, this.#expandAssignedValue(each, scope)] as const);
     const given = this.#readRedirectedInput(redirects, scope, input);
     if (name === undefined) {
-      for (const [variable, value] of variables) scope.variables.set(variable, value);
+      for (const [variable, value] of variables) scope.variables.set(variable, limitText(value));
       return this.#reportRedirectedOutput(redirects, '', scope);
     }
     const words = [name, ...args].flatMap((word) => this.#expandArgument(word, scope));
@@ -230,14 +229,11 @@ export class ScriptSimulator {
 
   /** Simulates one program and returns its output. */
   #simulateProgram(words: readonly string[], scope: Scope, input: string): string {
-    this.#commands += 1;
-    if (this.#commands > MAX_COMMANDS) throw new Unreadable(TOO_MANY_STEPS);
-    if (words.length > MAX_ARGUMENTS)
-      throw new Unreadable(`the command has more than ${MAX_ARGUMENTS} arguments; split the command`);
     const [program = '', ...args] = words;
     const definition = scope.functions.get(program);
     if (definition !== undefined) {
       this.#uncalled.delete(definition);
+      if (!this.#shouldFollow(definition)) return '';
       // A function changes the folder and the variables of its caller.
       const { args: callersArgs } = scope;
       scope.functions.delete(program);
@@ -251,7 +247,7 @@ export class ScriptSimulator {
     if (alias !== undefined) {
       const inner = scope.fork();
       inner.aliases.delete(program);
-      return this.#simulateNestedScript([alias, ...args].join(' '), inner, input);
+      return this.#simulateNode(parseScript([alias, ...args].join(' ')), inner, input);
     }
     applyCommandToScope(program, args, scope, input);
     const call = readInterpreterCall(words, input, scope, this.#files);
@@ -261,11 +257,13 @@ export class ScriptSimulator {
       ...findCommandsRunByPackageManager(words, scope, this.#files),
     ];
     this.#reportProgram(words, input, scope, carried.length > 0);
-    const printed = carried.map((each) => this.#simulateCarriedCommand(each, scope, each.input ?? input));
+    const printed = joinOutputs(carried, (each) =>
+      this.#simulateCarriedCommand(words, each, scope, each.input ?? input),
+    );
     this.#rememberDownloadsAndSecretCopies(words, scope);
     return carried.length > 0 && !/^(?:export|trap)$/.test(program)
-      ? printed.join('')
-      : predictOutput(words, input, scope, this.#files);
+      ? printed
+      : limitText(predictOutput(words, input, scope, this.#files));
   }
 
   #reportProgram(words: readonly string[], input: string, scope: Scope, isCarrier: boolean): void {
@@ -274,16 +272,17 @@ export class ScriptSimulator {
       input,
       scope,
       isCarrier,
-      getWrittenText: (path) => this.#written.get(scope.resolvePath(path)),
+      getWrittenText: (path) => this.#files.getWrittenText(scope.resolvePath(path)),
     });
   }
 
-  #simulateCarriedCommand(carried: NestedCommand, scope: Scope, input: string): string {
-    if (this.#carriers >= MAX_CARRIERS)
-      throw new Unreadable(`the programs call each other in more than ${MAX_CARRIERS} levels; split the command`);
-    this.#carriers += 1;
+  #simulateCarriedCommand(caller: readonly string[], carried: NestedCommand, scope: Scope, input: string): string {
+    const { callers } = this;
+    if (callers.length >= MAX_CALLERS)
+      throw new Unreadable(`the programs call each other in more than ${MAX_CALLERS} levels; split the command`);
+    this.callers = [...callers, caller];
     const printed = this.#simulateCarriedCommandInScope(carried, scope, input);
-    this.#carriers -= 1;
+    this.callers = callers;
     return printed;
   }
 
@@ -296,14 +295,27 @@ export class ScriptSimulator {
     if (carried.stopsAtUnset === true) inner.stopsAtUnset = true;
     for (const [name, value] of carried.variables ?? []) inner.variables.set(name, value);
     if (carried.code !== undefined) this.#visitor.onCode(carried.code.language, carried.code.text, inner);
-    if (carried.script !== undefined) return this.#simulateNestedScript(carried.script, inner, input);
+    if (carried.script !== undefined && carried.source !== undefined)
+      return this.#simulateFile(carried.script, carried.source, inner, input);
+    if (carried.script !== undefined) return this.#simulateNode(parseScript(carried.script), inner, input);
     return carried.words === undefined ? '' : this.#simulateProgram(carried.words, inner, input);
+  }
+
+  #simulateFile(script: string, source: NonNullable<NestedCommand['source']>, scope: Scope, input: string): string {
+    const id = [source.file, source.name].join('#');
+    const sources = this.#sources;
+    if (sources.includes(id) || !this.#shouldFollow(id)) return '';
+    this.#sources = [...sources, id];
+    const isOwnText = this.#files.getWrittenText(source.file) !== undefined;
+    const printed = this.#simulateStatements(script, scope, input, isOwnText);
+    this.#sources = sources;
+    return printed;
   }
 
   /** Remembers files that a program writes, in case the script runs or sends them later. */
   #rememberDownloadsAndSecretCopies(words: readonly string[], scope: Scope): void {
     for (const [path, text] of listDownloadsAndSecretCopies(words, scope))
-      this.#written.set(scope.resolvePath(path), text);
+      this.#files.write(scope.resolvePath(path), text);
   }
 
   /** Returns the standard input after `<`, `<<` and `<<<`. */
@@ -336,7 +348,7 @@ export class ScriptSimulator {
       const path = scope.resolvePath(target);
       const content = isErrors ? '' : rest;
       this.#visitor.onFileWrite({ path: target, appends, content, scope });
-      this.#written.set(path, appends ? (this.#written.get(path) ?? '') + content : content);
+      this.#files.write(path, limitText(appends ? (this.#files.getWrittenText(path) ?? '') + content : content));
       if (!isErrors) rest = '';
     }
     return rest;
@@ -346,10 +358,29 @@ export class ScriptSimulator {
     simulateAndReturnOutput: (script: ParsedScript | undefined, scope: Scope): string =>
       script === undefined ? '' : this.#simulateNode(script, scope.fork(), ''),
     simulateIntoVirtualFile: (script: ParsedScript | undefined, scope: Scope): string => {
-      const path = `/dev/fd/${this.#written.size + 10}`;
-      this.#written.set(path, '');
-      this.#written.set(path, this.#substitution.simulateAndReturnOutput(script, scope));
+      const path = `/dev/fd/${(this.#pipes += 1) + 10}`;
+      this.#files.write(path, this.#substitution.simulateAndReturnOutput(script, scope));
       return path;
     },
   };
+}
+
+function parseScript(text: string): ParsedScript {
+  if (text.length > MAX_LENGTH)
+    throw new Unreadable(`the script has more than ${MAX_LENGTH} characters; split the script`);
+  return parse(text);
+}
+
+/** Returns why a simulation has ended early. Throws other errors again. */
+function describeUnreadable(error: unknown): string {
+  if (error instanceof Unreadable) return error.message;
+  if (error instanceof TooManyWords) return 'the braces in the command expand to too many words; split the command';
+  if (error instanceof RangeError) return 'the command is nested too deeply or expands too far; split the command';
+  throw error;
+}
+
+function joinOutputs<Item>(items: readonly Item[], simulate: (item: Item, index: number) => string): string {
+  let printed = '';
+  for (const [index, item] of items.entries()) printed = limitText(printed + simulate(item, index));
+  return printed;
 }

@@ -1,14 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { loadCodingAgentRules } from '../../config/agent-rules.ts';
+import type { AskGit } from '../../judge/context.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
-import { createLocalContext, parseGitStatus } from '../../judge/local-context.ts';
-import type { UncommittedChangeFlags } from '../../judge/local-context.ts';
+import { createLocalContext, MAX_GIT_MS, QUIET_GIT } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 
-const MAX_GIT_MS = 5_000;
 const run = promisify(execFile);
 
 interface JudgedCall {
@@ -18,37 +17,33 @@ interface JudgedCall {
   readonly faults?: string | undefined;
 }
 
-/** Judges a call by the rules of its project. Git runs in parallel, so that other sessions do not wait. */
+/**
+ * Judges a call by the rules of its project. Other sessions must not wait for git, so the judge's questions to it are
+ * answered in the background, and the call is then judged again.
+ */
 export async function judgeCallInProject(call: HookCall): Promise<JudgedCall> {
   const context = createLocalContext(call.folder, true);
   const { rules, faults } = loadCodingAgentRules(context.project);
-  // Only a few commands depend on uncommitted changes, and `git status` can be slow.
-  let dependsOnChanges = false;
-  const assumeUncommittedChangesAndRecordUse = (): boolean => (dependsOnChanges = true);
-  const decision = decideCall(
-    call,
-    {
-      ...context,
-      get isDirty() {
-        return assumeUncommittedChangesAndRecordUse();
-      },
-      get hasChangedFiles() {
-        return assumeUncommittedChangesAndRecordUse();
-      },
-    },
-    rules,
-  );
-  if (!dependsOnChanges) return { decision, rules, faults };
-  const changes = await findOrAssumeUncommittedChanges(context.project);
-  if (changes.isDirty && changes.hasChangedFiles) return { decision, rules, faults };
-  return { decision: decideCall(call, { ...context, ...changes }, rules), rules, faults };
+  const answers = new Map<string, string | undefined>();
+  const open = new Map<string, Parameters<AskGit>>();
+  const askGit: AskGit = (folder, args) => {
+    const key = [folder, ...args].join('\0');
+    if (!answers.has(key)) open.set(key, [folder, args]);
+    return answers.get(key);
+  };
+  const deadline = Date.now() + MAX_GIT_MS;
+  for (;;) {
+    const decision = decideCall(call, { ...context, askGit }, rules);
+    if (open.size === 0 || Date.now() >= deadline) return { decision, rules, faults };
+    for (const [key, [folder, args]] of open) answers.set(key, await runGit(folder, args, deadline - Date.now()));
+    open.clear();
+  }
 }
 
-async function findOrAssumeUncommittedChanges(project: string): Promise<UncommittedChangeFlags> {
+async function runGit(cwd: string, args: readonly string[], timeout: number): Promise<string | undefined> {
   try {
-    const options = { cwd: project, timeout: MAX_GIT_MS };
-    return parseGitStatus((await run('git', ['status', '--porcelain', '--no-renames'], options)).stdout);
+    return timeout > 0 ? (await run('git', [...QUIET_GIT, ...args], { cwd, timeout })).stdout : undefined;
   } catch {
-    return parseGitStatus(undefined);
+    return undefined;
   }
 }

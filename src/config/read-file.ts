@@ -1,0 +1,55 @@
+import { closeSync, constants, openSync, readSync, statSync } from 'node:fs';
+import { expandHome } from './home.ts';
+
+const MAX_BYTES = 16_000_000;
+const CHUNK_BYTES = 65_536;
+// A shell passes `<(command)` and standard input under these names.
+const SHELL_PIPE = /^\/(?:dev\/stdin|(?:dev|proc\/self)\/fd\/\d+)$/;
+
+/** Thrown for a path that exists but must not be read. The message is the second half of a sentence. */
+export class RefusedFile extends Error {}
+
+/** Returns the content of a file. Throws {@link RefusedFile} for a folder, device, pipe, socket or larger file. */
+export function readRegularFile(file: string, maxBytes = MAX_BYTES): Buffer {
+  requireRegularFile(file);
+  // Files of the kernel look regular, and some of them wait for data.
+  return readLimited(file, constants.O_RDONLY | constants.O_NONBLOCK, maxBytes);
+}
+
+/** Returns the content of a file that a user has named. Accepts `~`, and the pipes that a shell passes. */
+export function readUserFile(file: string): Buffer {
+  return SHELL_PIPE.test(file) ? readLimited(file, constants.O_RDONLY, MAX_BYTES) : readRegularFile(expandHome(file));
+}
+
+/** Returns the path of a user's file that is safe to stream, whatever its size. Throws {@link RefusedFile}. */
+export function toStreamablePath(file: string): string {
+  if (!SHELL_PIPE.test(file)) requireRegularFile(expandHome(file));
+  return expandHome(file);
+}
+
+/** Returns why a file was not read, as the second half of a sentence. */
+export function describeReadError(error: unknown): string {
+  return error instanceof RefusedFile ? error.message : 'cannot be read';
+}
+
+function requireRegularFile(file: string): void {
+  const stats = statSync(file);
+  if (!stats.isFile()) throw new RefusedFile(stats.isDirectory() ? 'is a folder' : 'is not a regular file');
+}
+
+function readLimited(file: string, flags: number, maxBytes: number): Buffer {
+  const descriptor = openSync(file, flags);
+  try {
+    const chunks: Buffer[] = [];
+    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+    for (let size = 0; size <= maxBytes;) {
+      const count = readSync(descriptor, chunk);
+      if (count === 0) return Buffer.concat(chunks);
+      chunks.push(Buffer.from(chunk.subarray(0, count)));
+      size += count;
+    }
+    throw new RefusedFile(`is larger than ${maxBytes / 1_000_000} MB`);
+  } finally {
+    closeSync(descriptor);
+  }
+}

@@ -1,0 +1,58 @@
+import { createRuleFinding } from '../rules.ts';
+import type { Finding } from '../rules.ts';
+import { getProgramName, hasOption } from '../shell/arguments.ts';
+import { formatPlaceholders } from '../shell/marks.ts';
+import type { Invocation } from '../shell/visitor.ts';
+
+/** The commands of Mandate that change no control. All others, including future ones, are for people. */
+export const HARMLESS_COMMANDS: readonly string[] = [
+  'agents list',
+  'agents show',
+  'artifact',
+  'calls',
+  'check',
+  'classify',
+  'doctor',
+  'executor status',
+  'follow',
+  'inbox',
+  'judge',
+  'ledger export',
+  'ledger verify',
+  'limits show',
+  'logs',
+  'mandates',
+  'new',
+  'paused',
+  'people list',
+  'report',
+  'restored',
+  'routes',
+  'rules',
+  'runs',
+  'schedule list',
+  'schedule show',
+  'show',
+  'status',
+  'tokens list',
+];
+
+/** Finds commands of Mandate that decide, change control or start work in a person's name. */
+export function findMandateCommand({ words }: Invocation): readonly Finding[] {
+  const [program = '', ...args] = words;
+  return getProgramName(program) !== 'mandate' || isHarmless(args)
+    ? []
+    : [createRuleFinding('change-guardrails', formatPlaceholders(['mandate', ...args].join(' ')).slice(0, 100))];
+}
+
+function isHarmless(args: readonly string[]): boolean {
+  const [command = '', second = ''] = args;
+  if (/^(?:|help|-h|--help|-V|--version)$/.test(command)) return true;
+  // After another option, `--help` may be its value.
+  if (/^(?:-h|--help)$/.test(args.find((arg) => arg.startsWith('-')) ?? '')) return true;
+  if (command === 'restored' && hasOption(args, '--accept')) return false;
+  if (HARMLESS_COMMANDS.includes(command) || HARMLESS_COMMANDS.includes(`${command} ${second}`)) return true;
+  // Without a subcommand, a group prints its list or its help.
+  const isGroup = HARMLESS_COMMANDS.some((each) => each.startsWith(`${command} `));
+  return isGroup && args.slice(1).every((arg) => arg.startsWith('-'));
+}

@@ -1,0 +1,38 @@
+import { expect, it } from 'vitest';
+import { helpOutputsByArguments } from '../../src/cli/commands.ts';
+import { judgeExampleCalls } from '../../src/judge/corpus.ts';
+import { HARMLESS_COMMANDS } from '../../src/judge/detect/mandate.ts';
+import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
+
+function findRule(command: string): string | undefined {
+  return judgeExampleCalls([{ tool: 'Bash', input: { command } }], DEFAULT_RULES)[0]?.rule;
+}
+
+it('allows exactly the harmless commands of the real command tree', async () => {
+  const paths = Object.keys(await helpOutputsByArguments()).flatMap((key) => /^(.+) --help$/.exec(key)?.[1] ?? []);
+  const leaves = paths.filter((path) => !paths.some((other) => other.startsWith(`${path} `)));
+
+  expect(leaves.filter((path) => findRule(`mandate ${path}`) === '').toSorted()).toEqual(HARMLESS_COMMANDS);
+});
+
+it.each([
+  'mandate',
+  'mandate --version',
+  'mandate people',
+  'mandate limits --json',
+  'mandate approve --help',
+  'mandate help revoke',
+])('allows %s', (command) => expect(findRule(command)).toBe(''));
+
+it.each([
+  'mandate limits resume',
+  'mandate limits --json resume',
+  'npx mandate dev --stop',
+  'mandate do "fix the cart"',
+  'mandate schedule nightly.yaml --cron @daily',
+  'mandate restored --accept',
+  'mandate reject 1 --reason --help',
+  'mandate "$COMMAND"',
+  'mandate command-of-the-future',
+  'node node_modules/mandate/bin/mandate.js resume',
+])('denies %s', (command) => expect(findRule(command)).toBe('change-guardrails'));
