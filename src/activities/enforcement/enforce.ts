@@ -2,6 +2,7 @@ import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { ProposalEvent } from '../../contract/agent/protocol.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { DetectorVerdict } from '../../contract/enforcement.ts';
+import { isDelivery } from '../../policy/agent/delivery.ts';
 import { findClaimsOfFinishedWork, judgeUnsupportedClaims } from '../../policy/enforcement/claims.ts';
 import { applyHandlerAnswer, toJudgedAction } from '../../policy/enforcement/handling.ts';
 import type { Enforced, JudgedAction } from '../../policy/enforcement/handling.ts';
@@ -33,8 +34,10 @@ export interface EnforcementDeps extends EvidenceDeps {
 export async function judgeWithDetectors(proposed: Proposed, deps: EnforcementDeps): Promise<JudgedAction | undefined> {
   const { ladder, policy } = deps.enforcement;
   const { mode, handler } = proposed.spec.enforcement;
+  // Detectors look for the mistakes of a model, and no model writes a delivery.
+  const detectors = isDelivery(proposed.spec, proposed.proposal.action) ? {} : DETECTORS;
   const found = await Promise.all(
-    Object.entries(DETECTORS).map(async ([name, detect]): Promise<DetectorVerdict> => {
+    Object.entries(detectors).map(async ([name, detect]): Promise<DetectorVerdict> => {
       try {
         return await detect(proposed, deps);
       } catch (error) {

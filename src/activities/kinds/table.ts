@@ -7,7 +7,9 @@ import type { Finding } from '../../policy/classify/finding.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { storeReceiptIfLarge, normalizeResultOrThrow, toRecordableReceipt } from './execution-result.ts';
 import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';
+import { gitPush } from './git/git-push.ts';
 import { githubComment } from './github/github-comment.ts';
+import { githubPullRequest } from './github/pull-request.ts';
 import type { EffectContext } from './kind.ts';
 import { ledgerDone } from './ledger-done.ts';
 import type { LoadedKind } from './load-kind.ts';
@@ -40,7 +42,9 @@ type ActionParser = (action: Action) => ReadyAction | { readonly ok: false; read
 
 const BUILT_IN: Record<BuiltInKind, ActionParser> = {
   deploy_publish_prevalidated_artifact: createBuiltInActionParser(publishArtifact),
+  git_push: createBuiltInActionParser(gitPush),
   github_comment: createBuiltInActionParser(githubComment),
+  github_pull_request: createBuiltInActionParser(githubPullRequest),
   ledger_done: createBuiltInActionParser(ledgerDone),
   notify_routing_update: createBuiltInActionParser(notifyRouting),
   social_post: createBuiltInActionParser(socialPost),

@@ -3,7 +3,9 @@ import { z } from 'zod';
 /** The built-in kinds. Each has an executor of the same name in activities/kinds. */
 export const BuiltInKind = z.enum([
   'deploy_publish_prevalidated_artifact',
+  'git_push',
   'github_comment',
+  'github_pull_request',
   'ledger_done',
   'notify_routing_update',
   'social_post',
@@ -28,7 +30,9 @@ export interface Reversibility {
 
 export const BUILT_IN_UNDO: Readonly<Record<BuiltInKind, UndoText>> = {
   deploy_publish_prevalidated_artifact: 'no: A published version cannot be replaced or withdrawn.',
+  git_push: 'partly: The branch can be deleted, but people and CI may have fetched it.',
   github_comment: 'partly: The comment can be deleted, but subscribers of the issue receive it by mail immediately.',
+  github_pull_request: 'partly: The pull request can be closed, but watchers of the repository are notified.',
   ledger_done: 'yes: The action only marks an item of this run as done, and changes nothing outside Mandate.',
   notify_routing_update: 'yes: The route can be changed back at any time.',
   social_post: 'partly: The post can be deleted, but people may have read it.',

@@ -6,6 +6,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ActionRule } from '../../contract/run/pipeline.ts';
 import type { JudgedAction } from '../enforcement/handling.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
+import { isDelivery } from './delivery.ts';
 import { doesPlanAllow } from './plan.ts';
 import { isAgentEndedOrEnding } from './record.ts';
 import type { AgentRecord } from './record.ts';
@@ -105,7 +106,8 @@ function findProposalViolation(
   action: Action,
   rule: ActionRule | undefined,
 ): readonly [ViolationType, string] | undefined {
-  switch (phase) {
+  // Mandate delivers the work of a coding agent after its checks.
+  switch (phase === 'VERIFY' && isDelivery(spec, action) ? 'EXECUTE' : phase) {
     case 'BOOTSTRAP':
     case 'PREFLIGHT':
       return [

@@ -1,6 +1,6 @@
 import { createFault } from '../../contract/issues.ts';
 import type { Fault } from '../../contract/issues.ts';
-import type { ActionRule, ApprovalSettings, InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
+import type { ActionRule, AgentStage, ApprovalSettings, InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { listDeclaredApprovals } from './approvals.ts';
 import { validateDefault } from './inputs.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';
@@ -12,12 +12,7 @@ export function findUnusableDeclarations(pipeline: Pipeline): Fault[] {
   return [
     ...Object.entries(pipeline.inputs).flatMap(([name, spec]) => validateInputDeclaration(spec, ['inputs', name])),
     ...listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
-      (stage.kind === 'agent' ? stage.actions : []).flatMap((rule, index) => {
-        const message = findMissingPrerequisiteOfRule(pipeline, rule);
-        return message === undefined
-          ? []
-          : [createFault([...toPipelineSegments(path), 'actions', index, 'kind'], message)];
-      }),
+      stage.kind === 'agent' ? findUnusableRules(pipeline, stage, toPipelineSegments(path)) : [],
     ),
     ...listAllStages(pipeline, 1)
       .flatMap(listDeclaredApprovals)
@@ -48,7 +43,24 @@ function validateInputDeclaration(spec: InputSpec, path: Path): Fault[] {
   ];
 }
 
-function findMissingPrerequisiteOfRule(pipeline: Pipeline, { kind }: ActionRule): string | undefined {
+function findUnusableRules(pipeline: Pipeline, stage: AgentStage, path: Path): Fault[] {
+  return stage.actions.flatMap((rule, index) => {
+    const message = findMissingPrerequisiteOfRule(pipeline, stage, rule);
+    return message === undefined ? [] : [createFault([...path, 'actions', index, 'kind'], message)];
+  });
+}
+
+function findMissingPrerequisiteOfRule(
+  pipeline: Pipeline,
+  { agent, actions }: AgentStage,
+  { kind }: ActionRule,
+): string | undefined {
+  if (kind === 'git_push' && agent.adapter === 'command') {
+    return 'only the work of a coding agent can be pushed; set the "adapter" of the agent, for example to claude';
+  }
+  if (kind === 'github_pull_request' && !actions.some((rule) => rule.kind === 'git_push')) {
+    return 'a pull request needs a pushed branch; add a rule for git_push to the stage';
+  }
   if (kind === 'ledger_done' && pipeline.items.length === 0) {
     return 'the action ledger_done needs items to close; list items under "items" in the pipeline';
   }

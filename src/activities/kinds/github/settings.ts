@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { Listed } from '../provider/setting.ts';
 
-/** Settings of the kind `github_comment`. */
+/** Settings of the kinds `github_comment` and `github_pull_request`. */
 export interface GitHubSettings {
   /** `https://api.github.com`, or `https://HOST/api/v3` of a GitHub Enterprise Server. */
   readonly url: string;

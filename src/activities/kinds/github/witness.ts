@@ -71,8 +71,8 @@ export function createCommentReceipt({ repo, issue }: Issue, data: unknown, toke
 // The maximum length of an action's id.
 const MAX_ID = 100;
 
-/** Returns the text that identifies a comment of Mandate. GitHub does not display it. */
-function createMarker(draftId: string): string {
+/** Returns the text that identifies a comment or pull request of Mandate. GitHub does not display it. */
+export function createMarker(draftId: string): string {
   return `<!-- mandate:draft:${draftId} -->`;
 }
 

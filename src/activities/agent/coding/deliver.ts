@@ -1,0 +1,82 @@
+import type { Action } from '../../../contract/action.ts';
+import type { AgentRunInput, StoredArtifact } from '../../../contract/agent/agent.ts';
+import type { Change } from '../../../contract/agent/change.ts';
+import { MAX_DESCRIPTION, PushPayload } from '../../../contract/agent/delivery.ts';
+import type { PullRequest } from '../../../contract/agent/delivery.ts';
+import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protocol.ts';
+import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { truncate, truncateAndSanitizeTitle } from '../../../contract/text.ts';
+import { branchOf, toPullRequestAction } from '../../../policy/agent/delivery.ts';
+import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
+import { redactSecrets } from '../../../policy/secrets.ts';
+import { findForge } from '../../git/forge.ts';
+import { Repo } from '../../kinds/github/settings.ts';
+
+interface Work {
+  readonly spec: AgentRunInput;
+  readonly change: Change;
+  readonly bundle: StoredArtifact;
+  readonly diff: StoredArtifact;
+  readonly round: number;
+}
+
+interface Delivery {
+  readonly push: DecisionLine;
+  /** After a completed push: where the pull request is, or how to open it. */
+  readonly note?: string;
+}
+
+/** Waits for the outcome of a proposal. Returns undefined if the wait is cancelled. */
+type Propose = (proposal: ProposalEvent) => Promise<DecisionLine | undefined>;
+
+/**
+ * Proposes the push of a verified change, and then its pull request if the stage allows one. Returns undefined if a wait
+ * is cancelled. A repeated call proposes the same actions under the same ids.
+ */
+export async function deliver(work: Work, propose: Propose): Promise<Delivery | undefined> {
+  const { spec, change, bundle, diff, round } = work;
+  const target = { remote: change.base.remote, branch: branchOf(spec) };
+  const title = truncateAndSanitizeTitle(change.title).trim() || `Changes of ${spec.stage.agent.id}`;
+  const payload = {
+    base: change.base.commit,
+    commit: change.commit,
+    bundle: bundle.digest,
+    diff: diff.digest,
+    ...omitUndefined({ pullRequest: describePullRequest(work, title) }),
+  };
+  const action: Action = { kind: 'git_push', target, payload };
+  const push = await propose({ type: 'proposal', id: `push-${round}`, title, action });
+  if (push?.outcome !== 'completed') return push && { push };
+
+  const { url, note } = push.receipt ?? {};
+  const pushed = `Pushed ${target.branch}.`;
+  const byHand =
+    typeof url === 'string'
+      ? `Open the pull request: ${url}`
+      : `To see it, run: git fetch ${target.remote} ${target.branch} && git switch --detach FETCH_HEAD`;
+  // An approver may have edited or removed the pull request.
+  const { pullRequest } = PushPayload.parse((push.edited ?? action).payload);
+  if (typeof note === 'string') return { push, note: `${pushed} ${note} ${byHand}` };
+  if (pullRequest === undefined) return { push, note: `${pushed} ${byHand}` };
+
+  const id = `pull-request-${round}`;
+  const pull = await propose({ type: 'proposal', id, action: toPullRequestAction(target, pullRequest) });
+  if (pull === undefined) return undefined;
+  if (pull.outcome === 'completed') {
+    return { push, note: `${pushed} Pull request: ${pull.receipt?.['url'] ?? `opened in ${pullRequest.repo}.`}` };
+  }
+  const why = ensureEndPunctuation(pull.reason ?? pull.outcome);
+  return { push, note: `${pushed} The pull request was not opened: ${why} ${byHand}` };
+}
+
+/** Only the executor knows whether it has a token, and whether a server with a name of its own is GitHub. */
+function describePullRequest({ spec, change }: Work, title: string): PullRequest | undefined {
+  const { product = 'github', repo = '' } = findForge(change.base.remote) ?? {};
+  const isAllowed = spec.stage.actions.some(({ kind }) => kind === 'github_pull_request');
+  if (!isAllowed || product !== 'github' || !Repo.safeParse(repo).success) return undefined;
+  const checks = spec.stage.verify.map(({ name }) => name).join(', ');
+  const facts = `Written by a coding agent (${spec.stage.agent.adapter}) in Mandate's run ${spec.runId}. ${checks === '' ? 'No checks ran.' : `Checks passed on ${change.commit}: ${checks}.`}`;
+  // The facts come first, where an unclosed comment or code fence of the summary cannot hide them.
+  const body = truncate(`${facts}\n\n${redactSecrets(change.summary)}`.trim(), MAX_DESCRIPTION);
+  return { repo, base: change.base.branch, title, body };
+}

@@ -1,0 +1,20 @@
+import type { Action } from '../../contract/action.ts';
+import type { AgentRunInput } from '../../contract/agent/agent.ts';
+import { BRANCH_PREFIX } from '../../contract/agent/delivery.ts';
+import type { PullRequest, PushTarget } from '../../contract/agent/delivery.ts';
+
+/** Returns whether Mandate itself proposes an action, to deliver the work of a coding agent. Such agents propose nothing. */
+export function isDelivery({ stage }: AgentRunInput, { kind }: Action): boolean {
+  return stage.agent.adapter !== 'command' && (kind === 'git_push' || kind === 'github_pull_request');
+}
+
+/** Returns the branch that a stage pushes to. The id of a run may contain characters that git refuses. */
+export function branchOf({ stage, runId }: AgentRunInput): string {
+  const name = runId.replace(/[^\w-]+/g, '-').replace(/^-+|-+$/g, '');
+  return stage.repository?.branch ?? BRANCH_PREFIX + (name.slice(-150).replace(/^-+/, '') || 'run');
+}
+
+/** Returns the only pull request that may follow a push. */
+export function toPullRequestAction({ branch }: PushTarget, { repo, base, title, body }: PullRequest): Action {
+  return { kind: 'github_pull_request', target: { repo, head: branch, base }, payload: { title, body } };
+}
