@@ -7,6 +7,7 @@ import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from './agent/view-agent-session.ts';
+import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';
 
 // Temporal accepts at most 2 MiB, and shorter pages are more useful.
@@ -20,7 +21,15 @@ export function createReadActivities({
 }: {
   readonly store: Pick<
     Store,
-    'agentLogs' | 'agentSessions' | 'ledger' | 'notifications' | 'requests' | 'runs' | 'globalStops' | 'trust'
+    | 'agentLogs'
+    | 'agentSessions'
+    | 'ledger'
+    | 'notifications'
+    | 'outputs'
+    | 'requests'
+    | 'runs'
+    | 'globalStops'
+    | 'trust'
   >;
   /** Whether this process is shutting down, so that readers should not wait. */
   readonly isEnding?: () => boolean;
@@ -38,11 +47,10 @@ export function createReadActivities({
       const { workflowId, question, draft } = state;
       const isWaiting = question !== undefined && !isEnded(question.approval);
       const undelivered = isWaiting ? await store.notifications.describeUnreachedApprovers(requestId) : undefined;
+      const item = question && toInboxItem(state, question);
       return {
         workflowId,
-        ...(question === undefined
-          ? {}
-          : { item: { ...toInboxItem(state, question), ...omitUndefined({ undelivered }) } }),
+        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review: await readReview(item, store) }) } }),
         ...(draft === undefined ? {} : { outcome: toDispatchOutcome(draft, question !== undefined) }),
       };
     },
@@ -76,6 +84,7 @@ export function createReadActivities({
       return {
         ...state,
         ...(known.length === 0 ? {} : { undelivered: Object.fromEntries(known) }),
+        ...omitUndefined({ activity: await readActivity(state, store) }),
         waitingForRequests: open.map(({ requestId }) => requestId).reverse(),
         effects: [...limitToAnswerSize(effects)].reverse(),
       };

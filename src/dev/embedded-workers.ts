@@ -2,6 +2,8 @@ import { once } from 'node:events';
 import { Client } from '@temporalio/client';
 import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
 import { createReadActivities } from '../activities/read-activities.ts';
+import type { Notification } from '../contract/notification.ts';
+import { isAlreadyPrinted } from './followed-runs.ts';
 import { registerDirectReads } from '../client/read-from-worker.ts';
 import { getStoreLocation } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
@@ -92,7 +94,8 @@ export async function migrateStoreAndStartWorkers(server: TemporalServer, config
 function createLoggerQuietByDefault({ level, format }: LogSettings): DefaultLogger {
   const log = createLog({ level: level ?? 'WARN', format });
   return new DefaultLogger(level ?? 'WARN', (entry) => {
-    const isForPeople = entry.level === 'ERROR' || entry.meta?.['notification'] !== undefined;
+    const notification = entry.meta?.['notification'] as Notification | undefined;
+    const isForPeople = entry.level === 'ERROR' || (notification !== undefined && !isAlreadyPrinted(notification));
     if (level !== undefined || isForPeople) log(entry.level, entry.message, entry.meta);
   });
 }

@@ -4,7 +4,7 @@ import { CODE_FOLDER } from '../code-folder.ts';
 const FOLDER = new URL('server/assets/', CODE_FOLDER);
 
 // Later files override earlier ones.
-const STYLES = ['base', 'controls', 'frame', 'sign-in', 'inbox', 'request', 'run', 'records', 'stop'];
+const STYLES = ['base', 'controls', 'frame', 'sign-in', 'inbox', 'request', 'review', 'run', 'records', 'stop'];
 const SCRIPTS = ['page', 'decide', 'live'];
 
 /** Files that browsers load, by name. Style sheets and scripts are joined from several source files. */

@@ -12,6 +12,7 @@ import {
   computeLedgerHash,
 } from '../contract/ledger.ts';
 import { redactSecretsIn } from '../policy/secrets.ts';
+import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack } from './database/database.ts';
 import type { Database, LedgerPlace } from './database/database.ts';
 import { parseJsonOrUndefined } from './database/rows.ts';
@@ -43,6 +44,8 @@ interface EntriesQuery {
   readonly run?: string | undefined;
   readonly agent?: string | undefined;
   readonly type?: LedgerEntryType | undefined;
+  /** Texts that the body has as top-level fields. Use it within a run, because bodies have no index. */
+  readonly fields?: Readonly<Record<string, string>> | undefined;
   readonly afterPosition?: number | undefined;
   readonly beforePosition?: number | undefined;
   readonly limit?: number | undefined;
@@ -59,7 +62,7 @@ export class InvalidFact extends Error {
 
 export function createLedger(database: Database): Ledger {
   const listEntries = async (wanted: EntriesQuery = {}): Promise<LedgerEntry[]> => {
-    const { run, agent, type, afterPosition = 0, beforePosition, limit } = wanted;
+    const { run, agent, type, fields = {}, afterPosition = 0, beforePosition, limit } = wanted;
     const rows = await database.read((db) => {
       let query = db
         .selectFrom('ledger')
@@ -72,10 +75,18 @@ export function createLedger(database: Database): Ledger {
       const inRun = run !== undefined;
       if (agent !== undefined) query = query.where(inRun ? sql`coalesce(agent, '')` : 'agent', '=', agent);
       if (type !== undefined) query = query.where(inRun ? sql`coalesce(type, '')` : 'type', '=', type);
+      for (const [name, value] of Object.entries(fields))
+        query = query.where(sqlContainsIgnoringCase(sql`body`, canonicalize({ [name]: value }).slice(1, -1)));
       if (limit !== undefined) query = query.limit(limit);
       return query.execute();
     });
-    return rows.map(toLedgerEntry);
+    // The search in the text also finds the fields of nested objects.
+    const entries = rows
+      .map(toLedgerEntry)
+      .filter(({ body }) => Object.entries(fields).every(([name, value]) => body[name] === value));
+    if (rows.length !== limit || entries.length === limit) return entries;
+    const rest = { [beforePosition === undefined ? 'afterPosition' : 'beforePosition']: rows.at(-1)?.position };
+    return [...entries, ...(await listEntries({ ...wanted, ...rest, limit: limit - entries.length }))];
   };
 
   // Appends wait for each other anyway. Waiting here keeps them from occupying connections.

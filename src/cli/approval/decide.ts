@@ -1,6 +1,8 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate } from '../../client.ts';
 import { readConfig } from '../../config/config.ts';
+import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
@@ -16,6 +18,7 @@ import { fieldChangeText, previewEdit, parseEditOptions, addEditOption } from '.
 
 interface DecideOptions {
   readonly reason?: string;
+  readonly changes?: string;
   readonly digest?: string;
   readonly group?: string;
   readonly edit?: readonly string[];
@@ -42,10 +45,15 @@ export function addApproveCommand(program: Command): void {
 
 export function addRejectCommand(program: Command): void {
   addDecisionCommand(program, 'reject', 'reject a request')
-    .requiredOption('--reason <text>', 'show this reason to others and in the audit log')
+    .option('--reason <text>', 'show this reason to others and in the audit log')
+    .addOption(
+      new Option('--changes <text>', 'return the work to the agent with this text, instead of --reason').conflicts(
+        'reason',
+      ),
+    )
     .addHelpText(
       'after',
-      `\nExample:\n  mandate reject 3Vw9hX2bLkqTzYc0dE5fGa --reason "the notes are wrong"\n\n${NOTES}`,
+      `\nExamples:\n  mandate reject 3Vw9hX2bLkqTzYc0dE5fGa --reason "the notes are wrong"\n  mandate reject 3Vw9hX2bLkqTzYc0dE5fGa --changes "add a test for refunds"\n\n${NOTES}`,
     );
 }
 
@@ -69,16 +77,16 @@ async function decideAndPrint(
   verdict: DecisionRequest['verdict'],
   options: DecideOptions,
 ): Promise<void> {
-  const { reason, group, session = false, json = false } = options;
-  if (verdict === 'reject' && (reason ?? '').trim() === '')
-    throw usageError('--reason is blank. Give a reason for the rejection.', { field: 'reason' });
+  const { changes, group, session = false, json = false } = options;
+  const reason = verdict === 'reject' ? readRejectionReason(options) : options.reason;
   // Reports invalid options before connecting.
   const typed = parseEditOptions(options.edit);
   const decider = createDeciderFromOptions(options.as);
   const { digest, edited, by, decided, isAlone } = await withExistingServerStartedIfNeeded(
     async (mandate, { source }) => {
-      const needed = typed !== undefined || session || (decider.hasToken && options.digest === undefined);
+      const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
       const item = needed ? await mandate.request(requestId) : undefined;
+      if (changes !== undefined && item !== undefined) requireRounds(item);
       const given = parseEditOptions(options.edit, item?.action.payload);
       const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
       const digest = options.digest ?? (item && requireSingleDigestIfOpen(item));
@@ -97,7 +105,9 @@ async function decideAndPrint(
       by === undefined ? escapeControls(decider.name) : `${escapeControls(by)}, ${escapeControls(decider.name)}`;
     const why = message === undefined ? '' : `. ${escapeControls(message)}`;
     return [
-      `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${statusText(decided)}${why}`,
+      changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
+        ? `Changes requested by ${who}. The work returns to the agent.`
+        : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${statusText(decided)}${why}`,
       ...(session && isDecisionStored(decided)
         ? ['The agent can repeat exactly the approved call until its session ends']
         : []),
@@ -110,6 +120,26 @@ async function decideAndPrint(
     ].join('\n');
   });
   process.exitCode = isDecisionStored(decided) ? EXIT.ok : EXIT.denied;
+}
+
+function readRejectionReason({ reason, changes }: DecideOptions): string {
+  if (changes?.trim() === '')
+    throw usageError('--changes is blank. Say what the agent should change.', { field: 'changes' });
+  if (changes !== undefined) return `${REQUEST_CHANGES} ${changes.trim()}`;
+  if (reason !== undefined && reason.trim() !== '') return reason;
+  const fault = reason === undefined ? 'missing' : 'blank';
+  throw usageError(`--reason is ${fault}. Give a reason for the rejection.`, { field: 'reason' });
+}
+
+function requireRounds(item: InboxItem): void {
+  if (item.review?.mayRequestChanges === true || !isOpen(item)) return;
+  throw usageError(
+    `Request ${item.requestId} cannot return to an agent. --changes needs an action of a coding agent, or of an agent with maxRounds.`,
+    {
+      field: 'changes',
+      hint: `Reject the request with: mandate reject ${item.requestId} --reason TEXT`,
+    },
+  );
 }
 
 function requireSessionApprovalEdit(item: InboxItem): JsonObject {

@@ -5,14 +5,18 @@ import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
-import { toEscapedJson } from '../../policy/plain-text.ts';
+import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
-import { printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
+import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
 import { readAndWarnIfStopped } from '../access/reader.ts';
-import { formatLocalAndRelativeTime, formatRequest } from '../times.ts';
+import { formatLocalAndRelativeTime } from '../times.ts';
 import { getAsOrLoginName } from '../access/current-user.ts';
 import { findConfiguredToken } from './owned-token.ts';
+import { viewRequest } from './request-view.ts';
+import { requestViewText } from './review-text.ts';
+
+const MAX_DIFF_ROWS = 2_000;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -72,7 +76,12 @@ async function resolveCurrentPerson(): Promise<string> {
 
 async function printRequest(requestId: string, json: boolean): Promise<void> {
   const item = await readAndWarnIfStopped((mandate) => mandate.request(requestId));
-  printAnswer(json, item, () => formatRequest(item));
+  if (json) return printAnswer(json, item, () => '');
+  // A pipe gets the whole diff.
+  const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
+  const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
+  const view = await viewRequest(item, readConfig(process.env));
+  printAnswer(json, item, () => requestViewText(view, { colors, maxRows, more }));
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {

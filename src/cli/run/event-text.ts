@@ -1,15 +1,29 @@
 import type { RunEvent } from '../../client.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { isDecidedByVotes } from '../../policy/approval/request-status.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { WorkEvent } from '../../policy/review/activity.ts';
+import { causeText } from '../../policy/review/phrases.ts';
+import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatLocalAndRelativeTime, formatDuration } from '../times.ts';
 import type { LiveRun } from './live-run.ts';
 
-/** Formats an event on one line, after the age of the run. Returns undefined for events that only programs need. */
-export function eventText(event: RunEvent, run: LiveRun): string | undefined {
+/**
+ * Formats an event on one line, after the age of the run. Returns undefined for events that only programs need. A brief
+ * text has neither the age nor the course of stages and actions.
+ */
+export function eventText(event: RunEvent, run: LiveRun, isBrief = false): string | undefined {
+  if (isBrief && isRoutine(event)) return undefined;
   const text = describeEvent(event, run);
-  if (text === undefined) return undefined;
+  if (text === undefined || isBrief) return text;
   const age = formatDuration(Date.parse(event.time) - Date.parse(run.startedAt || event.time));
   return `${colors.dim(age.padStart(8))}  ${text}`;
+}
+
+/** Returns whether the result of the run, or the review, repeats an event. */
+function isRoutine({ type }: RunEvent): boolean {
+  return ['stage.started', 'stage.ended', 'effect.settled', 'effect.reconciled', 'draft.ended'].includes(type);
 }
 
 function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | undefined {
@@ -32,8 +46,8 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
       return body.status === 'completed'
         ? `${colors.green('✓')} ${colors.bold(escapeControls(body.name))} completed${formatNote(body.note)}`
         : `${colors.red('✗')} ${colors.bold(escapeControls(body.name))} ${body.status}: ${escapeControls(body.error ?? 'no reason given')}`;
-    case 'phase.entered':
-      return `${escapeControls(body.stage)}: ${body.phase}`;
+    case 'agent.event':
+      return describeWork(body, run);
     case 'violation':
       return colors.red(`${escapeControls(agent ?? '')} broke the rule ${body.type}: ${escapeControls(body.message)}`);
     case 'plan.clarified':
@@ -49,16 +63,19 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
         `request ${escapeControls(body.requestId)} is overdue, so the run is paused. Decide the request with: mandate approve ${escapeControls(body.requestId)}`,
       );
     case 'approval.decision': {
-      const why = body.reason === undefined ? '' : `: ${escapeControls(body.reason)}`;
+      const { verb, reason } = describeVote(body);
+      const why = reason === undefined ? '' : `: ${escapeControls(reason)}`;
       const title = run.waits.find(({ id }) => id === body.requestId)?.title;
       const what = title === undefined ? '' : `${toEscapedJson(title)}: `;
-      return `${what}${body.verdict === 'approve' ? 'approved' : 'rejected'} by ${escapeControls(body.by)}${why}`;
+      return `${what}${verb === 'requested changes' ? 'changes requested' : verb} by ${escapeControls(body.by)}${why}`;
     }
     case 'approval.refused': {
       const whose = body.by === undefined ? '' : ` of ${escapeControls(body.by)}`;
       return colors.yellow(`refused a decision${whose}: ${escapeControls(body.message ?? body.outcome)}`);
     }
     case 'approval.ended': {
+      // The decision was printed before.
+      if (isDecidedByVotes(body)) return undefined;
       const request = `request ${escapeControls(body.requestId)}`;
       return body.default === undefined
         ? `${request}: ${body.status}`
@@ -69,9 +86,8 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
       return colors.yellow(`${escapeControls(body.kind)} waits${until}: ${escapeControls(body.reason)}`);
     }
     case 'draft.ended':
+      if (repeatsDecision(body.reason)) return undefined;
       return `${escapeControls(body.kind)}: ${body.status}${body.reason === '' ? '' : ` (${escapeControls(body.reason)})`}`;
-    case 'effect.claimed':
-      return `${escapeControls(body.kind)}: execution started`;
     case 'effect.unknown':
       return colors.yellow(
         `${escapeControls(body.kind)}: the outcome of the action is unknown (${escapeControls(body.error)}). Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${escapeControls(body.draftId)}`,
@@ -90,6 +106,19 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
     default:
       return undefined;
   }
+}
+
+/** Describes why an agent starts again or waits. Its calls and messages would be too many lines. */
+function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined {
+  const { data: event } = WorkEvent.safeParse(body);
+  const where = stages.length > 1 ? `${String(body['stage'])}: ` : '';
+  if (event?.event === 'waiting')
+    return colors.yellow(
+      escapeControls(`${where}waits until ${formatLocalAndRelativeTime(event.until)}: ${event.message}`),
+    );
+  if (event?.event !== 'round') return undefined;
+  const back = event.cause === 'check' ? `${causeText(event)}; back` : 'Back';
+  return escapeControls(`${where}${back} to the agent (${event.round} of ${event.maxRounds})`);
 }
 
 function formatNote(note: string | undefined): string {

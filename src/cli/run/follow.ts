@@ -2,9 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { RunReport } from '../../client.ts';
 import type { Config } from '../../config/config.ts';
 import { NoServer } from '../../dev/environment.ts';
+import { followedRuns } from '../../dev/followed-runs.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
+import { findRequestLink } from '../approval/request-link.ts';
+import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';
 import { connectToApiOrTemporalStartedIfNeeded } from '../access/session.ts';
 import type { Session } from '../access/session.ts';
@@ -16,22 +19,33 @@ const RETRY_MS = 2_000;
 // Longer than the retries of Temporal's client: ten, at most five seconds apart.
 const CLOSE_AFTER_MS = 60_000;
 
+interface FollowOptions {
+  readonly config: Config;
+  readonly session: Session;
+  readonly decider: Decider | undefined;
+  readonly json: boolean;
+  /** Prints only plans, rounds, reviews and problems, for a run whose pipeline the user did not write. */
+  readonly isBrief?: boolean;
+}
+
 /** Follows a run until it ends or the user leaves, and reconnects if the server is gone. */
 export class FollowedRun {
   private readonly config: Config;
   private readonly decider: Decider | undefined;
   private readonly json: boolean;
+  private readonly isBrief: boolean;
   private readonly screen = new Screen(() => this.lines);
   private readonly lines = new InputLines((line) => this.handleAnswerOrReportIgnored(line));
   private readonly leaving: InterruptHandler;
   private session: Session;
   private runId = '';
 
-  constructor(options: { config: Config; session: Session; decider: Decider | undefined; json: boolean }) {
+  constructor(options: FollowOptions) {
     this.config = options.config;
     this.session = options.session;
     this.decider = options.decider;
     this.json = options.json;
+    this.isBrief = options.isBrief ?? false;
     this.leaving = new InterruptHandler(
       () => this.getStopServerQuestion(),
       (line) => this.screen.printLine(line),
@@ -41,10 +55,14 @@ export class FollowedRun {
   /** Returns the report of the run, or undefined if the user left; the exit code then has the reason. */
   async followAndSendDecisions(runId: string): Promise<RunReport | undefined> {
     this.runId = runId;
+    followedRuns.add(runId);
     const { signal } = this.leaving;
     const watcher = new Watcher({
       runId,
       decider: this.decider,
+      isBrief: this.isBrief,
+      viewRequest: (item) => viewRequest(item, this.config),
+      linkTo: (requestId) => findRequestLink(requestId, this.config),
       screen: this.screen,
       lines: this.lines,
       handleOtherAnswer: this.leaving.handleAnswerIfAsked,

@@ -1,5 +1,7 @@
 import type { RunEvent } from '../../client.ts';
+import type { StageActivity } from '../../contract/run/evidence.ts';
 import type { StageResult } from '../../contract/run/run.ts';
+import { updateActivity } from '../../policy/review/activity.ts';
 
 /** The state of a run according to its events. */
 export interface LiveRun {
@@ -13,6 +15,7 @@ export interface LiveRun {
 export interface LiveStage extends StageResult {
   /** The phases that its agent has entered, with their times. */
   readonly phases: readonly { readonly phase: string; readonly since: string }[];
+  readonly activity?: StageActivity;
 }
 
 /** A reason for waiting. */
@@ -54,7 +57,15 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
     case 'phase.entered': {
       const stage = run.stages.findLast(({ name, status }) => name === body.stage && status === 'running');
       if (stage === undefined) return run;
-      return addOrUpdateStage(run, stage.path, { phases: [...stage.phases, { phase: body.phase, since: time }] });
+      // A new round repeats phases. Only their latest times are kept, so that the line stays short.
+      const again = stage.phases.findIndex(({ phase }) => phase === body.phase);
+      const earlier = again === -1 ? stage.phases : stage.phases.slice(0, again);
+      return addOrUpdateStage(run, stage.path, { phases: [...earlier, { phase: body.phase, since: time }] });
+    }
+    case 'agent.event': {
+      const stage = run.stages.findLast(({ name, status }) => name === body['stage'] && status === 'running');
+      if (stage === undefined) return run;
+      return addOrUpdateStage(run, stage.path, { activity: updateActivity(stage.activity ?? {}, body) });
     }
     case 'approval.requested': {
       const { requestId: id, title, approvers, timeoutSeconds, stage } = body;

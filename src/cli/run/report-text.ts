@@ -1,23 +1,99 @@
 import type { RunReport } from '../../client.ts';
+import type { EffectRecord } from '../../contract/run/run.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
+import { totalCostText } from '../../policy/review/phrases.ts';
+import { readChangesInError, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
-import { colors, formatTable } from '../output.ts';
-import { formatDuration } from '../times.ts';
+import type { ReportTable } from '../../policy/run/report-tables.ts';
+import { isInsideStage } from '../../policy/run/stage-paths.ts';
+import { abbreviateNameList, colors, formatTable } from '../output.ts';
+import { formatDuration, formatLocalTime } from '../times.ts';
 
+/** Formats the whole report. */
 export function reportText(report: RunReport): string {
-  const { status, ledgerHead } = report;
+  const runId = escapeControls(report.runId);
+  return [
+    headline(report),
+    ...createReportTables(report, formatLocalTime).map(tableText),
+    ...omittedEntriesHint(report),
+    ...failedStageLogsHint(report),
+    `Hash of the run's last ledger entry: ${report.ledgerHead}\nPrint the report as Markdown: mandate report ${runId} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${runId}`,
+  ].join('\n\n');
+}
+
+/** Formats the end of a followed run: its status and cost, its problems, and last its results. */
+export function summaryText(report: RunReport): string {
+  const cost = totalCostText(report.stages);
+  const findings = createReportTables({ ...report, stages: [], approvals: [], effects: [], artifacts: [] });
+  const files = report.artifacts.map(({ name }) => escapeControls(name));
+  return [
+    `${headline(report)}${cost === undefined ? '' : ` Cost: ${cost}.`}`,
+    ...findings.map(tableText),
+    ...(files.length === 0 ? [] : [`Files: ${abbreviateNameList(files)}`]),
+    `Full report: mandate report ${escapeControls(report.runId)}`,
+    ...resultLines(report),
+  ].join('\n');
+}
+
+/** Formats only what came of a run: why it did not complete, and its results. */
+export function resultText(report: RunReport): string {
+  const lines = resultLines(report);
+  return (report.status === 'completed' && lines.length > 0 ? lines : [headline(report), ...lines]).join('\n');
+}
+
+function headline(report: RunReport): string {
+  const { status } = report;
   const [runId, pipeline, requester] = [report.runId, report.pipeline, report.requester].map(escapeControls);
   const took = formatDuration(Date.parse(report.endedAt) - Date.parse(report.startedAt));
   const ended = status === 'completed' ? colors.green(status) : colors.red(status);
+  return `Run ${colors.bold(runId ?? '')} of ${pipeline} ${ended} after ${took}, for ${requester}.`;
+}
+
+function tableText({ title, head, rows }: ReportTable): string {
+  return `${colors.dim(title)}\n${formatTable(head, rows, '')}`;
+}
+
+function resultLines(report: RunReport): string[] {
+  const { stages, effects } = report;
+  const innermost = stages.filter(
+    ({ path }) => !stages.some((each) => each.error !== undefined && isInsideStage(each.path, path)),
+  );
+  const notes = innermost.flatMap(({ name, kind, note, error = kind === 'agent' ? note : undefined }) =>
+    error === undefined ? [] : [`${name}: ${error}`],
+  );
+  const undone = effects.filter(
+    ({ status, error }) => status !== 'completed' && readChangesInError(error) === undefined,
+  );
+  const done = effects.filter(({ status }) => status === 'completed');
+  return [...notes, ...failedStageLogsHint(report), ...undone.map(undoneText), ...doneLines(done)].map(escapeControls);
+}
+
+function undoneText({ kind, status, error }: EffectRecord): string {
+  return `${kind}: ${status}${error === undefined || repeatsDecision(error) ? '' : ` (${error})`}`;
+}
+
+/** Describes executed actions. Those with a link are last, and a pull request shares the line of its push. */
+function doneLines(effects: readonly EffectRecord[]): string[] {
+  const [push, pull] = ['git_push', 'github_pull_request'].map((kind) =>
+    effects.findLast((each) => each.kind === kind),
+  );
+  const others = effects.filter((effect) => effect !== push && effect !== pull);
+  const pushed = push && `Pushed ${readReceipt(push, 'branch') ?? 'the commit'}.`;
+  const [pushUrl, pullUrl] = [readReceipt(push, 'url'), readReceipt(pull, 'url')];
+  const link = pullUrl === undefined ? pushUrl && `Open a pull request: ${pushUrl}` : `Pull request: ${pullUrl}`;
   return [
-    `Run ${colors.bold(runId ?? '')} of ${pipeline} ${ended} after ${took}, for ${requester}.`,
-    ...createReportTables(report).map(
-      ({ title, head, rows }) => `${colors.dim(title)}\n${formatTable(head, rows, '')}`,
-    ),
-    ...omittedEntriesHint(report),
-    ...failedStageLogsHint(report),
-    `Hash of the run's last ledger entry: ${ledgerHead}\nPrint the report as Markdown: mandate report ${runId} --format markdown\nVerify the run's ledger entries: mandate ledger verify --run ${runId}`,
-  ].join('\n\n');
+    ...others.filter((effect) => readReceipt(effect, 'url') === undefined).map(({ kind }) => `${kind}: completed`),
+    ...others.flatMap((effect) => {
+      const url = readReceipt(effect, 'url');
+      return url === undefined ? [] : [`${effect.kind}: completed at ${url}`];
+    }),
+    [pushed, link].filter(Boolean).join(' '),
+  ].filter((line) => line !== '');
+}
+
+function readReceipt(effect: EffectRecord | undefined, field: string): string | undefined {
+  const value = effect?.receipt?.[field];
+  return typeof value === 'string' ? value : undefined;
 }
 
 /** Formats a report as Markdown. Escapes text from agents and users. */

@@ -3,8 +3,10 @@ import type { Command } from 'commander';
 import type { RunView, RunReport } from '../../client.ts';
 import { CLIENTS } from '../../judge/hook/message.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { totalCostText } from '../../policy/review/phrases.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { readAndWarnIfStopped } from '../access/reader.ts';
+import { activityText } from './activity-text.ts';
 import { sessionsTable, sessionText } from './sessions.ts';
 import { formatDuration, formatLocalTime, formatAge } from '../times.ts';
 import { reportMarkdown, reportText } from './report-text.ts';
@@ -90,6 +92,12 @@ function runText(run: RunView): string {
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
     ...run.waitingForRequests.map((id) => ['waits for', `mandate approve ${escapeControls(id)}`] as const),
+    ...stages.map((stage) => {
+      const activity = stage.status === 'running' ? run.activity?.[stage.name] : undefined;
+      const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;
+      return ['working', text && escapeControls(text)] as const;
+    }),
+    ['cost', totalCostText(Object.values(run.activity ?? {}))],
     ...Object.entries(run.undelivered ?? {}).map(
       ([id, text]) => ['not notified', `${escapeControls(id)}: ${escapeControls(text)}`] as const,
     ),

@@ -40,6 +40,17 @@ export class Screen {
     this.drawPictureAndPrompt();
   }
 
+  /** Writes nothing while another program uses the terminal. */
+  async holdDuring<T>(use: () => Promise<T>): Promise<T> {
+    const { picture } = this;
+    this.showLivePicture(undefined);
+    try {
+      return await use();
+    } finally {
+      this.showLivePicture(picture);
+    }
+  }
+
   /** Shows a picture. On a terminal, updates it every second until the next call. */
   showLivePicture(picture: Picture | undefined): void {
     clearInterval(this.timer);

@@ -1,6 +1,7 @@
 import { escapeControls } from '../../policy/plain-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
+import { activityText } from './activity-text.ts';
 import type { LiveRun, LiveStage, Wait } from './live-run.ts';
 
 /** Formats a run with a line for each stage and each reason for waiting, on at most `height` lines. */
@@ -10,8 +11,10 @@ export function runTreeLines(run: LiveRun, nowMs: number, height: number): strin
   const lines = [...stages].sort(compareStagePaths).flatMap((stage) => {
     const indent = '  '.repeat(stage.path.split('.').length);
     const its = stage.status === 'running' ? waits.filter((wait) => wait.stage === stage.name) : [];
+    const doing = stage.status === 'running' && its.length === 0 ? escapeControls(activityText(stage)) : '';
     return [
       { text: `${indent}${stageLine(stage, nowMs)}`, isQuiet: stage.status !== 'running' },
+      ...(doing === '' ? [] : [{ text: `${indent}  ${colors.dim(doing)}`, isQuiet: false }]),
       ...its.map((wait) => ({ text: `${indent}  ${waitLine(wait, nowMs)}`, isQuiet: false })),
     ];
   });

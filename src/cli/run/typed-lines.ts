@@ -79,6 +79,18 @@ export class InputLines {
     this.discardUnfinishedLine();
   }
 
+  /** Leaves the terminal to another program until it ends. */
+  async lendTerminal<T>(use: () => Promise<T>): Promise<T> {
+    this.reader.pause();
+    process.stdin.setRawMode(false);
+    try {
+      return await use();
+    } finally {
+      process.stdin.setRawMode(true);
+      this.reader.resume();
+    }
+  }
+
   closeStandardInput(): void {
     this.reader.close();
     process.stdin.destroy();
@@ -94,7 +106,7 @@ export class InputLines {
 }
 
 export type DecisionOrProblem =
-  | { readonly ok: true; readonly decision: Pick<DecisionRequest, 'verdict' | 'reason'> }
+  | { readonly ok: true; readonly decision: Pick<DecisionRequest, 'verdict' | 'reason' | 'edits'> }
   | { readonly ok: false; readonly message: string };
 
 // Longer lines were probably pasted by mistake.
@@ -105,21 +117,28 @@ const SHOWN_LENGTH = 60;
 
 export const HOW_TO_DECIDE = 'Type "approve", "approve because REASON" or "reject because REASON"';
 
-const NAMED = /^\s*([^\s:]+):\s+(?=approve|reject)/u;
+const NAMED = /^\s*([^\s:]+):\s+(?=approve|reject|correct|changes|diff)/u;
 
 /** Returns the stage or request that a line names, as in `deploy: approve`. */
 export function parseStageOrRequestId(line: string): string | undefined {
   return NAMED.exec(line.slice(0, MAX_LENGTH))?.[1];
 }
 
-/** Reads a line as a decision. Only the exact words count. */
-export function readTypedDecision(line: string): DecisionOrProblem {
+/** Returns the text after a word that starts a line, as in `changes TEXT`, or undefined for other lines. */
+export function readAfterWord(word: 'correct' | 'changes' | 'diff', line: string): string | undefined {
+  if (line.length > MAX_LENGTH) return undefined;
+  const [, first, rest = ''] = /^([a-z]+):?(?:\s+(.*))?$/su.exec(line.replace(NAMED, '').trim()) ?? [];
+  return first === word ? rest : undefined;
+}
+
+/** Reads a line as a decision. Only the exact words count. `choices` says what the user can type. */
+export function readTypedDecision(line: string, choices = HOW_TO_DECIDE): DecisionOrProblem {
   if (line.length > MAX_LENGTH) {
     const message = `Not a decision: ${quoteShortenedLine(line)}. The line has ${line.length} characters. Use at most ${MAX_LENGTH}.`;
     return { ok: false, message };
   }
   const match = /^(approve|reject)(?:\s+because\s+(\S.*))?$/u.exec(line.replace(NAMED, '').trim());
-  if (match === null) return { ok: false, message: `Not a decision: ${quoteShortenedLine(line)}. ${HOW_TO_DECIDE}.` };
+  if (match === null) return { ok: false, message: `Not a decision: ${quoteShortenedLine(line)}. ${choices}.` };
   const verdict = match[1] === 'approve' ? 'approve' : 'reject';
   const reason = match[2];
   if (verdict === 'reject' && reason === undefined) {

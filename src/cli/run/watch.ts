@@ -1,4 +1,4 @@
-import type { DecisionOutcome, InboxItem, Mandate, RunEvent } from '../../client.ts';
+import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate, RunEvent } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
@@ -7,20 +7,26 @@ import { mayStillDecide, isOpen } from '../../policy/approval/request-status.ts'
 import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
-import { errorColors as colors } from '../output.ts';
-import { formatRequest } from '../times.ts';
+import type { RequestView } from '../approval/request-view.ts';
+import { reviewHeadline } from '../approval/review-text.ts';
+import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
 import { applyEvent, NOT_STARTED } from './live-run.ts';
 import type { LiveRun } from './live-run.ts';
+import { promptText, readAnswer } from './prompt.ts';
 import type { Screen } from './screen.ts';
 import { runTreeLines } from './tree.ts';
-import { HOW_TO_DECIDE, parseStageOrRequestId, readTypedDecision } from './typed-lines.ts';
+import { parseStageOrRequestId } from './typed-lines.ts';
 import type { InputLines } from './typed-lines.ts';
 
 export interface WatchOptions {
   readonly runId: string;
   /** Author of decisions at the prompt. Undefined if the command does not ask. */
   readonly decider: Decider | undefined;
+  readonly isBrief: boolean;
+  readonly viewRequest: (item: InboxItem) => Promise<RequestView>;
+  /** Returns the address of a request on the page, if there is a page. */
+  readonly linkTo: (requestId: string) => Promise<string | undefined>;
   readonly screen: Screen;
   readonly lines: InputLines;
   /** Uses a line that answers another question. Returns false if it may be a decision. */
@@ -39,7 +45,7 @@ export class Watcher {
   /** Agents by the id of their proposed action, until its request is open. */
   private readonly proposed = new Map<string, string | null>();
   /** Requests that are shown. At a terminal, one at a time. */
-  private readonly shown = new Map<string, InboxItem>();
+  private readonly shown = new Map<string, RequestView>();
   private run: LiveRun = NOT_STARTED;
   private position = 0;
   private workerMissed = false;
@@ -94,21 +100,21 @@ export class Watcher {
   }
 
   private async applyAndReportEvent(mandate: Mandate, event: RunEvent): Promise<void> {
-    const { screen, printEventIfJson } = this.options;
+    const { screen, isBrief, printEventIfJson } = this.options;
     const { type, body, position } = event;
     this.workerMissed = false;
     const run = applyEvent(this.run, event);
-    const text = eventText(event, run);
+    const text = type === 'approval.requested' && isBrief ? undefined : eventText(event, run, isBrief);
     // The tree shows the rest.
     if (text !== undefined && (!screen.isTerminal || TOLD_BESIDE_THE_TREE.has(type))) screen.printLine(text);
     this.trackProposal(event);
     // Each of these can change who may decide.
     if (type === 'approval.requested' || type === 'approval.edited' || type === 'approval.escalated')
       this.open.add(body.requestId);
-    if (type === 'approval.requested') await this.printCommandIfOthersDecide(mandate, body.requestId);
+    if (type === 'approval.requested') await this.announceToOthers(mandate, body.requestId);
     const about = 'requestId' in body ? body.requestId : undefined;
     const shown = typeof about === 'string' ? this.shown.get(about) : undefined;
-    if (shown !== undefined) await this.stopPromptingIfOutdated(mandate, shown);
+    if (shown !== undefined) await this.stopPromptingIfOutdated(mandate, shown.item);
     else if (type === 'approval.ended') this.open.delete(body.requestId);
     this.run = run;
     this.position = position;
@@ -138,11 +144,17 @@ export class Watcher {
     if (this.proposed.delete(id)) this.open.delete(id);
   }
 
-  private async printCommandIfOthersDecide(mandate: Mandate, requestId: string): Promise<void> {
-    const { decider, screen } = this.options;
-    if (decider === undefined || decider.hasToken) return;
+  /** Prints the evidence of a request that this user is not asked about, and who can decide it. */
+  private async announceToOthers(mandate: Mandate, requestId: string): Promise<void> {
+    const { decider, screen, viewRequest, linkTo } = this.options;
+    if (decider?.hasToken === true) return;
     const item = await undefinedIfNoValidRequest(mandate.request(requestId));
     if (item === undefined || !isOpen(item) || this.shouldOfferDecision(item)) return;
+    if (item.review !== undefined) {
+      const headline = reviewHeadline(await viewRequest(item), await linkTo(requestId));
+      if (headline !== '') screen.printLine(headline);
+    }
+    if (decider === undefined) return;
     const approvers = item.approvers.filter((id) => mayStillDecide(id, item)).map((id) => ({ id }));
     const [first] = approvers;
     if (first === undefined) return;
@@ -153,18 +165,15 @@ export class Watcher {
     );
   }
 
-  private async showRequestIfDecidable(mandate: Mandate, requestId: string): Promise<InboxItem | undefined> {
-    const { screen } = this.options;
+  private async showRequestIfDecidable(mandate: Mandate, requestId: string): Promise<RequestView | undefined> {
+    const { screen, isBrief, viewRequest, linkTo } = this.options;
     const item = await undefinedIfNoValidRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
-    screen.printLine(
-      `\n${colors.bold('A decision is needed')}\n${formatRequest(item, findStageAndAgentOfRequest(this.run, requestId))}\n`,
-    );
-    screen.printLine(
-      `${HOW_TO_DECIDE}.\nTo decide from another terminal, run: mandate approve ${escapeControls(requestId)}`,
-    );
-    this.shown.set(requestId, item);
-    return item;
+    const view = await viewRequest(item);
+    const link = view.hasDiff ? await linkTo(requestId) : undefined;
+    screen.printLine(promptText(view, { isBrief, link, place: findStageAndAgentOfRequest(this.run, requestId) }));
+    this.shown.set(requestId, view);
+    return view;
   }
 
   /** Returns whether the user may decide. With a token, only the workers know its owner and can refuse. */
@@ -174,15 +183,12 @@ export class Watcher {
   }
 
   /** Stops prompting for a request that was edited, or that this user can no longer decide. */
-  private async stopPromptingIfOutdated(mandate: Mandate, { requestId, title, digest }: InboxItem): Promise<void> {
+  private async stopPromptingIfOutdated(mandate: Mandate, { requestId, digest }: InboxItem): Promise<void> {
     const item = await undefinedIfNoValidRequest(mandate.request(requestId));
     const mayUserDecide = item !== undefined && this.shouldOfferDecision(item);
     if (mayUserDecide && item.digest === digest) return;
     this.stopPromptingForRequest(requestId);
-    if (mayUserDecide) return;
-    this.open.delete(requestId);
-    const now = item === undefined ? '' : ` (now ${item.status})`;
-    this.options.screen.printLine(`Request ${toEscapedJson(title)} no longer needs your decision${now}`);
+    if (!mayUserDecide) this.open.delete(requestId);
   }
 
   private stopPromptingForRequest(requestId: string): void {
@@ -201,13 +207,13 @@ export class Watcher {
         // Otherwise, the next piped line would decide a later proposal.
         return;
       }
-      const item = this.shown.get(requestId) ?? (await this.showRequestIfDecidable(mandate, requestId));
-      if (item === undefined) {
+      const view = this.shown.get(requestId) ?? (await this.showRequestIfDecidable(mandate, requestId));
+      if (view === undefined) {
         this.open.delete(requestId);
         continue;
       }
       lines.startPromptingAtTerminal();
-      if (await this.sendEnteredDecisionsUntilFinal(mandate, item)) {
+      if (await this.sendEnteredDecisionsUntilFinal(mandate, view)) {
         this.open.delete(requestId);
         this.stopPromptingForRequest(requestId);
       } else if (lines.isTypedAtTerminal) return;
@@ -239,7 +245,8 @@ export class Watcher {
   }
 
   /** Returns whether the request needs no further decision of this user. */
-  private async sendEnteredDecisionsUntilFinal(mandate: Mandate, item: InboxItem): Promise<boolean> {
+  private async sendEnteredDecisionsUntilFinal(mandate: Mandate, view: RequestView): Promise<boolean> {
+    const { item } = view;
     const { lines, screen, handleOtherAnswer } = this.options;
     const mayBeForRequest = (line: string): boolean => {
       const name = parseStageOrRequestId(line);
@@ -249,12 +256,18 @@ export class Watcher {
       lines.takeLine(lines.isTypedAtTerminal ? undefined : mayBeForRequest);
     for (let line = takeLineTypedOrPipedForRequest(); line !== undefined; line = takeLineTypedOrPipedForRequest()) {
       if (lines.isTypedAtTerminal && handleOtherAnswer(line)) continue;
-      const read = readTypedDecision(line);
       if (!mayBeForRequest(line)) {
         screen.printLine(
           `Your decision is for ${toEscapedJson(parseStageOrRequestId(line))}, but the request shown is ${toEscapedJson(item.title)}. Decide the request shown first.`,
         );
-      } else if (!read.ok) {
+        continue;
+      }
+      const read = await readAnswer(
+        line,
+        view,
+        lines.isTypedAtTerminal ? (text) => this.editAtTerminal(text) : undefined,
+      );
+      if (!read.ok) {
         if (line.trim() !== '') screen.printLine(read.message);
       } else if (
         !lines.isTypedAtTerminal &&
@@ -272,6 +285,11 @@ export class Watcher {
     return false;
   }
 
+  private editAtTerminal(text: string): Promise<string | undefined> {
+    const { lines, screen } = this.options;
+    return screen.holdDuring(() => lines.lendTerminal(() => editInEditor(text)));
+  }
+
   private canHaveSeveralRequests(): boolean {
     return this.shown.size > 1 || this.run.stages.some(({ kind }) => kind === 'parallel' || kind === 'forEach');
   }
@@ -279,15 +297,17 @@ export class Watcher {
   private async sendDecisionAndPrintOutcome(
     mandate: Mandate,
     { requestId, title, digest }: InboxItem,
-    { verdict, reason }: { readonly verdict: 'approve' | 'reject'; readonly reason?: string | undefined },
+    decision: Pick<DecisionRequest, 'verdict' | 'reason' | 'edits'>,
   ): Promise<DecisionOutcome['outcome'] | undefined> {
     const { decider, screen, printEventIfJson } = this.options;
     if (decider === undefined) return undefined;
-    const signed = decider.signOrAddUser(requestId, { verdict, digest, ...(reason === undefined ? {} : { reason }) });
+    const signed = decider.signOrAddUser(requestId, { ...decision, digest });
     const answer = await mandate.decide(requestId, signed);
     printEventIfJson({ type: 'decision', requestId, ...answer });
+    // The event of an accepted decision follows.
+    if (answer.outcome === 'accepted') return answer.outcome;
     const said = 'message' in answer && answer.message !== undefined ? `: ${escapeControls(answer.message)}` : '';
-    const what = `${toEscapedJson(title)}: ${verdict} by ${escapeControls(decider.name)}`;
+    const what = `${toEscapedJson(title)}: ${decision.verdict} by ${escapeControls(decider.name)}`;
     screen.printLine(`${what}: ${answer.outcome} (now ${answer.status})${said}`);
     return answer.outcome;
   }
@@ -300,6 +320,7 @@ const REQUEST_ID = /^[\w-]{22}$/;
 const CORRECTABLE_OUTCOMES: ReadonlySet<DecisionOutcome['outcome']> = new Set(['DigestMismatch', 'Frozen', 'Invalid']);
 
 const TOLD_BESIDE_THE_TREE: ReadonlySet<RunEvent['type']> = new Set([
+  'agent.event',
   'violation',
   'proposal.refused',
   'run.revoked',

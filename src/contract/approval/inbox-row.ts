@@ -3,7 +3,13 @@ import { omitUndefined } from '../omit-undefined.ts';
 import { InboxItem } from './request.ts';
 
 /** One open request in a list, without its large fields. Times are ISO 8601 in UTC. */
-export const InboxRow = InboxItem.omit({ action: true, context: true, digests: true, level: true }).extend({
+export const InboxRow = InboxItem.omit({
+  action: true,
+  context: true,
+  digests: true,
+  level: true,
+  review: true,
+}).extend({
   /** Mandate's own description of the action, if the agent wrote the title. */
   summary: z.string().exactOptional(),
   /** The agent that proposed the action. */
@@ -19,7 +25,7 @@ export type InboxRow = Readonly<z.infer<typeof InboxRow>>;
 const MAX_REASON = 200;
 
 export function toInboxRow(item: InboxItem): InboxRow {
-  const { action: _action, context, digests: _digests, level: _level, ...row } = item;
+  const { action: _action, context, digests: _digests, level: _level, review: _review, ...row } = item;
   const { summary, agent } = context;
   const warning = findWarning(context);
   const votes = row.votes.map((vote) => ({ ...vote, ...omitUndefined({ reason: vote.reason?.slice(0, MAX_REASON) }) }));

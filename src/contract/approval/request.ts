@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { Action } from '../action.ts';
 import { JsonObject } from '../json.ts';
 import { ChannelName, Priority } from '../notification.ts';
+import { Review } from '../run/evidence.ts';
 import { DecisionRecord } from '../run/run.ts';
 import { Line, PrincipalId, Title } from '../text.ts';
 import { ApprovalStatus, ApprovalTerms, ApproverList, EscalationLevelInput, Refusal, Reminders } from './terms.ts';
@@ -103,6 +104,8 @@ export const InboxItem = z.object({
   overdue: z.boolean(),
   /** Approvers who could not be notified, with the reason. Absent if all were. */
   undelivered: z.string().exactOptional(),
+  /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
+  review: Review.exactOptional(),
 });
 export type InboxItem = Readonly<z.infer<typeof InboxItem>>;
 

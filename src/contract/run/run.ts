@@ -5,6 +5,7 @@ import { EnforcementMode } from '../enforcement.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { Name, PrincipalId } from '../text.ts';
 import { Chaos } from './chaos.ts';
+import { StageActivity, StageUsage } from './evidence.ts';
 import { Pipeline } from './pipeline.ts';
 
 /** Input of the workflow `governedRun`. */
@@ -53,6 +54,8 @@ export const StageResult = z.object({
   error: z.string().exactOptional(),
   /** The result of a condition, or a note about a stage that did not fail. */
   note: z.string().exactOptional(),
+  /** In reports: what the agent has used, if it reports that. */
+  usage: StageUsage.exactOptional(),
 });
 export type StageResult = Readonly<z.infer<typeof StageResult>>;
 
@@ -82,6 +85,8 @@ export const RunView = RunState.extend({
   waitingForRequests: z.array(z.string()).readonly(),
   /** Approvers who could not be notified, with the reason, by request id. */
   undelivered: z.record(z.string(), z.string()).exactOptional(),
+  /** What its agents are doing and have used, by stage. */
+  activity: z.record(z.string(), StageActivity).exactOptional(),
   /** The latest effects, oldest first. */
   effects: z.array(DispatchOutcome).readonly(),
 });

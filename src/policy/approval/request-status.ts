@@ -1,6 +1,7 @@
 import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import { escapeControls } from '../plain-text.ts';
+import { describeVote } from '../review/requested-changes.ts';
 
 /** Returns whether a decision can still change the request. */
 export function isOpen({ status }: Pick<InboxItem, 'status'>): boolean {
@@ -25,8 +26,9 @@ export function statusText({ status, default: applied }: Pick<DecisionAnswer, 's
   return applied === undefined ? status : `${status}(${applied})`;
 }
 
-export function voteText({ by, verdict, reason }: InboxItem['votes'][number]): string {
-  return `${escapeControls(by)} ${verdict === 'approve' ? 'approved' : 'rejected'}${reason === undefined ? '' : ` (${escapeControls(reason)})`}`;
+export function voteText(vote: InboxItem['votes'][number]): string {
+  const { verb, reason } = describeVote(vote);
+  return `${escapeControls(vote.by)} ${verb}${reason === undefined ? '' : ` (${escapeControls(reason)})`}`;
 }
 
 /** Explains to an approver that the request is closed, how and by whom. */

@@ -3,6 +3,8 @@ import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import type { Artifact } from '../../contract/run/run.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../plain-text.ts';
+import { hasRequestedChanges } from '../review/requested-changes.ts';
+import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { Needs } from './quorum.ts';
 import { findActionReversibility } from './request-undo.ts';
 import { readCodingAgentCall } from './agent-call-request.ts';
@@ -81,7 +83,10 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
   return [
     ['request', escapeControls(item.requestId)],
     ['title', titleText(item.title, escapeIfDefined(typeof titledBy === 'string' ? titledBy : undefined))],
-    ['reason', reason === undefined ? undefined : quoteUntrustedLines(reason)],
+    [
+      'reason',
+      reason === undefined ? undefined : quoteLines(typeof reason === 'string' ? reason : toEscapedJson(reason, 2)),
+    ],
     ['concern', typeof concern === 'string' ? escapeControls(concern) : undefined],
     ['found', typeof found === 'string' ? escapeControls(found) : undefined],
     ['agent', escapeIfDefined(proposer ?? placeInRun.agentId)],
@@ -89,10 +94,10 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['run', escapeIfDefined(runId)],
     ['requester', escapeControls(item.requester)],
     ['kind', escapeControls(action.kind)],
-    ['target', toEscapedJson(action.target, 2)],
-    ['payload', toEscapedJson(action.payload, 2)],
+    ['target', valuesText(action.target)],
+    ['payload', valuesText(action.payload)],
     ['files', artifactCommandsText(action.payload)],
-    ['context', Object.keys(context).length === 0 ? undefined : toEscapedJson(context, 2)],
+    ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
   ];
 }
 
@@ -103,7 +108,8 @@ function lastRefusedDecisionText({ lastRefusal }: InboxItem): string | undefined
 function closedStatusText(item: InboxItem, formatDeadline: (iso: string) => string): string {
   const { status, deadline } = item;
   const why = status === 'expired' ? `not decided by ${formatDeadline(deadline)}` : undefined;
-  return `${statusText(item)}: ${why === undefined ? '' : `${escapeControls(why)}; `}the request is closed`;
+  const result = status === 'rejected' && hasRequestedChanges(item.votes) ? 'changes requested' : statusText(item);
+  return `${result}: ${why === undefined ? '' : `${escapeControls(why)}; `}the request is closed`;
 }
 
 function escapeIfDefined(text: string | undefined): string | undefined {
@@ -113,15 +119,6 @@ function escapeIfDefined(text: string | undefined): string | undefined {
 /** Returns the title. An agent's title is marked, so that it is not mistaken for text of Mandate. */
 export function titleText(title: string, proposer: string | undefined): string {
   return proposer === undefined ? escapeControls(title) : `${toEscapedJson(title)} (written by agent ${proposer})`;
-}
-
-/** Prefixes each line of untrusted text, so that it is not mistaken for text of Mandate. */
-function quoteUntrustedLines(untrusted: Json): string {
-  const text = typeof untrusted === 'string' ? untrusted : toEscapedJson(untrusted, 2);
-  return text
-    .split('\n')
-    .map((line) => `| ${escapeControls(line)}`)
-    .join('\n');
 }
 
 /** Returns commands that show the files in a payload, found by their digests. */

@@ -12,12 +12,13 @@ export function judgeIdentifierOrigin({ target, payload }: Action, history: read
   // A version is new by definition.
   const { version: _version, ...there } = target;
   const addressed = findUnsupportedIdentifiers(prefixNames('target', there), history);
-  const written = findUnsupportedIdentifiers(prefixNames('payload', { ...payload }), history).unsupported.flatMap(
-    ({ argument, parts }) => {
-      const names = parts.filter((part) => !/^[\p{N}._-]+$/u.test(part));
-      return names.length === 0 ? [] : [{ argument, parts: names }];
-    },
-  );
+  const written = findUnsupportedIdentifiers(
+    prefixNames('payload', omitDiffHeaders(payload)),
+    history,
+  ).unsupported.flatMap(({ argument, parts }) => {
+    const names = parts.filter((part) => !/^[\p{N}._-]+$/u.test(part));
+    return names.length === 0 ? [] : [{ argument, parts: names }];
+  });
   const unsupported = [...addressed.unsupported, ...written];
   if (unsupported.length === 0) return { confidence: 'NONE', reason: '', unsupported };
   const found = unsupported.map(({ argument, parts }) => `${argument} (${parts.join(', ')})`);
@@ -26,6 +27,15 @@ export function judgeIdentifierOrigin({ target, payload }: Action, history: read
     reason: `the agent's inputs and outputs do not contain ${found.join(' and ')}`,
     unsupported,
   };
+}
+
+// Git computes these lines, so the agent has not read their hashes anywhere.
+const DIFF_HEADER = /^(index [\da-f]+\.\.[\da-f]+( \d+)?|From [\da-f]{40,64} Mon Sep 17 00:00:00 2001)$/gm;
+
+function omitDiffHeaders(payload: JsonObject): JsonObject {
+  return JSON.parse(JSON.stringify(payload), (_, value: unknown) =>
+    typeof value === 'string' ? value.replaceAll(DIFF_HEADER, '') : value,
+  ) as JsonObject;
 }
 
 function prefixNames(where: string, members: JsonObject): JsonObject {

@@ -1,5 +1,7 @@
 import type { RunReport } from '../../contract/run/run.ts';
 import { toEscapedJson } from '../plain-text.ts';
+import { usageText } from '../review/phrases.ts';
+import { describeVote, hasRequestedChanges, readChangesInError } from '../review/requested-changes.ts';
 
 /** One table of a report. Its cells may contain untrusted text. */
 export interface ReportTable {
@@ -18,7 +20,7 @@ const OUTCOMES: Readonly<Record<RunReport['interventions'][number]['outcome'], s
 };
 
 /** Returns the tables of a report for the terminal, the page and documents. Empty tables are omitted. */
-export function createReportTables(report: RunReport): ReportTable[] {
+export function createReportTables(report: RunReport, timeText = (iso: string): string => iso): ReportTable[] {
   const { stages, approvals, effects, artifacts, violations, interventions } = report;
   const tables: ReportTable[] = [
     {
@@ -32,23 +34,31 @@ export function createReportTables(report: RunReport): ReportTable[] {
       ]),
     },
     {
+      title: 'Cost',
+      head: ['stage', 'used'],
+      rows: stages.flatMap(({ name, usage }) => (usage === undefined ? [] : [[name, usageText(usage)]])),
+    },
+    {
       title: 'Decisions',
       head: ['request', 'status', 'by', 'when'],
       rows: approvals.map(({ title, status, default: applied, decisions, digests }) => [
         title,
-        joinParts(applied === undefined ? status : `${status} (${applied})`, describeEdits(digests)),
+        joinParts(
+          `${hasRequestedChanges(decisions) && status === 'rejected' ? 'changes requested' : status}${applied === undefined ? '' : ` (${applied})`}`,
+          describeEdits(digests),
+        ),
         joinParts(...decisions.map(decisionText)),
-        joinParts(...decisions.map(({ at }) => at)),
+        joinParts(...decisions.map(({ at }) => timeText(at))),
       ]),
       requests: approvals.map(({ requestId }) => requestId),
     },
     {
       title: 'Effects',
-      head: ['draft', 'effect'],
+      head: ['action', 'effect'],
       rows: effects.map(({ draftId, kind, status, error, digests, mandate, receipt }) => [
         draftId,
         joinParts(
-          `${kind}: ${status}${error === undefined ? '' : ` (${error})`}`,
+          `${kind}: ${effectStatusText(status, error)}`,
           describeEdits(digests),
           mandate && `under standing approval ${mandate}`,
           typeof receipt?.['url'] === 'string' ? `at ${receipt['url']}` : receipt && toEscapedJson(receipt),
@@ -75,8 +85,16 @@ export function createReportTables(report: RunReport): ReportTable[] {
   return tables.filter(({ rows }) => rows.length > 0);
 }
 
-function decisionText({ by, verdict, reason }: RunReport['approvals'][number]['decisions'][number]): string {
-  return `${by}${verdict === 'reject' ? ' rejects' : ''}${reason === undefined ? '' : `: ${reason}`}`;
+function decisionText(decision: RunReport['approvals'][number]['decisions'][number]): string {
+  const { verb, reason } = describeVote(decision);
+  const does = { approved: '', rejected: ' rejects', 'requested changes': ' requests changes' }[verb];
+  return `${decision.by}${does}${reason === undefined ? '' : `: ${reason}`}`;
+}
+
+function effectStatusText(status: string, error: string | undefined): string {
+  const changes = readChangesInError(error);
+  if (changes !== undefined) return `changes requested ${changes}`;
+  return error === undefined ? status : `${status} (${error})`;
 }
 
 function joinParts(...parts: readonly (string | undefined)[]): string {

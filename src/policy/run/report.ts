@@ -1,6 +1,7 @@
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunEvent } from '../../contract/run/event.ts';
+import { StageUsage } from '../../contract/run/evidence.ts';
 import type {
   ApprovalRecord,
   Artifact,
@@ -54,6 +55,12 @@ export function buildReport(entries: readonly LedgerEntry[]): RunReport {
           endedAt: time,
           ...omitUndefined({ error: body.error, note: body.note }),
         });
+      case 'agent.event': {
+        const usage = body['event'] === 'usage' ? StageUsage.safeParse(body).data : undefined;
+        const stage = usage && [...stages.values()].find(({ name }) => name === body['stage']);
+        if (usage !== undefined && stage !== undefined) updateExistingEntry(stages, stage.path, { usage });
+        return;
+      }
       case 'agent.ended':
         agents.set(body.stage, { agentId, stage: body.stage, status: body.status });
         return;

@@ -1,7 +1,9 @@
 import type { Action } from '../../contract/action.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
 import type { Html } from '../frame/icon.tsx';
-import { escapeNonAscii, Paragraphs, Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
+import { Diff } from './diff.tsx';
 import { ValueWithOptionalEditField } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
@@ -16,15 +18,22 @@ interface ActionProps {
   readonly edits?: EditableFields | undefined;
 }
 
+/** The member of the payload that is read as a text, and its caption, by kind. */
+const TEXTS = new Map([
+  ['github_comment', ['body', 'wants to post']],
+  ['social_post', ['text', 'wants to post']],
+  ['plan', ['plan', 'asks you to approve this plan']],
+]);
+
 /** Shows a comment as text, a command as a command, and other actions as names and values. */
 export function ActionView({ action, who, isEdited = false, edits }: ActionProps): Html {
   const { kind, payload, target } = action;
-  const createCaption = (wish: string): string => (isEdited ? `Version of ${who}` : `${who} ${wish}`);
-  const textName = kind === 'github_comment' ? 'body' : kind === 'social_post' ? 'text' : '';
+  const createCaption = (words: string): string => (isEdited ? `Version of ${who}` : `${who} ${words}`);
+  const [textName = '', wish = ''] = TEXTS.get(kind) ?? [];
   const text = payload[textName];
   if (typeof text === 'string') {
     return (
-      <Quote who={createCaption('wants to post')}>
+      <Quote who={createCaption(wish)}>
         <ValueWithOptionalEditField name={textName} value={text} edits={edits}>
           <CollapsibleText text={text}>
             <Paragraphs text={text} />
@@ -34,7 +43,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       </Quote>
     );
   }
-  const { command, diff } = payload;
+  const { command } = payload;
   if (typeof command === 'string') {
     return (
       <Quote who={createCaption('wants to run')} look="command">
@@ -47,14 +56,13 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       </Quote>
     );
   }
-  if (typeof diff === 'string') {
+  const diff = readInlineDiff(action);
+  if (diff !== undefined) {
     return (
       <Quote who={createCaption('wants to change')}>
         <TargetAndPayloadIfAny target={target} payload={omitMember(payload, 'diff')} edits={edits} />
         <ValueWithOptionalEditField name="diff" value={diff} edits={edits}>
-          <CollapsibleText text={diff}>
-            <Diff text={diff} />
-          </CollapsibleText>
+          <Diff files={parseDiff(diff)} />
         </ValueWithOptionalEditField>
       </Quote>
     );
@@ -102,34 +110,4 @@ function TargetAndPayload({ target, payload, edits }: Where): Html {
       ]}
     />
   );
-}
-
-/** Shows a change in the unified format, line by line. */
-function Diff({ text }: { text: string }): Html {
-  const raw = text.replace(/\n$/, '').split('\n');
-  // The line breaks of Windows are shown only if they change.
-  const isWindowsText = raw.every(
-    (line, index) => line.endsWith('\r') || !/^[-+ ]/.test(line) || isFileNameInDiff(raw, index),
-  );
-  const lines = isWindowsText ? raw.map((line) => line.replace(/\r$/, '')) : raw;
-  return (
-    <pre class="diff">
-      <code>
-        {lines.map((line, index) => {
-          const content = escapeMisleadingCharacters(line.slice(1));
-          const isChange = !isFileNameInDiff(lines, index);
-          if (isChange && line.startsWith('+')) return <ins>{content}</ins>;
-          if (isChange && line.startsWith('-')) return <del>{content}</del>;
-          return <span>{escapeMisleadingCharacters(line.replace(/^ /, ''))}</span>;
-        })}
-      </code>
-    </pre>
-  );
-}
-
-/** Changed lines can look like file names, for example a removed comment in SQL, so their place decides. */
-function isFileNameInDiff(lines: readonly string[], index: number): boolean {
-  const first = lines[index]?.startsWith('+++ ') === true ? index - 1 : index;
-  const [before = '', after = '', next = ''] = lines.slice(Math.max(first, 0), first + 3);
-  return before.startsWith('--- ') && after.startsWith('+++ ') && (first === 0 || next.startsWith('@@'));
 }

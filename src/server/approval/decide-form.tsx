@@ -33,13 +33,16 @@ interface DecideProps extends FormProps {
   /** The pause that delays the action after its approval. */
   readonly paused: string | undefined;
   readonly hasSessionEnded: boolean;
+  /** Whether its diff cannot be shown, so that it must not be approved. */
+  readonly isUnreadable: boolean;
 }
 
 /**
  * Shows the comment field and the fixed bar with the buttons. The form includes the fields in the action, so that it
  * approves the text on the screen.
  */
-export function DecideForm({ item, summary, viewer, comment, paused, hasSessionEnded }: DecideProps): Html {
+export function DecideForm(props: DecideProps): Html {
+  const { item, summary, viewer, comment, paused, hasSessionEnded, isUnreadable } = props;
   const isIrreversible = summary.undo?.possible === 'no';
   const path = requestPath(item.requestId);
   const hasApprovals = item.votes.some(({ verdict }) => verdict === 'approve');
@@ -52,7 +55,11 @@ export function DecideForm({ item, summary, viewer, comment, paused, hasSessionE
       <div class="decision-bar">
         <p class="bar-line small" aria-live="polite" data-live="bar-line">
           <span data-edited={hasApprovals ? '. Earlier approvals no longer count' : ''}>
-            <ApproveButtonEffect item={item} isIrreversible={isIrreversible} paused={paused} />
+            {isUnreadable ? (
+              'You cannot approve, because the diff cannot be shown'
+            ) : (
+              <ApproveButtonEffect item={item} isIrreversible={isIrreversible} paused={paused} />
+            )}
           </span>
           {createRepeatScopeIfAllowed(item) !== undefined && (
             <span class="for-run">. Allows the same up to {REPEAT_LIMITS.uses} more times in this run</span>
@@ -62,16 +69,23 @@ export function DecideForm({ item, summary, viewer, comment, paused, hasSessionE
           <button class="button" type="button" popovertarget="reject" data-key="r">
             Reject… <kbd aria-hidden="true">r</kbd>
           </button>
-          <button
-            class={isIrreversible ? 'button' : 'button button-primary'}
-            name="verdict"
-            value="approve"
-            formaction={isIrreversible ? `${path}/confirm` : undefined}
-            data-key="a"
-            data-busy={isIrreversible ? undefined : 'Approving…'}
-          >
-            {isIrreversible ? 'Approve…' : 'Approve'} <kbd aria-hidden="true">a</kbd>
-          </button>
+          {item.review?.mayRequestChanges === true && (
+            <button class="button request-changes" type="button" popovertarget="changes">
+              Request changes…
+            </button>
+          )}
+          {!isUnreadable && (
+            <button
+              class={isIrreversible ? 'button' : 'button button-primary'}
+              name="verdict"
+              value="approve"
+              formaction={isIrreversible ? `${path}/confirm` : undefined}
+              data-key="a"
+              data-busy={isIrreversible ? undefined : 'Approving…'}
+            >
+              {isIrreversible ? 'Approve…' : 'Approve'} <kbd aria-hidden="true">a</kbd>
+            </button>
+          )}
         </p>
       </div>
     </form>
@@ -183,6 +197,37 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
         </button>
         <button class="button button-primary" data-busy="Rejecting…">
           Reject
+        </button>
+      </p>
+    </form>
+  );
+}
+
+/** Asks for the text with which the work returns to the agent. */
+export function ChangesSheet({ item, viewer }: FormProps): Html {
+  return (
+    <form
+      class="sheet"
+      id="changes"
+      popover="auto"
+      tabindex={-1}
+      method="post"
+      action={requestPath(item.requestId)}
+      aria-labelledby="changes-title"
+    >
+      <HiddenDecisionFields item={item} viewer={viewer} />
+      <input type="hidden" name="verdict" value="reject" />
+      <h2 id="changes-title">Request changes</h2>
+      <label class="field">
+        What should the agent change? <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
+      </label>
+      <p class="small">The work returns to the agent with your text. You decide again about its next version.</p>
+      <p class="buttons">
+        <button class="button" type="button" popovertarget="changes">
+          Back
+        </button>
+        <button class="button button-primary" data-busy="Sending…">
+          Send to the agent
         </button>
       </p>
     </form>

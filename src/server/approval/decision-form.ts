@@ -2,6 +2,7 @@ import type { DecisionOutcome } from '../../client/approval/decide.ts';
 import { proveDecision } from '../../client/approval/prove-decision.ts';
 import { MandateError } from '../../client/error.ts';
 import type { Mandate } from '../../client/mandate.ts';
+import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Json } from '../../contract/json.ts';
@@ -17,16 +18,18 @@ export function parseDecisionForm(
   form: Form,
   item: InboxItem,
 ): (IncomingDecision & { readonly digest: string }) | string {
-  const { digest, decision: decisionId, quick, reason: written } = form;
-  // The buttons with a reason only reject.
-  const verdict = quick === undefined ? form['verdict'] : 'reject';
+  const { digest, decision: decisionId, quick, changes, reason: written = changes } = form;
+  // The buttons with a reason, and a request for changes, only reject.
+  const verdict = (quick ?? changes) === undefined ? form['verdict'] : 'reject';
   if (verdict !== 'approve' && verdict !== 'reject') return 'Choose to approve or to reject. Nothing was decided.';
   if (typeof digest !== 'string' || typeof decisionId !== 'string')
     return 'The form was incomplete. Nothing was decided. Reload the page and try again.';
-  const reason = [quick, written]
+  const text = [quick, written]
     .map((each) => (typeof each === 'string' ? normalizeLineBreaks(each).trim() : ''))
     .filter((each) => each !== '')
     .join(': ');
+  if (changes !== undefined && text === '') return 'The agent needs to know what to change. Nothing was decided.';
+  const reason = changes === undefined ? text : `${REQUEST_CHANGES} ${text}`;
   if (verdict === 'reject' && reason === '') {
     return 'A rejection needs a reason. Nothing was decided. Enter a reason and reject again.';
   }

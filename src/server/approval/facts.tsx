@@ -7,8 +7,9 @@ import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { joinNamesAndCountOthers } from './decision-state.ts';
 import { Result } from './result.tsx';
-import { approvedOrRejectedText, countMissingApprovals } from './request-summary.ts';
+import { countMissingApprovals } from './request-summary.ts';
 import type { RequestSummary } from './request-summary.ts';
+import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 const UNDO = { yes: 'Yes.', partly: 'Partly.', no: 'No.' };
@@ -64,7 +65,7 @@ function VotesAndRemainingApprovers({ item, person }: { item: InboxItem; person:
   const { approvers, barred, votes, needs } = item;
   if (!isOpen(item))
     return escapeMisleadingCharacters(
-      votes.map(({ by, verdict }) => `${by} ${approvedOrRejectedText(verdict)}`).join(', ') || 'Nobody.',
+      votes.map((vote) => `${vote.by} ${describeVote(vote).verb}`).join(', ') || 'Nobody.',
     );
   const voted = new Set(votes.map(({ by }) => by));
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));

@@ -2,7 +2,7 @@ import { stat } from 'node:fs/promises';
 import type { ArtifactStore } from '../../activities/artifact-store.ts';
 import type { Action } from '../../contract/action.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import type { Artifact } from '../../contract/run/run.ts';
+import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -24,16 +24,9 @@ export interface RequestFile {
 export type Artifacts = Pick<ArtifactStore, 'getArtifactPath' | 'read'>;
 
 /** Returns the files of a gate or of a publication, with their sizes. */
-export async function listRequestFiles({ payload }: Action, artifacts: Artifacts | undefined): Promise<RequestFile[]> {
-  const { artifacts: listed = [], artifact: name, digest } = payload;
-  const named = [...(Array.isArray(listed) ? listed : []), { name, digest }] as readonly Partial<Artifact>[];
-  const files = named.flatMap((file) =>
-    typeof file?.name === 'string' && /^sha256:[0-9a-f]{64}$/.test(String(file.digest))
-      ? [{ name: file.name, digest: String(file.digest) }]
-      : [],
-  );
+export async function listRequestFiles(action: Action, artifacts: Artifacts | undefined): Promise<RequestFile[]> {
   return Promise.all(
-    files.map(async (file) => {
+    listNamedFiles(action).map(async (file) => {
       const found = await stat(artifacts?.getArtifactPath(file.digest) ?? '').catch(() => undefined);
       return { ...file, ...omitUndefined({ size: found?.size }) };
     }),

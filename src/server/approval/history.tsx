@@ -3,10 +3,11 @@ import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
+import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest, approvedOrRejectedText } from './request-summary.ts';
+import { findAgentNamedInRequest } from './request-summary.ts';
 import { Result } from './result.tsx';
 
 interface HistoryProps {
@@ -25,18 +26,22 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
         <dd>{escapeNonAscii(findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
-        {accepted.map(({ decision: { by, verdict, reason, edits }, atMs }) => (
-          <>
-            <dt>{clock.formatDateTime(new Date(atMs).toISOString())}</dt>
-            <dd>
-              {escapeNonAscii(by)}{' '}
-              {isEdited(edits) && isCall
-                ? 'approved the call until the session ends'
-                : `${isEdited(edits) ? 'changed and ' : ''}${approvedOrRejectedText(verdict)} it`}
-              {reason !== undefined && <>: “{escapeMisleadingCharacters(reason)}”</>}
-            </dd>
-          </>
-        ))}
+        {accepted.map(({ decision, atMs }) => {
+          const { by, edits } = decision;
+          const { verb, reason } = describeVote(decision);
+          return (
+            <>
+              <dt>{clock.formatDateTime(new Date(atMs).toISOString())}</dt>
+              <dd>
+                {escapeNonAscii(by)}{' '}
+                {isEdited(edits) && isCall
+                  ? 'approved the call until the session ends'
+                  : `${isEdited(edits) ? 'changed and ' : ''}${verb}${verb === 'requested changes' ? '' : ' it'}`}
+                {reason !== undefined && <>: “{escapeMisleadingCharacters(reason)}”</>}
+              </dd>
+            </>
+          );
+        })}
         {!isOpen(item) && (
           <>
             <dt>Result</dt>

@@ -3,6 +3,7 @@ import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/grant.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
 import { checkCoverage } from '../../policy/grant/coverage.ts';
+import { hasRequestedChanges } from '../../policy/review/requested-changes.ts';
 import type { Store } from '../../store/open.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -23,7 +24,8 @@ export async function createDecisionNotice(context: Context<Env>, store: Store):
   const found = all.flatMap((each) => (each?.item.votes.some(({ by }) => by === person) === true ? [each] : []));
   const [first] = found;
   if (first === undefined) return undefined;
-  const verdict = first.item.votes.find(({ by }) => by === person)?.verdict ?? 'approve';
+  const own = first.item.votes.filter(({ by }) => by === person);
+  const verdict = own[0]?.verdict ?? 'approve';
   if (found.length > 1) {
     return (
       <Notice liveUpdateName="decided">
@@ -39,7 +41,7 @@ export async function createDecisionNotice(context: Context<Env>, store: Store):
   return (
     <Notice liveUpdateName="decided">
       <>
-        You {approvedOrRejectedText(verdict)}{' '}
+        You {hasRequestedChanges(own) ? 'requested changes to' : approvedOrRejectedText(verdict)}{' '}
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}
         {isOpen(item) && missingApprovalsText(missing)}
         {item.status === 'approved' && state.draft !== undefined && <Result state={state} />}

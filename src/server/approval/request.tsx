@@ -1,3 +1,6 @@
+import { findPatchProblem } from '../../activities/review/read-patches.ts';
+import type { Patch } from '../../activities/review/read-patches.ts';
+import type { Action } from '../../contract/action.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -7,7 +10,7 @@ import { ActionView } from './action-view.tsx';
 import { RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { DeadlineOrCountdown } from './deadline.tsx';
-import { AllowAskingAgainForm, DecideForm, RejectSheet } from './decide-form.tsx';
+import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { readEditableNamesAndInput } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
@@ -23,6 +26,7 @@ import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { findAgentNamedInRequest, doesMandateExecuteAction, requestPath, summarizeRequest } from './request-summary.ts';
 import type { RequestPlace } from './requests.tsx';
+import { EvidenceSections, PatchSections } from './review.tsx';
 import { EarlierWorkSection } from '../record/track-record.tsx';
 import type { EarlierWork } from '../record/track-record.tsx';
 import { Warnings } from './warnings.tsx';
@@ -39,6 +43,7 @@ export interface RequestProps {
   /** When the coding agent's session ended. */
   readonly sessionEndedAt?: string | undefined;
   readonly files: readonly RequestFile[];
+  readonly patches?: readonly Patch[];
   readonly place: RequestPlace;
   /** The pause that delays the action after its approval. */
   readonly paused?: string | undefined;
@@ -53,6 +58,7 @@ export interface RequestProps {
 export function RequestPage(props: RequestProps): Html {
   const { viewer, item, state, earlier, pipeline, sessionEndedAt, files, place, paused, mayAskAgain, notice, entered } =
     props;
+  const { patches = [] } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
@@ -93,6 +99,8 @@ export function RequestPage(props: RequestProps): Html {
           </p>
         </header>
         <div class="request-body">
+          {item.review !== undefined && <EvidenceSections review={item.review} />}
+          <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
             <RequestedAction
               item={item}
@@ -102,7 +110,10 @@ export function RequestPage(props: RequestProps): Html {
           ) : (
             <RequestedCall call={call} isOpen={isOpen(item)} endedAt={sessionEndedAt} clock={clock} />
           )}
-          <Files files={files} requestId={item.requestId} />
+          <Files
+            files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
+            requestId={item.requestId}
+          />
           <AgentExplanation item={item} />
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
@@ -119,6 +130,7 @@ export function RequestPage(props: RequestProps): Html {
               viewer={viewer}
               comment={typeof comment === 'string' ? comment : undefined}
               paused={paused}
+              isUnreadable={findPatchProblem(patches) !== undefined}
               hasSessionEnded={sessionEndedAt !== undefined}
             />
           ) : (
@@ -129,6 +141,7 @@ export function RequestPage(props: RequestProps): Html {
         </div>
       </article>
       {isMine && <RejectSheet item={item} viewer={viewer} />}
+      {isMine && item.review?.mayRequestChanges === true && <ChangesSheet item={item} viewer={viewer} />}
     </Frame>
   );
 }
@@ -257,7 +270,7 @@ function RequestedAction({
       <section>
         <h2>{isOpen(item) ? 'What will be done' : 'What was requested'}</h2>
         <ActionView
-          action={item.action}
+          action={withoutShownFiles(item)}
           who={isChanged ? editor : (findAgentNamedInRequest(item) ?? item.requester)}
           isEdited={isChanged}
           edits={edits}
@@ -272,6 +285,19 @@ function RequestedAction({
     </>
   );
 }
+
+/** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
+function withoutShownFiles({ action, review, editable }: InboxItem): Action {
+  // Only the requests of runs have evidence, so Mandate has written or checked these members.
+  const shown = review === undefined ? [] : (SHOWN_AS_FILES.get(action.kind) ?? []);
+  const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
+  return { ...action, payload: Object.fromEntries(rest) };
+}
+
+const SHOWN_AS_FILES = new Map([
+  ['gate', ['artifacts']],
+  ['git_push', ['bundle', 'diff']],
+]);
 
 /** Shows the title and the reason that the agent wrote. */
 function AgentExplanation({ item }: { item: InboxItem }): Html {

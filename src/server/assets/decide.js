@@ -17,13 +17,15 @@ if (address && location.search === '') history.replaceState(null, '', address);
 // Pages that the browser kept for its back button may be outdated.
 addEventListener('pageshow', ({ persisted }) => persisted && location.reload());
 
-// The sheet for a rejection starts with the comment.
+// The sheets for a rejection and for changes start with the comment.
 const comment = document.querySelector('#decide [name=reason]');
-let copied = '';
-document.querySelector('#reject')?.addEventListener('beforetoggle', ({ newState, target }) => {
-  const reason = target.querySelector('[name=reason]');
-  if (newState === 'open' && comment && reason.value === copied) reason.value = copied = comment.value;
-});
+for (const sheet of document.querySelectorAll('#reject, #changes')) {
+  let copied = '';
+  sheet.addEventListener('beforetoggle', ({ newState }) => {
+    const text = sheet.querySelector('textarea');
+    if (newState === 'open' && comment && text.value === copied) text.value = copied = comment.value;
+  });
+}
 
 const line = () => document.querySelector('[data-edited]');
 let asShown = line()?.textContent;

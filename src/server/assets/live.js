@@ -25,7 +25,7 @@ const leftMs = Date.parse(deadline) - Date.now();
 if (leftMs > 0 && leftMs < 86_400_000) setTimeout(() => void update(), leftMs + 500);
 
 async function update() {
-  const answer = await fetch(location.href);
+  const answer = await fetch(location.href, { headers: { 'X-Live-Update': '1' } });
   if (!answer.ok || answer.redirected) return;
   const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html');
   document.title = fresh.title;
@@ -50,7 +50,7 @@ function lockDecided(fresh) {
     if (edited.length > 0) showEdits();
     return;
   }
-  locked.push(...document.querySelectorAll(':is(#decide, #reject) button:enabled'));
+  locked.push(...document.querySelectorAll(':is(#decide, #reject, #changes) button:enabled'));
   for (const button of locked) button.disabled = true;
   if (!fresh.querySelector('#decide')) return;
   const link = document.createElement('a');

@@ -1,6 +1,8 @@
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { DecisionRecord } from '../../contract/run/run.ts';
+import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { rejectionReasonsText, listValidVotes } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 
@@ -16,6 +18,8 @@ export interface Outcome {
 }
 
 const NO_DECISION = 'no decision before the deadline';
+
+const CHANGES: Outcome = { group: 'rejected', text: 'Changes requested' };
 
 const DRAFTS: Readonly<Record<DraftStatus, Outcome>> = {
   pending: { group: 'open', text: 'Waiting' },
@@ -61,16 +65,21 @@ export function getDraftOutcome({
   readonly error?: string | undefined;
 }): Outcome {
   if (status === 'expired' && applied !== undefined) return APPROVALS.expired;
+  const changes = readChangesInError(error);
+  if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}` };
   return { ...DRAFTS[status], ...omitUndefined({ reason: error }) };
 }
 
 export function getApprovalOutcome({
   status,
   default: applied,
+  votes = [],
 }: {
   readonly status: ApprovalStatus;
   readonly default?: string | undefined;
+  readonly votes?: readonly DecisionRecord[];
 }): Outcome {
+  if (status === 'rejected' && hasRequestedChanges(votes)) return CHANGES;
   const isApproved = status === 'expired' && applied === 'approve';
   return isApproved ? { ...APPROVALS.approved, reason: NO_DECISION } : APPROVALS[status];
 }

@@ -1,5 +1,6 @@
 import type { DecisionRecord, RunReport } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
@@ -88,7 +89,9 @@ interface Section {
 function createReportSections(report: RunReport, clock: Clock): Section[] {
   const { stages, approvals, effects } = report;
   // The other tables have the same text as on the command line.
-  const others = createReportTables({ ...report, stages: [], approvals: [], effects: [] });
+  const others = createReportTables({ ...report, approvals: [], effects: [] }).filter(
+    ({ title }) => title !== 'Stages',
+  );
   const sections: Section[] = [
     {
       title: 'Stages',
@@ -112,7 +115,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
       head: ['Request', 'Result', 'Decided by'],
       rows: approvals.map(({ requestId, title, decisions, ...approval }) => [
         <a href={requestPath(requestId)}>{escapeMisleadingCharacters(title)}</a>,
-        outcomeHtml(getApprovalOutcome(approval)),
+        outcomeHtml(getApprovalOutcome({ ...approval, votes: decisions })),
         <>
           {decisions.map((decision) => (
             <p>{decisionHtml(decision, clock)}</p>
@@ -149,10 +152,11 @@ function outcomeHtml(outcome: Outcome): Html {
   );
 }
 
-function decisionHtml({ by, verdict, reason, at }: DecisionRecord, clock: Clock): Html {
+function decisionHtml(decision: DecisionRecord, clock: Clock): Html {
+  const { verb, reason } = describeVote(decision);
   return (
     <>
-      {escapeNonAscii(by)} {verdict === 'approve' ? 'approved' : 'rejected'} {clock.formatDateTime(at)}
+      {escapeNonAscii(decision.by)} {verb} {clock.formatDateTime(decision.at)}
       {reason !== undefined && <>: {escapeMisleadingCharacters(reason)}</>}
     </>
   );

@@ -1,6 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunView } from '../../contract/run/run.ts';
+import { totalCostText } from '../../policy/review/phrases.ts';
 import type { Clock } from '../frame/clock.ts';
 import { formatDuration } from '../frame/clock.ts';
 import { BackLink, Frame } from '../frame/frame.tsx';
@@ -33,6 +34,7 @@ interface RunProps {
 export function RunPage({ viewer, run, waits, titles, continues, stopping, newRunId, notice }: RunProps): Html {
   const { clock } = viewer;
   const { runId, pipeline, status, startedAt, endedAt, pause } = run;
+  const cost = totalCostText(Object.values(run.activity ?? {}));
   const startMs = Date.parse(startedAt);
   const endMs = endedAt === undefined ? clock.nowMs : Date.parse(endedAt);
   return (
@@ -42,7 +44,8 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
           <h1>{pipeline}</h1>
           <p data-live="state">
             {statusText(status)} {endedAt === undefined ? 'for' : 'after'} {formatDuration(endMs - startMs)}, started{' '}
-            {clock.formatDateTime(startedAt)}. <span class="small">{runId}</span>
+            {clock.formatDateTime(startedAt)}. {cost !== undefined && `Cost: ${cost}. `}
+            <span class="small">{runId}</span>
           </p>
           {continues !== undefined && <EarlierRunLink earlierRunId={continues.of} firstStage={continues.from} />}
         </div>

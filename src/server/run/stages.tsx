@@ -3,6 +3,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunView, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
+import { doingText, progressText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatDuration } from '../frame/clock.ts';
 import type { Clock } from '../frame/clock.ts';
@@ -60,6 +61,8 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
   const { name, kind, agentId, status, startedAt, endedAt, error, note, phase } = stage;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
   const [icon, tone] = wait === undefined ? LOOKS[status] : (['open', ''] as const);
+  const activity = run.activity?.[name] ?? {};
+  const progress = progressText(activity);
   const from = startedAt === undefined ? endMs : Date.parse(startedAt);
   const to = endedAt === undefined ? endMs : Date.parse(endedAt);
   const waitsSince = wait === undefined ? to : Math.max(Date.parse(wait.createdAt), from);
@@ -109,6 +112,10 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
           Since {clock.formatDateTime(wait.createdAt)}. <a href={requestPath(wait.requestId)}>Open the request</a>
         </p>
       )}
+      {status === 'running' && wait === undefined && activity.doing !== undefined && (
+        <p class="doing">{escapeMisleadingCharacters(doingText(activity, (iso) => clock.formatDateTime(iso)))}</p>
+      )}
+      {progress !== '' && <p class="small">{capitalizeFirstLetter(progress)}</p>}
       {status === 'running' && phase !== undefined && <Phases current={phase} />}
       {agentId !== undefined && startedAt !== undefined && (
         <p>

@@ -1,0 +1,119 @@
+import type { Evidence } from '../../contract/run/evidence.ts';
+import type { PlaceInRun } from '../../policy/approval/request-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { countRows, readInlineDiff } from '../../policy/review/diff.ts';
+import type { DiffFile } from '../../policy/review/diff.ts';
+import { revealHidden } from '../../policy/review/file-flags.ts';
+import {
+  checkText,
+  countText,
+  denialText,
+  diffSizeText,
+  NOT_SANDBOXED,
+  totalCostText,
+} from '../../policy/review/phrases.ts';
+import { quoteLines } from '../../policy/review/values-text.ts';
+import type { colors } from '../output.ts';
+import { formatRequest } from '../times.ts';
+import type { RequestView } from './request-view.ts';
+
+type Colors = typeof colors;
+
+export interface Layout {
+  readonly colors: Colors;
+  /** Limits the list of files, and their lines. */
+  readonly maxRows: number;
+  /** Says how to read the rest of a longer diff. */
+  readonly more: string;
+  readonly link?: string | undefined;
+}
+
+/** Formats a whole request: the evidence, the diff, then the action and its terms. */
+export function requestViewText(view: RequestView, layout: Layout, place: PlaceInRun = {}): string {
+  const { item } = view;
+  const { diff: _diff, ...payload } = item.action.payload;
+  const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
+  return [reviewText(view, layout), formatRequest(rest, place)].filter((part) => part !== '').join('\n\n');
+}
+
+/** Returns checks, size and cost on one line, or an empty text. */
+export function reviewHeadline({ item, files, hasDiff, problem }: RequestView, link?: string): string {
+  const stages = item.review?.stages ?? [];
+  const checks = stages.flatMap(({ stage, checks: its }) =>
+    its.map((check) => `${stages.length > 1 ? `${stage}: ` : ''}${checkText(check)}`),
+  );
+  const facts = [hasDiff && problem === undefined && diffSizeText(files), totalCostText(stages)].filter(Boolean);
+  const isUnchecked = hasDiff && stages.length > 0 && checks.length === 0;
+  const sentences = [isUnchecked ? 'No checks ran' : checks.join(', '), facts.join(', ')].filter(Boolean);
+  const read = link === undefined || !hasDiff ? [] : [`Read the diff: ${link}`];
+  return escapeControls([...sentences.map((sentence) => `${sentence}.`), ...read].join(' '));
+}
+
+/** Formats the evidence and the diff of a request. Returns an empty text if it has neither. */
+export function reviewText(view: RequestView, layout: Layout): string {
+  const { colors, link } = layout;
+  const { stages = [], leftOut = 0 } = view.item.review ?? {};
+  const headline = reviewHeadline(view, link);
+  return [
+    ...(headline === '' ? [] : [colors.bold(headline)]),
+    ...(leftOut === 0 ? [] : [`Not shown: ${countText(leftOut, 'earlier stage')}.`]),
+    ...(stages.some(({ isSandboxed }) => isSandboxed === false) ? [colors.red(`Not sandboxed. ${NOT_SANDBOXED}`)] : []),
+    ...stages.flatMap((stage) => evidenceLines(stage, colors)),
+    ...(view.problem === undefined ? [] : [colors.red(view.problem)]),
+    ...diffLines(view.files, layout),
+  ].join('\n');
+}
+
+function evidenceLines({ agent, checks, denied, deniedCount, summary }: Evidence, colors: Colors): string[] {
+  const earlier = deniedCount - denied.length;
+  return [
+    ...checks
+      .filter(({ passed }) => !passed)
+      .map(({ name, detail }) => colors.red(escapeControls(`${name}: ${detail}`))),
+    ...(earlier > 0 ? [colors.yellow(`Denied: ${countText(earlier, 'earlier call')}`)] : []),
+    ...denied.map(
+      (call) =>
+        `${colors.yellow(`Denied: ${escapeControls(call.title)}`)}  ${colors.dim(escapeControls(denialText(call)))}`,
+    ),
+    ...(summary === undefined ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
+  ];
+}
+
+/** Formats the list of files, and their lines if all fit. Flagged files are always listed. */
+export function diffLines(files: readonly DiffFile[], { colors, maxRows, more }: Layout): string[] {
+  const listed = files.filter(({ flags }, index) => index < maxRows || flags.length > 0);
+  const fitting = files.reduce((rows, { lines }) => rows + countRows(lines), 0) <= maxRows ? files : [];
+  return [
+    ...listed.map((file) => `  ${fileLine(file, colors)}`),
+    ...(listed.length < files.length ? [`  and ${countText(files.length - listed.length, 'more file')}`] : []),
+    ...fitting
+      .filter(({ lines }) => lines.length > 0)
+      .flatMap((file) => ['', colors.bold(revealHidden(file.path)), ...numberedLines(file, colors)]),
+    ...(fitting.length < files.length ? [`The diff is too long to print here. ${more}`] : []),
+  ];
+}
+
+function fileLine({ path, notes, flags, added, removed }: DiffFile, colors: Colors): string {
+  return [
+    revealHidden(path) || 'diff',
+    added + removed > 0 && `${colors.green(`+${added}`)} ${colors.red(`-${removed}`)}`,
+    revealHidden(notes.join(', ')),
+    flags.length > 0 && colors.yellow(`[${flags.join(', ')}]`),
+  ]
+    .filter(Boolean)
+    .join('  ');
+}
+
+function numberedLines({ lines }: DiffFile, colors: Colors): string[] {
+  const width = String(lines.reduce((most, { number = 0 }) => Math.max(most, number), 0)).length;
+  const looks = {
+    added: ['+', colors.green],
+    removed: ['-', colors.red],
+    same: [' ', String],
+    note: [' ', colors.dim],
+  } as const;
+  return lines.map(({ kind, text, number }) => {
+    const [sign, paint] = looks[kind];
+    return `  ${colors.dim(String(number ?? '').padStart(width))} ${paint(`${sign} ${revealHidden(text)}`)}`;
+  });
+}

@@ -1,0 +1,114 @@
+import type { InboxItem } from '../../client.ts';
+import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { PlaceInRun } from '../../policy/approval/request-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { quoteLines } from '../../policy/review/values-text.ts';
+import type { RequestView } from '../approval/request-view.ts';
+import { diffLines, requestViewText, reviewText } from '../approval/review-text.ts';
+import type { Layout } from '../approval/review-text.ts';
+import { errorColors as colors } from '../output.ts';
+import { HOW_TO_DECIDE, readAfterWord, readTypedDecision } from './typed-lines.ts';
+import type { DecisionOrProblem } from './typed-lines.ts';
+
+// The evidence above a longer diff would scroll out of sight.
+const LAYOUT: Layout = { colors, maxRows: 60, more: 'Type "diff" to print it.' };
+
+interface PromptOptions {
+  readonly isBrief: boolean;
+  readonly link: string | undefined;
+  readonly place: PlaceInRun;
+}
+
+/** Formats a request with the answers that the user can type. Only plans and pushes without warnings are brief. */
+export function promptText(view: RequestView, { isBrief, link, place }: PromptOptions): string {
+  const { item } = view;
+  const layout = { ...LAYOUT, link };
+  const { concern, found, nonDelegable } = item.context;
+  if (isBrief && (concern ?? found ?? nonDelegable) === undefined) {
+    const choices = colors.bold(
+      `[${listChoices(view)
+        .map(({ word }) => word)
+        .join(', ')}]`,
+    );
+    const plan = readEditablePlan(item)?.trim();
+    if (plan?.includes('\n') === true) return `Plan:\n${quoteLines(plan)}\n${choices}`;
+    if (plan !== undefined) return `Plan: ${escapeControls(plan)}   ${choices}`;
+    if (item.kind === 'git_push') return `${reviewText(view, layout)}\n\n${pushQuestion(item)}   ${choices}`;
+  }
+  return [
+    `\n${colors.bold('A decision is needed')}`,
+    `${requestViewText(view, layout, place)}\n`,
+    `${choicesText(view)}.`,
+    `To decide from another terminal, run: mandate approve ${escapeControls(item.requestId)}`,
+  ].join('\n');
+}
+
+function pushQuestion({ action: { target, payload } }: InboxItem): string {
+  const title = (payload['pullRequest'] as JsonObject | undefined)?.['title'];
+  const pull = payload['pullRequest'] === undefined ? '' : `, and open the pull request ${JSON.stringify(title ?? '')}`;
+  return escapeControls(`Push ${String(target['branch'])} to ${String(target['remote'])}${pull}?`);
+}
+
+function listChoices({ item, problem }: RequestView): { readonly word: string; readonly usage: string }[] {
+  return [
+    problem === undefined && { word: 'approve', usage: '"approve"' },
+    readEditablePlan(item) !== undefined && {
+      word: 'correct',
+      usage: '"correct" to edit the plan, "correct TEXT" to add to it',
+    },
+    item.review?.mayRequestChanges === true && {
+      word: 'changes',
+      usage: '"changes TEXT" to return the work to the agent',
+    },
+    { word: 'reject', usage: '"reject because REASON"' },
+  ].filter((choice) => choice !== false);
+}
+
+function choicesText(view: RequestView): string {
+  const choices = listChoices(view);
+  const isOrdinary = choices.map(({ word }) => word).join() === 'approve,reject';
+  return isOrdinary
+    ? HOW_TO_DECIDE
+    : `Type ${choices
+        .map(({ usage }) => usage)
+        .join(', ')
+        .replace(/, (?="reject)/, ', or ')}`;
+}
+
+function readEditablePlan({ kind, editable, action: { payload } }: InboxItem): string | undefined {
+  const { plan } = payload;
+  return kind === 'plan' && editable.includes('plan') && typeof plan === 'string' ? plan : undefined;
+}
+
+/** Returns the saved text, or undefined if the editor failed. */
+type Editor = (text: string) => Promise<string | undefined>;
+
+/** Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. */
+export async function readAnswer(line: string, view: RequestView, edit?: Editor): Promise<DecisionOrProblem> {
+  const { item, files, problem } = view;
+  if (readAfterWord('diff', line) === '' && files.length > 0)
+    return refuse(`${diffLines(files, { ...LAYOUT, maxRows: Infinity }).join('\n')}\n\n${choicesText(view)}.`);
+  const changes = item.review?.mayRequestChanges === true ? readAfterWord('changes', line) : undefined;
+  if (changes === '') return refuse('The text is missing. Type "changes TEXT", with what the agent should change.');
+  if (changes !== undefined)
+    return { ok: true, decision: { verdict: 'reject', reason: `${REQUEST_CHANGES} ${changes}` } };
+  const [plan, correction] = [readEditablePlan(item), readAfterWord('correct', line)];
+  if (plan !== undefined && correction !== undefined) return correctPlan(plan, correction, edit);
+  const read = readTypedDecision(line, choicesText(view));
+  return read.ok && read.decision.verdict === 'approve' && problem !== undefined
+    ? refuse(`Nothing was approved. ${problem}`)
+    : read;
+}
+
+async function correctPlan(plan: string, correction: string, edit: Editor | undefined): Promise<DecisionOrProblem> {
+  if (correction === '' && edit === undefined) return refuse('The text is missing. Pipe a line like "correct TEXT".');
+  const text = correction === '' ? (await edit?.(plan))?.trim() : `${plan}\n\nCorrection: ${correction}`;
+  if (text === undefined) return refuse('The editor failed. Nothing was decided. Type "correct TEXT", or set EDITOR.');
+  if (text === '' || text === plan.trim()) return refuse('The plan is empty or unchanged. Nothing was decided.');
+  return { ok: true, decision: { verdict: 'approve', edits: { plan: text } } };
+}
+
+function refuse(message: string): DecisionOrProblem {
+  return { ok: false, message };
+}

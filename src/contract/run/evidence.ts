@@ -1,0 +1,64 @@
+import { z } from 'zod';
+
+/** What an agent has used in a stage. `usd` is an estimate, and is missing if the agent reports no prices. */
+export const StageUsage = z.object({ usd: z.number().exactOptional(), tokens: z.number(), calls: z.number() });
+export type StageUsage = Readonly<z.infer<typeof StageUsage>>;
+
+export const RecordedCheck = z.object({ name: z.string(), passed: z.boolean(), detail: z.string() });
+export type RecordedCheck = Readonly<z.infer<typeof RecordedCheck>>;
+
+export const RecordedCall = z.object({
+  title: z.string(),
+  verdict: z.enum(['allow', 'deny', 'ask']),
+  rule: z.string().exactOptional(),
+  because: z.string().exactOptional(),
+});
+export type RecordedCall = Readonly<z.infer<typeof RecordedCall>>;
+
+/** A round whose work returned to the agent. */
+export const EndedRound = z.object({
+  round: z.number(),
+  maxRounds: z.number(),
+  cause: z.enum(['check', 'review']),
+  check: z.string().exactOptional(),
+});
+export type EndedRound = Readonly<z.infer<typeof EndedRound>>;
+
+/** What Mandate had recorded about an agent's stage when a request opened. */
+export const Evidence = z.object({
+  stage: z.string(),
+  agent: z.string(),
+  /** The checks of VERIFY in the latest round. */
+  checks: z.array(RecordedCheck).readonly(),
+  rounds: z.array(EndedRound).readonly(),
+  usage: StageUsage.exactOptional(),
+  /** The latest denied calls, oldest first. */
+  denied: z.array(RecordedCall).readonly(),
+  deniedCount: z.number(),
+  /** Written by the agent. */
+  summary: z.string().exactOptional(),
+  /** Missing unless the stage made a commit. */
+  isSandboxed: z.boolean().exactOptional(),
+});
+export type Evidence = Readonly<z.infer<typeof Evidence>>;
+
+/** The evidence for a request: that of the proposing stage, or of the stages before a gate. */
+export const Review = z.object({
+  stages: z.array(Evidence).readonly(),
+  /** The number of earlier stages whose evidence is not included. */
+  leftOut: z.number(),
+  /** Whether a rejection whose reason starts with `Request changes:` returns the work to the agent. */
+  mayRequestChanges: z.boolean(),
+});
+export type Review = Readonly<z.infer<typeof Review>>;
+
+/** What an agent is doing or has used. */
+export const StageActivity = z.object({
+  /** Its latest call or message, or the reason why it waits. */
+  doing: z.string().exactOptional(),
+  /** The end of the wait for a provider's usage limit. */
+  waitsUntil: z.string().exactOptional(),
+  usage: StageUsage.exactOptional(),
+  lastRound: EndedRound.exactOptional(),
+});
+export type StageActivity = Readonly<z.infer<typeof StageActivity>>;

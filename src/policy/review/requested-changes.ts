@@ -1,0 +1,35 @@
+import { readRequestedChanges } from '../../contract/agent/rounds.ts';
+import type { DecisionRecord } from '../../contract/run/run.ts';
+
+interface Vote {
+  readonly verdict: DecisionRecord['verdict'];
+  readonly reason?: string | undefined;
+}
+
+export interface VoteWords {
+  readonly verb: 'approved' | 'rejected' | 'requested changes';
+  readonly reason: string | undefined;
+}
+
+/** Returns what an approver did, and their own words. */
+export function describeVote({ verdict, reason }: Vote): VoteWords {
+  if (verdict === 'approve') return { verb: 'approved', reason };
+  const changes = readRequestedChanges(reason ?? '');
+  return changes === undefined ? { verb: 'rejected', reason } : { verb: 'requested changes', reason: changes };
+}
+
+export function hasRequestedChanges(votes: readonly Vote[]): boolean {
+  return votes.some((vote) => describeVote(vote).verb === 'requested changes');
+}
+
+/** Returns whether the error of an action repeats the decisions of its approvers. */
+export function repeatsDecision(error: string): boolean {
+  return error.startsWith('Rejected by ');
+}
+
+/** Rewords the error of a rejected action as `by NAME: TEXT`. Returns undefined unless changes were requested. */
+export function readChangesInError(error = ''): string | undefined {
+  const [, by, reason = ''] = /^Rejected (by .+?): (.*)$/s.exec(error) ?? [];
+  const changes = readRequestedChanges(reason);
+  return changes && `${by}: ${changes}`;
+}
