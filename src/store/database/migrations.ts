@@ -19,6 +19,7 @@ import { usedApprovals } from './migrations/0019-used-approvals.ts';
 import { agentSessions } from './migrations/0020-agent-sessions.ts';
 import { editsByMessage } from './migrations/0021-edits-by-message.ts';
 import { githubRuns } from './migrations/0022-github-runs.ts';
+import { waitingCalls } from './migrations/0023-waiting-calls.ts';
 import { partialMessages } from './migrations/0024-partial-messages.ts';
 
 export interface SchemaChange extends Migration {
@@ -55,5 +56,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0020_agent_sessions': { ...agentSessions, worksFrom: '0012_compatibility' },
   '0021_edits_by_message': { ...editsByMessage, worksFrom: '0012_compatibility' },
   '0022_github_runs': { ...githubRuns, worksFrom: '0012_compatibility' },
+  '0023_waiting_calls': { ...waitingCalls, worksFrom: '0012_compatibility' },
   '0024_partial_messages': { ...partialMessages, worksFrom: '0012_compatibility' },
 };

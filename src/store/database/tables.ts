@@ -390,6 +390,13 @@ export const TABLES = {
     requestId: asKey(text),
   },
 
+  /** Calls of coding agents that wait for a decision now. */
+  waiting_calls: {
+    requestId: asKey(text),
+    session: asKey(text),
+    waitsUntil: text,
+  },
+
   /** A request for a decision, an action to execute, or both. */
   requests: {
     id: asKey(text),
