@@ -5,7 +5,8 @@
 #
 # Try it without GitHub, on a clone of a repository that has the pull request:
 #
-#   mandate run examples/pull-request/pipeline.yaml -i clone=/srv/shop -i number=7 -i base=main -i sha=COMMIT
+#   mandate run examples/pull-request/pipeline.yaml -i clone=/srv/shop -i number=7 -i base=main \
+#     -i sha=COMMIT -i owner=ana
 #
 # Replace review.mjs with your own reviewer: any program that speaks the agent protocol (docs/agent-protocol.md).
 name: pull-request
@@ -16,7 +17,7 @@ inputs:
   number: { type: string, description: number of the pull request }
   base: { type: string, description: the commit or branch that it changes }
   sha: { type: string, description: the commit to review }
-  owner: { type: string, description: who decides; the default is who starts the run, default: '{{run.requester}}' }
+  owner: { type: string, description: who decides; authors cannot approve their own pull requests }
 
 stages:
   - kind: agent
@@ -29,6 +30,5 @@ stages:
     votes: { of: [review] }
     approval:
       title: 'Merge pull request {{inputs.number}}?'
+      # Add others, such as { group: reviewers }, who decide about the owner's pull requests.
       approvers: [{ id: '{{inputs.owner}}' }]
-      # Leave this out if authors may not approve their own pull requests.
-      rule: { requesterMayDecide: true }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { Name, Text } from '../contract/text.ts';
+import { GithubLogin } from '../policy/github/login.ts';
 
 // Only events that name their author's association with the repository, or that require write access.
 const On = z
@@ -8,6 +9,8 @@ const On = z
     /^(?:(?:pull_request|issues|issue_comment|release)\.[a-z_]+|push)$/,
     'an event must be push, or a name with an action, such as pull_request.opened',
   );
+
+const Patterns = z.array(Text.min(1).max(200)).min(1).max(100);
 
 /** An event on GitHub that starts a run. */
 const GithubEvent = z.strictObject({
@@ -21,6 +24,14 @@ const GithubEvent = z.strictObject({
     .array(z.enum(['OWNER', 'MEMBER', 'COLLABORATOR', 'CONTRIBUTOR', 'FIRST_TIME_CONTRIBUTOR', 'FIRST_TIMER', 'NONE']))
     .min(1)
     .default(['OWNER', 'MEMBER', 'COLLABORATOR']),
+  /** Bots whose events count, such as `dependabot[bot]`. */
+  bots: z.array(GithubLogin).max(100).default([]),
+  /** Patterns for the branch of a push, or the base of a pull request. */
+  branches: Patterns.optional(),
+  /** Patterns for pushed tags. Default: none. */
+  tags: Patterns.optional(),
+  /** Whether a run is cancelled when its subject is closed or gets a newer commit. */
+  cancelOutdated: z.boolean().default(true),
   /** The pipeline file. Relative paths start at the folder of the configuration file. */
   run: Text.min(1).max(1_000),
   /** Inputs of the pipeline. `{{event.…}}` inserts a value of the event. */

@@ -1,130 +1,115 @@
 import { createHmac } from 'node:crypto';
-import path from 'node:path';
-import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
-import { z } from 'zod';
-import type { CommitActivities } from '../activities/commit/commit-activities.ts';
 import { parseJsonOrUndefined } from '../activities/kinds/provider/api.ts';
 import { MandateError } from '../client/error.ts';
-import type { GithubEvent } from '../config/events.ts';
-import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
-import type { JsonObject } from '../contract/json.ts';
-import type { RunCommit } from '../contract/run/commit.ts';
-import { readValidPipeline } from '../pipeline/load-pipeline.ts';
-import { renderTemplate, UnknownPlaceholder } from '../policy/run/template.ts';
+import { summarizeIssues } from '../contract/issues.ts';
+import { errorMessage } from '../contract/text.ts';
+import { EventPayload, readSubject } from '../policy/github/event.ts';
+import { coversRepo, listDrops } from '../policy/github/filters.ts';
+import type { Drop } from '../policy/github/filters.ts';
+import { UnknownPlaceholder } from '../policy/run/template.ts';
+import { startEventRun } from './github-run.ts';
+import type { EventDeps } from './github-run.ts';
+import { isSameSecret } from './is-same-secret.ts';
 import { logToStderr } from './log.ts';
 import type { Page, ServerOptions } from './routes.ts';
-import { isSameSecret } from './is-same-secret.ts';
-import type { GithubEvents } from './signed-requests.ts';
 
-// Pipelines may use every field of an event.
-const Sender = z.looseObject({ author_association: z.string() }).optional();
-const Event = z.looseObject({
-  action: z.string().optional(),
-  repository: z.looseObject({ full_name: z.string() }),
-  sender: z.looseObject({ login: z.string() }),
-  comment: Sender,
-  pull_request: z.looseObject({ author_association: z.string(), head: z.looseObject({ sha: z.string() }) }).optional(),
-  issue: Sender,
-  after: z.string().optional(),
-});
-type Event = z.infer<typeof Event>;
+/** GitHub shows the answer beside the delivery, and can deliver the event again. */
+interface Answer {
+  readonly status: 200 | 202 | 400 | 401 | 422 | 500 | 503;
+  readonly runs: readonly string[];
+  /** `rule` is the index in `events.github`. */
+  readonly skipped?: readonly (Drop & { readonly rule?: number })[];
+  readonly error?: string;
+}
+
+interface Delivery {
+  readonly id: string;
+  /** The event without its action, such as `pull_request`. */
+  readonly type: string;
+  readonly signature: string;
+  readonly body: Buffer;
+}
 
 /**
  * Adds the web hook that starts runs for signed events of GitHub. An event that is delivered again starts no second
- * run.
+ * run. If an event starts no run, the answer and the log say why.
  */
-export function addGithubWebhookIfConfigured(
-  app: Page,
-  { github, store, page, log = logToStderr }: ServerOptions,
-): void {
+export function addGithubWebhookIfConfigured(app: Page, options: ServerOptions): void {
+  const { github, store, page, log = logToStderr } = options;
   if (github === undefined) return;
-  app.post('/events/github', async (context) => {
-    const body = await context.req.text();
-    const { req } = context;
-    if (!isSignedByGithub(github.secret, body, req.header('x-hub-signature-256') ?? '')) return context.body(null, 401);
-    const event = Event.safeParse(parseJsonOrUndefined(body)).data;
-    const delivery = req.header('x-github-delivery') ?? '';
-    if (event === undefined || !/^[\w-]{1,100}$/.test(delivery)) return context.json({ runs: [] });
-    const name = [req.header('x-github-event'), ...(event.action === undefined ? [] : [event.action])].join('.');
-    const wanted = github.rules.filter((rule) => matchesEventRule(rule, name, event));
-    const runs: string[] = [];
-    try {
-      for (const [index, rule] of wanted.entries()) {
-        const runId = `github-${delivery}${index === 0 ? '' : `-${index}`}`;
-        await startRunAndCommitStatusReports(github, { runId, rule, event, page: page?.url }, store);
-        runs.push(runId);
-      }
-    } catch (error) {
-      const isOurFault = !(error instanceof UnknownPlaceholder) && !(error instanceof MandateError);
-      log({
-        level: 'ERROR',
-        message: `cannot start a run for GitHub event ${delivery}; correct the error, then redeliver the event on GitHub`,
-        event: name,
-        delivery,
-        error: String(error),
-      });
-      // GitHub shows this answer beside the delivery, and can deliver the event again.
-      return context.json({ runs, error: String(error) }, isOurFault ? 500 : 422);
+  app.on('POST', ['/events/github', '/events/github/'], async (context) => {
+    const header = (name: string): string => context.req.header(name) ?? '';
+    const [id, type] = [header('x-github-delivery'), header('x-github-event')];
+    const body = Buffer.from(await context.req.arrayBuffer());
+    const delivery = { id, type, body, signature: header('x-hub-signature-256') };
+    const { status, ...answer } = await answerDelivery(delivery, { ...github, store, page: page?.url });
+    const { runs, skipped = [], error } = answer;
+    // The headers of a refused delivery come from anyone.
+    const about = { event: type.slice(0, 100), delivery: id.slice(0, 100) };
+    if (error !== undefined) {
+      const message = 'cannot start a run for a GitHub event; correct the error, then redeliver the event on GitHub';
+      log({ level: status === 401 ? 'WARN' : 'ERROR', message, ...about, error });
+    } else if (runs.length === 0) {
+      const reasons = skipped.map(
+        ({ rule, filter, reason }) => `${rule === undefined ? '' : `events.github[${rule}].`}${filter}: ${reason}`,
+      );
+      log({ level: 'INFO', message: `a GitHub event started no run: ${reasons.join('; ')}`, ...about });
     }
-    return context.json({ runs }, 202);
+    return context.json(answer, status);
   });
 }
 
-interface EventRun {
-  readonly runId: string;
-  readonly rule: GithubEvent;
-  readonly event: Event;
-  readonly page: string | undefined;
+async function answerDelivery({ id, type, signature, body }: Delivery, deps: EventDeps): Promise<Answer> {
+  const refuse = (status: Answer['status'], error: string): Answer => ({ status, runs: [], error });
+  const skip = (filter: string, reason: string): Answer => ({ status: 200, runs: [], skipped: [{ filter, reason }] });
+  const { secret, rules } = deps;
+  if (secret === undefined)
+    return refuse(503, 'Events cannot be verified. Set MANDATE_GITHUB_EVENTS_SECRET for mandate serve.');
+  if (!isSameSecret(signature, `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`))
+    return refuse(401, "The signature is missing or wrong. Set the web hook's secret to MANDATE_GITHUB_EVENTS_SECRET.");
+  if (!/^[\w-]{1,100}$/.test(id))
+    return refuse(400, 'The header X-GitHub-Delivery is missing or invalid. Let your proxy pass it on.');
+  if (rules.length === 0) return skip('events.github', 'the configuration file has no rules');
+  if (type === 'ping') return skip('event', 'a ping only tests the web hook, which works');
+  const payload = readPayload(body.toString());
+  const { data: event, error } = EventPayload.safeParse(payload);
+  if (error === undefined) return startRuns(id, [type, event.action ?? []].flat().join('.'), event, deps);
+  const isWanted = rules.some(({ on }) => on.some((name) => name.split('.')[0] === type));
+  if (!isWanted && payload !== undefined) return skip('on', `no rule names the event ${type}`);
+  const cause = payload === undefined ? 'it is not JSON' : summarizeIssues(error, payload);
+  return refuse(400, `The event cannot be read: ${cause}. Let your proxy pass the body on unchanged.`);
 }
 
-async function startRunAndCommitStatusReports(
-  { client, mandate }: GithubEvents,
-  { runId, rule, event, page }: EventRun,
-  store: ServerOptions['store'],
-): Promise<void> {
-  const pipeline = await readValidPipeline(rule.run);
-  const names = { event: event as unknown as JsonObject };
-  const inputs = Object.fromEntries(
-    Object.entries(rule.inputs).map(([name, text]) => [name, renderTemplate(text, names)]),
-  );
-  const baseDirectory = path.dirname(path.resolve(rule.run));
-  const request = { pipeline, inputs, requester: `github:${event.sender.login}`, baseDirectory };
-  await store.requesters.saveRequester({ workflowId: runWorkflowId(runId), request, person: request.requester });
-  await mandate.start(request, { runId });
-  const sha = event.pull_request?.head.sha ?? event.after;
-  if (sha === undefined) return;
-  const link = page && `${page}/runs/${encodeURIComponent(runId)}`;
-  const context = `mandate/${pipeline.name}`;
-  const commit = { runId, repo: event.repository.full_name, sha, context, ...(link && { link }) };
-  for (const moment of ['start', 'end'] as const) await startCommitStatusActivityOnce(client, { ...commit, moment });
+/** Reads both content types of web hooks: JSON, and a form with the JSON in its field `payload`. */
+function readPayload(body: string): unknown {
+  return parseJsonOrUndefined(body) ?? parseJsonOrUndefined(new URLSearchParams(body).get('payload') ?? '');
 }
 
-async function startCommitStatusActivityOnce(client: Client, commit: RunCommit): Promise<void> {
-  try {
-    await client.activity.typed<CommitActivities>().start('reportCommit', {
-      id: `commit/${commit.runId}/${commit.moment}`,
-      args: [commit],
-      taskQueue: TASK_QUEUES.worker,
-      // GitHub may deliver an event again.
-      idReusePolicy: 'REJECT_DUPLICATE',
-      startToCloseTimeout: '1 minute',
-      // The activity sets the delay of its next attempt.
-      retry: { initialInterval: '1 second', maximumInterval: '30 seconds' },
-    });
-  } catch (error) {
-    if (!(error instanceof ActivityExecutionAlreadyStartedError)) throw error;
+async function startRuns(delivery: string, name: string, event: EventPayload, deps: EventDeps): Promise<Answer> {
+  const { rules, store } = deps;
+  const firstRunId = `github-${delivery}`;
+  const subject = readSubject(event);
+  // An event that starts no run may still end others.
+  if (subject !== undefined && rules.some((rule) => coversRepo(rule, event))) {
+    const isRepeated = (await store.githubRuns.get(firstRunId)) !== undefined;
+    if (!isRepeated) await store.githubRuns.updateSubject(subject);
   }
-}
-
-/** Checks the author's association with the repository, because anyone can open issues in public ones. */
-function matchesEventRule({ on, repos, from }: GithubEvent, name: string, event: Event): boolean {
-  const { full_name: repo } = event.repository;
-  const isFrom = repos.some((each) => each === repo || each === `${repo.split('/')[0]}/*`);
-  const { author_association: author } = event.comment ?? event.pull_request ?? event.issue ?? {};
-  return on.includes(name) && isFrom && (author === undefined || (from as readonly string[]).includes(author));
-}
-
-function isSignedByGithub(secret: string, body: string, signature: string): boolean {
-  return isSameSecret(signature, `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`);
+  const drops = rules.map((rule) => listDrops(rule, name, event));
+  const skipped = drops.flatMap((its, rule) => its.map((drop) => ({ rule, ...drop })));
+  const runs: string[] = [];
+  const errors: unknown[] = [];
+  for (const [index, rule] of rules.filter((_, at) => drops[at]?.length === 0).entries()) {
+    const runId = index === 0 ? firstRunId : `${firstRunId}-${index}`;
+    try {
+      const outdated = await startEventRun(runId, rule, event, deps);
+      if (outdated === undefined) runs.push(runId);
+      else skipped.push({ rule: rules.indexOf(rule), filter: 'cancelOutdated', reason: outdated });
+    } catch (error) {
+      errors.push(error);
+    }
+  }
+  const answer = { runs, ...(skipped.length > 0 && { skipped }) };
+  if (errors.length === 0) return { status: 202, ...answer };
+  const isRefused = errors.every((error) => error instanceof UnknownPlaceholder || error instanceof MandateError);
+  return { status: isRefused ? 422 : 500, ...answer, error: errors.map(errorMessage).join(' ') };
 }

@@ -5,6 +5,7 @@ import { createSlackApi } from '../activities/notification/slack/web-api.ts';
 import type { Mandate } from '../client.ts';
 import type { Config } from '../config/config.ts';
 import { SLACK_CHANNEL } from '../contract/notification.ts';
+import { readEventPipeline } from '../pipeline/event-pipeline.ts';
 import type { Store } from '../store/open.ts';
 import type { ServerOptions } from './routes.ts';
 
@@ -14,13 +15,14 @@ interface Opened {
   readonly store: Store;
 }
 
-/** Returns the configured handlers of signed requests from other services. */
+/** Returns the configured handlers of signed requests from other services. Throws if an event could not start its run. */
 export async function createSlackAndGithubOptions(
   { notifications: { slack }, events }: Pick<Config, 'events' | 'notifications'>,
   { client, mandate, store }: Opened,
 ): Promise<Pick<ServerOptions, 'slack' | 'github'>> {
-  const { githubSecret, github: rules } = events;
-  const github = githubSecret === undefined ? undefined : { secret: githubSecret, rules, client, mandate };
+  const { githubSecret: secret, github: rules } = events;
+  if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule);
+  const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate };
   if (slack?.signingSecret === undefined) return { github };
   const answerKey = createAnswerSigner(await store.addresses.getOrCreateSigningSecret());
   return {

@@ -1,4 +1,3 @@
-import type { Client } from '@temporalio/client';
 import type { InteractionHandler } from '../activities/notification/slack/interaction.ts';
 import type { Mandate } from '../client.ts';
 import type { GithubEvent } from '../config/events.ts';
@@ -10,9 +9,8 @@ export interface SlackRequests extends InteractionHandler {
 
 /** Starts runs for events that GitHub sends to the page. */
 export interface GithubEvents {
-  /** The secret of the web hook on GitHub. */
-  readonly secret: string;
+  /** The secret of the web hook on GitHub. Without it, every event is refused. */
+  readonly secret: string | undefined;
   readonly rules: readonly GithubEvent[];
-  readonly client: Client;
   readonly mandate: Pick<Mandate, 'start'>;
 }

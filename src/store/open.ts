@@ -31,6 +31,7 @@ import { createRequests } from './approval/requests.ts';
 import { createNotificationRoutes } from './notification/routes.ts';
 import { createRuns } from './run/runs.ts';
 import { createLoginSessions } from './approval/sessions.ts';
+import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
@@ -88,6 +89,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     notifications,
     routes: createNotificationRoutes(database),
     runs: createRuns(database),
+    githubRuns: createGithubRuns(database),
     calls: createCallAttemptLog(database),
     locks: createTaskLocks(database),
     mails: createMails(database),

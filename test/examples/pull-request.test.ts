@@ -5,7 +5,8 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
-import { pullRequestEvent, startGithubWorld } from '../support/github-world.ts';
+import { pullRequestEvent } from '../support/github-events.ts';
+import { startGithubWorld } from '../support/github-world.ts';
 import type { GithubWorld } from '../support/github-world.ts';
 import { until } from '../support/until.ts';
 
@@ -55,23 +56,16 @@ async function openPullRequest(file: string): Promise<string> {
   git('update-ref', 'refs/pull/7/head', head);
   git('checkout', '--quiet', 'main');
   const base = await commit('notes.txt', file);
-  const { answer } = await world.deliver(pullRequestEvent({ base, head }));
-  return (answer as { readonly runs: readonly string[] }).runs[0] ?? '';
+  const { answer } = await world.deliver(pullRequestEvent({ base, head, number: 7 }));
+  return answer.runs[0] ?? '';
 }
 
 const statesOf = (runId: string): string[] =>
-  world
-    .statuses()
-    .filter(({ target_url: link }) => link.endsWith(runId))
-    .map(({ state }) => state);
+  world.github.statuses.filter(({ target_url: link }) => link.endsWith(runId)).map(({ state }) => state);
 
 it('reviews a pull request, asks a person, and unblocks the merge', async () => {
   const runId = await openPullRequest('price.txt');
-  const requestId = await until('the request', async () => {
-    const { endedAt, waitingForRequests } = await world.library.show(runId);
-    if (endedAt !== undefined) throw new Error(JSON.stringify(await world.library.result(runId)));
-    return waitingForRequests[0];
-  });
+  const requestId = await world.requestOf(runId);
   await until('the first status', () => statesOf(runId).length === 1);
   expect(statesOf(runId)).toEqual(['pending']);
 
@@ -79,7 +73,7 @@ it('reviews a pull request, asks a person, and unblocks the merge', async () => 
 
   await until('the last status', () => statesOf(runId).length === 2);
   expect(statesOf(runId)).toEqual(['pending', 'success']);
-  expect(world.statuses()[0]?.context).toBe('mandate/pull-request');
+  expect(world.github.statuses[0]?.context).toBe('mandate/pull-request');
 });
 
 it('blocks a pull request that changes a workflow, without asking', async () => {

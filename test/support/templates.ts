@@ -25,6 +25,8 @@ interface World {
 
 interface Prepared {
   readonly inputs: NonNullable<RunRequest['inputs']>;
+  /** Default: the requester. */
+  readonly approver?: string;
   /** Checks the effects after people approved everything. */
   readonly proof: (report: RunReport) => Promise<void> | void;
 }
@@ -65,7 +67,8 @@ const PREPARED = {
     const sha = git('commit-tree', tree, '-p', 'main', '-m', 'Remove the price');
     git('update-ref', 'refs/pull/7/head', sha);
     return {
-      inputs: { clone, number: '7', base: 'main', sha },
+      inputs: { clone, number: '7', base: 'main', sha, owner: 'ana' },
+      approver: 'ana',
       proof: ({ approvals }) =>
         assert.deepEqual(
           approvals.map(({ title, status }) => [title, status]),
@@ -95,7 +98,7 @@ export async function startTemplate(name: TemplateName, world: World): Promise<T
   const baseDirectory = path.join(EXAMPLES, name);
   // The template's agents load the built package.
   await built();
-  const { inputs, proof } = await PREPARED[name](world);
+  const { inputs, proof, approver = 'gus' }: Prepared = await PREPARED[name](world);
   const pipeline = parse(await readFile(path.join(baseDirectory, 'pipeline.yaml'), 'utf8')) as RunRequest['pipeline'];
   const { runId } = await client.start({ pipeline, inputs, requester: 'gus', baseDirectory });
 
@@ -110,7 +113,7 @@ export async function startTemplate(name: TemplateName, world: World): Promise<T
       300,
     );
   const approve = async (requestId: string): Promise<void> => {
-    await client.decide(requestId, { by: 'gus', verdict: 'approve' });
+    await client.decide(requestId, { by: approver, verdict: 'approve' });
   };
   return {
     runId,

@@ -4,11 +4,15 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { isRequester } from '../../policy/approval/quorum.ts';
+import { isEnded } from '../../policy/approval/state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { listAuthors } from './requester.ts';
 import { verifyAuthorAndRefuseAuditors } from './verify-decision.ts';
 
 /** A message with everything that judging it needs, so that the transaction makes no further calls. */
@@ -56,7 +60,7 @@ export async function parseMessageAndVerifyDecision(
       const read = parseDecision(payload, kind === 'decide' ? undefined : kind);
       if (!read.ok) return { kind: 'unread', message: read.message };
       const verified = await verifyOneDecision(read.wire, existing, atMs, call, deps);
-      return { kind: 'decision', wire: read.wire, verified, atMs };
+      return { kind: 'decision', wire: read.wire, verified: await refuseNewAuthor(verified, existing, deps), atMs };
     }
   }
 }
@@ -85,4 +89,21 @@ async function verifyOneDecision(
     const message = `Your decision on request ${requestId} does not count, because an error occurred while Mandate verified it. Decide again. If the error repeats, see the worker's log.`;
     return { ok: false, outcome: 'Invalid', message };
   }
+}
+
+/** Refuses an approver who turned out to be an author after the request was made, for example by a new link. */
+async function refuseNewAuthor(
+  verified: AuthorVerification,
+  existing: StoredRequest | undefined,
+  { store }: RequestDeps,
+): Promise<AuthorVerification> {
+  const { approval, subject } = existing?.state.question ?? {};
+  if (!verified.ok || approval === undefined || isEnded(approval)) return verified;
+  const { terms } = approval;
+  if (terms.rule.requesterMayDecide || isRequester(terms, verified.by)) return verified;
+  const origin = subject?.run === undefined ? undefined : await store.githubRuns.get(subject.run);
+  const authors = await listAuthors(terms.requester, origin, store);
+  if (!isRequester({ ...terms, authors }, verified.by)) return verified;
+  const message = `${JSON.stringify(verified.by)} made the request under a login on GitHub, so another person must decide`;
+  return { ok: false, outcome: 'SelfApproval', message, ...omitUndefined({ genuine: verified.genuine }) };
 }

@@ -3,9 +3,11 @@ import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createApprovalStateIfValid } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
+import { nameCommit } from '../../policy/github/subject.ts';
 import { isApprovalReasonRequired, explainApprovalRuleViolation } from './approval-rules.ts';
 import { validateRequestAndResolveApprovers } from './prepare-request.ts';
 import type { RequestDeps } from './request-deps.ts';
+import { listAuthors } from './requester.ts';
 
 type QuestionResult =
   { readonly ok: true; readonly question: ApprovalQuestion } | { readonly ok: false; readonly message: string };
@@ -24,13 +26,21 @@ export async function prepareQuestion(
     ...terms.rule,
     needsReason: terms.rule.needsReason || isApprovalReasonRequired(request.action, request.irreversible, deps),
   };
+  const origin = run === undefined ? undefined : await deps.store.githubRuns.get(run);
+  const authors = await listAuthors(terms.requester, origin, deps.store);
   const opened = createApprovalStateIfValid(
-    { digest: digestOf(request.action), ...terms, rule, approvers, escalation },
+    { digest: digestOf(request.action), ...terms, ...(authors.length > 0 && { authors }), rule, approvers, escalation },
     nowMs,
   );
   if (!opened.ok) return { ok: false, message: `${opened.error}: ${opened.message}` };
   const ruleFault = await explainApprovalRuleViolation(request.action, opened.state.terms, deps);
   if (ruleFault !== undefined) return { ok: false, message: ruleFault };
-  const subject = { title, context, priority, reminders, ...omitUndefined({ risk, run, stage, channels }) };
+  const subject = {
+    title: nameCommit(title, origin?.sha ?? null),
+    context,
+    priority,
+    reminders,
+    ...omitUndefined({ risk, run, stage, channels }),
+  };
   return { ok: true, question: { subject, approval: opened.state, remindedAtMs: nowMs, refused: 0 } };
 }

@@ -2,7 +2,9 @@ import { digestOf, canCanonicalize } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { createFailure } from '../../failures.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
+import { GITHUB_ISSUER, readLogin, toGithubName } from '../../policy/github/login.ts';
 import type { Store } from '../../store/open.ts';
+import type { GithubRun } from '../../store/run/github-runs.ts';
 import { authenticateByTokenOrName } from './author.ts';
 import type { AuthorDeps } from './author.ts';
 
@@ -60,6 +62,27 @@ async function isFromSignedInRequester(
 /** Returns whether the requester of an agent's run is proven, or needs no proof. */
 export async function isRunRequesterTrusted(run: string, { store, trustNamespace }: RequesterDeps): Promise<boolean> {
   return trustNamespace || (await store.runs.get(run))?.isRequesterProven === true;
+}
+
+/**
+ * Returns the others who count as the requester: the person who is linked with the requester's login, and the authors
+ * of the run's commit, pull request or issue. A login without a link keeps its name.
+ */
+export async function listAuthors(
+  requester: string,
+  run: GithubRun | undefined,
+  { githubRuns, identities }: Pick<Store, 'githubRuns' | 'identities'>,
+): Promise<string[]> {
+  // A second pull request with the same commit must not let its author approve it.
+  const alike = run === undefined || run.sha === null ? [] : await githubRuns.listForStatus({ ...run, sha: run.sha });
+  const logins = [readLogin(requester) ?? [], run?.authors ?? [], ...alike.map(({ authors }) => authors)].flat();
+  const names = await Promise.all(
+    logins.map(
+      async (login) =>
+        (await identities.findPerson({ issuer: GITHUB_ISSUER, subject: login.toLowerCase() })) ?? toGithubName(login),
+    ),
+  );
+  return [...new Set(names)].filter((name) => name !== requester);
 }
 
 const HOW_TO_PROVE =

@@ -134,7 +134,8 @@ type PreparedMessage =
       readonly workedPaths: readonly string[];
     }
   | { readonly kind: 'unread'; readonly name: string; readonly message: string }
-  | { readonly kind: 'withdrawn' | 'goOn' }
+  | { readonly kind: 'withdrawn'; readonly reason: string }
+  | { readonly kind: 'goOn' }
   | { readonly kind: 'ended'; readonly path: string; readonly end: StageEnd };
 
 async function prepareMessageClosingUnfinishedAgent(
@@ -143,7 +144,11 @@ async function prepareMessageClosingUnfinishedAgent(
   deps: RunDeps,
 ): Promise<PreparedMessage> {
   const { kind, payload, atMs } = message;
-  if (kind === 'withdrawn' || kind === 'goOn') return { kind };
+  if (kind === 'goOn') return { kind };
+  if (kind === 'withdrawn') {
+    const outdated = (await deps.store.githubRuns.get(run.runId))?.cancelReason;
+    return { kind, reason: outdated ?? `Run ${run.runId} was cancelled in Temporal.` };
+  }
   if (kind === 'ended') {
     const end = payload as StepEnd;
     const stage = run.stages.find(({ path }) => path === end.path);
@@ -237,11 +242,7 @@ function applyMessage(
     case 'goOn':
       return null;
     case 'withdrawn':
-      changing.beginStoppingRun({
-        as: 'cancelled',
-        by: null,
-        reason: `Run ${changing.run.runId} was cancelled in Temporal.`,
-      });
+      changing.beginStoppingRun({ as: 'cancelled', by: null, reason: message.reason });
       return null;
     case 'unread':
       changing.recordOrCountRefusedMessage(message.name, message.message);

@@ -170,12 +170,13 @@ async function requireValidContinuationIfAny(input: unknown, { runs }: Store): P
 async function copyEarlierStagesAndRejections(
   continuation: Continuation,
   fresh: RunRecord,
-  { outputs, rejections }: Store,
+  { githubRuns, outputs, rejections }: Store,
 ): Promise<RunRecord> {
   const { before, run } = continueFromStage(continuation, fresh);
   const runs = { from: continuation.of, to: fresh.runId };
   await outputs.copyToRun({ ...runs, stages: before.map(({ name }) => name) });
   await rejections.copyToRun(runs);
+  await githubRuns.copyToRun(runs, fresh.startedAt);
   return run;
 }
 

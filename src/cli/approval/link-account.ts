@@ -1,5 +1,7 @@
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
+import { GITHUB_ISSUER, GithubLogin } from '../../policy/github/login.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
 import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
@@ -9,6 +11,8 @@ import { printAnswer } from '../output.ts';
 
 interface Options {
   readonly issuer?: string;
+  readonly github?: boolean;
+  readonly remove?: boolean;
   readonly as?: string;
   readonly json?: boolean;
 }
@@ -16,33 +20,56 @@ interface Options {
 export function addLinkAccountCommand(people: Command): void {
   people
     .command('link')
-    .description('link a person with an account for single sign-on')
+    .description('link a person with an account for single sign-on, or a login on GitHub')
     .argument('<id>', 'the person')
-    .argument('<subject>', 'id of the account at the sign-in provider (sub), shown when a sign-in is refused')
+    .argument(
+      '<subject>',
+      'id of the account at the sign-in provider (sub), shown when a sign-in is refused; or the login on GitHub',
+    )
     .option(
       '--issuer <url>',
       'use an account at this sign-in provider (default: page.signIn.issuer in the configuration file)',
     )
+    .addOption(new Option('--github', 'link a login on GitHub').conflicts('issuer'))
+    .option('--remove', 'remove the link')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {outcome, id, issuer, subject}')
-    .addHelpText('after', '\nExample:\n  mandate people link ada 248289761001')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  mandate people link ada 248289761001\n  mandate people link ada ada-lovelace --github',
+    )
     .action(linkAccountAndPrint);
 }
 
-async function linkAccountAndPrint(id: string, subject: string, options: Options): Promise<void> {
-  const issuer = options.issuer ?? readConfig(process.env).page.signIn?.issuer;
-  if (issuer === undefined) {
-    throw usageError(
-      'Single sign-on is not configured. Set --issuer to the URL of your sign-in provider, or set page.signIn in the configuration file.',
-      { field: 'issuer' },
-    );
-  }
-  const linked = await withExistingStore(async (store) => {
+async function linkAccountAndPrint(id: string, given: string, options: Options): Promise<void> {
+  const { remove = false, json = false } = options;
+  const account = readAccount(given, options);
+  const { subject } = account;
+  const outcome = await withExistingStore(async (store) => {
     const by = await requireOperatorIfOneHasAccess(options.as, 'people link', store);
-    return store.identities.linkAccount({ issuer, subject }, id, { by, time: new Date().toISOString() });
+    const changer = { by, time: new Date().toISOString() };
+    if (!remove) return store.identities.linkAccount(account, id, changer);
+    return (await store.identities.unlinkAccount(account, id, changer)) ? 'unlinked' : 'unchanged';
   });
-  if (linked !== 'linked') throw new CommandError(...linkRefusalText(linked, id, subject), { given: id });
-  printAnswer(options.json ?? false, { outcome: linked, id, issuer, subject }, () => `Linked ${id} with ${subject}`);
+  const say = (text: string): void => printAnswer(json, { outcome, id, ...account }, () => text);
+  if (outcome === 'linked') return say(`Linked ${id} with ${subject}`);
+  if (outcome === 'unlinked') return say(`Unlinked ${id} from ${subject}`);
+  if (outcome === 'unchanged') return say(`Unchanged: ${id} is not linked with ${subject}`);
+  throw new CommandError(...linkRefusalText(outcome, id, subject), { given: id });
+}
+
+function readAccount(given: string, options: Options): { readonly issuer: string; readonly subject: string } {
+  if (options.github === true) {
+    const { data: login, error } = GithubLogin.safeParse(given);
+    if (error === undefined) return { issuer: GITHUB_ISSUER, subject: login };
+    throw usageError(`The login ${quoteInvalidValue(given)} is invalid: ${error.issues[0]?.message}.`, { given });
+  }
+  const issuer = options.issuer ?? readConfig(process.env).page.signIn?.issuer;
+  if (issuer !== undefined) return { issuer, subject: given };
+  throw usageError(
+    'Single sign-on is not configured. Set --issuer to the URL of your sign-in provider, or set page.signIn in the configuration file. For a login on GitHub, add --github.',
+    { field: 'issuer' },
+  );
 }
 
 function linkRefusalText(
@@ -59,7 +86,7 @@ function linkRefusalText(
     case 'subject_taken':
       return [
         'AccountLinked',
-        `The account ${quoteInvalidValue(subject)} is already linked with another person. Check the id of the account: the page shows it when it refuses a sign-in.`,
+        `The account ${quoteInvalidValue(subject)} is already linked with another person. Check the id of the account, or remove that link first with --remove.`,
       ];
     case 'person_taken':
       return [

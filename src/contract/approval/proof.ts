@@ -35,7 +35,7 @@ export type AuthorVerification = (
     }
   | {
       readonly ok: false;
-      readonly outcome: Extract<Refusal, 'NotAnApprover' | 'Invalid'>;
+      readonly outcome: Extract<Refusal, 'NotAnApprover' | 'SelfApproval' | 'Invalid'>;
       readonly message: string;
     }
 ) & {

@@ -115,6 +115,8 @@ export const APPROVAL_TIMEOUT_SECONDS = 86_400;
 export const ApprovalTerms = z
   .strictObject({
     requester: Name,
+    /** Others who count as the requester, such as the author of a pull request. */
+    authors: z.array(Name).exactOptional(),
     actingAgent: Name.exactOptional(),
     approvers: z.array(Approver).min(1, 'a request must name at least one approver'),
     rule: ApprovalRule.prefault({}),

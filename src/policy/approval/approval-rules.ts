@@ -6,7 +6,7 @@ import { createSecondsSchema } from '../../contract/duration.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { applyDueEscalationsAndDeadlines } from './deadline.ts';
 import { createApprovalStateIfValid } from './opening.ts';
-import { allowsVeto, eligibleApprovers, formatUpToFiveNames, remainingVotes } from './quorum.ts';
+import { allowsVeto, eligibleApprovers, formatUpToFiveNames, isRequester, remainingVotes } from './quorum.ts';
 import { isEnded } from './state.ts';
 import type { ApprovalState } from './state.ts';
 
@@ -189,9 +189,9 @@ function validateRequiredApprovals(
   known: Known,
   needed: string,
 ): string | undefined {
-  const { requester, rule: own } = state.terms;
+  const { rule: own } = state.terms;
   const countsTowardQuorum = (id: string): boolean =>
-    (known.trustNamespace || id !== requester) &&
+    (known.trustNamespace || !isRequester(state.terms, id)) &&
     (rule.approvers === undefined || isPersonAmong([...rule.approvers, ...rule.atHalfTime], id, known));
   // Includes the approvers of all escalation levels.
   const others = eligibleApprovers(applyDueEscalationsAndDeadlines(state, Infinity)).filter(

@@ -1,5 +1,6 @@
 import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
 import { listAgentsGainingRights } from '../../contract/grant.ts';
+import { mayBeSamePerson } from '../github/login.ts';
 import type { ApprovalState } from './state.ts';
 
 /** The missing approvals of different people, of one group or of all approvers. */
@@ -62,8 +63,15 @@ export function formatUpToFiveNames(people: readonly Pick<Approver, 'id'>[], wor
 }
 
 export function isBarredFromDeciding(terms: ApprovalTerms, id: string): boolean {
-  const { requester, rule } = terms;
-  return isActingOrBenefitingAgent(terms, id) || (id === requester && !rule.requesterMayDecide);
+  return isActingOrBenefitingAgent(terms, id) || (isRequester(terms, id) && !terms.rule.requesterMayDecide);
+}
+
+/** Returns whether a person made the request, under any of their names. */
+export function isRequester(
+  { requester, authors = [] }: Pick<ApprovalTerms, 'requester' | 'authors'>,
+  id: string,
+): boolean {
+  return [requester, ...authors].some((name) => mayBeSamePerson(name, id));
 }
 
 /**

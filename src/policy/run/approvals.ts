@@ -9,6 +9,7 @@ import type { ApprovalSettings, Pipeline } from '../../contract/run/pipeline.ts'
 import { Title } from '../../contract/text.ts';
 import { minimumRuleFor, findRuleViolation } from '../approval/approval-rules.ts';
 import type { MinimumApprovalRules } from '../approval/approval-rules.ts';
+import { mayBeSamePerson } from '../github/login.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
 import type { RunName } from './inputs.ts';
 import { createTemplateContext } from './template-context.ts';
@@ -162,7 +163,8 @@ function validateDeclaredApproval(
   const refused = validateApprovalRequest({ ...asked, ...known, requester, action: ACTION });
   if (refused === undefined) return faults;
   const [, field, message = refused.message] = /^([\w.]+): (.*)$/s.exec(refused.message) ?? [];
-  const isNamedApprover = (id: string | undefined): boolean => approvers.some((each) => 'id' in each && each.id === id);
+  const isNamedApprover = (id: string | undefined): boolean =>
+    id !== undefined && approvers.some((each) => 'id' in each && mayBeSamePerson(each.id, id));
   const isQuorum = refused.error === 'UnsatisfiableQuorum';
   // Explains why expected approvers do not count.
   const barred = [

@@ -20,7 +20,7 @@ export class UnknownPlaceholder extends Error {
   override readonly name = 'UnknownPlaceholder';
 }
 
-/** Fills in names such as `{{inputs.source}}`. Throws {@link UnknownPlaceholder}. */
+/** Fills in names such as `{{inputs.source}}`; null becomes an empty text. Throws {@link UnknownPlaceholder}. */
 export function renderTemplate(template: string, names: TemplateContext): string {
   const fault = validateTemplate(template, names);
   if (fault !== undefined) throw new UnknownPlaceholder(fault);
@@ -30,10 +30,11 @@ export function renderTemplate(template: string, names: TemplateContext): string
 function formatPlaceholderValue(names: TemplateContext, name: string): string {
   const value = readValueByName(names, name);
   if (value === ANYTHING) return name;
+  if (value === null) return '';
   return typeof value === 'string' ? value : JSON.stringify(value);
 }
 
-function listPlaceholders(template: string): string[] {
+export function listPlaceholders(template: string): string[] {
   return [...template.matchAll(PLACEHOLDER)].map((match) => match[1] ?? '');
 }
 

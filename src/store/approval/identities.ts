@@ -1,7 +1,8 @@
 import { isDeepStrictEqual } from 'node:util';
 import { sql } from 'kysely';
-import type { Transaction } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
+import { GITHUB_ISSUER } from '../../policy/github/login.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -32,9 +33,11 @@ export type Identified =
   /** No person matches, the id is taken, or the person is disabled. */
   | { readonly outcome: 'unknown' | 'id_taken' | 'disabled' };
 
+type Account = Pick<Identity, 'issuer' | 'subject'>;
+
 export type Linked = 'linked' | 'unknown_person' | 'subject_taken' | 'person_taken';
 
-/** The accounts of people at sign-in providers. */
+/** The accounts of people at sign-in providers and on GitHub. */
 export interface Identities {
   /**
    * Finds a person by the provider's subject. On the first sign-in, links the person with the verified address or adds
@@ -45,8 +48,12 @@ export interface Identities {
     identity: Identity,
     options: { readonly mayAdd: boolean; readonly time: string },
   ): Promise<Identified>;
-  /** Links an account to a person, for providers that do not verify addresses. */
-  linkAccount(account: Pick<Identity, 'issuer' | 'subject'>, person: string, changer: Changer): Promise<Linked>;
+  /** Links an account to a person, who can have one account at a sign-in provider and any number on GitHub. */
+  linkAccount(account: Account, person: string, changer: Changer): Promise<Linked>;
+  /** Returns false if the person does not have this account. */
+  unlinkAccount(account: Account, person: string, changer: Changer): Promise<boolean>;
+  /** Returns the id of the person who has an account. */
+  findPerson(account: Account): Promise<string | undefined>;
 }
 
 export function createIdentities(database: Database): Identities {
@@ -55,14 +62,9 @@ export function createIdentities(database: Database): Identities {
       database.write(async (tx) => {
         const { issuer, subject } = identity;
         await database.lockLedger(tx);
-        const link = await tx
-          .selectFrom('identities')
-          .select('principal')
-          .where('issuer', '=', issuer)
-          .where('subject', '=', subject)
-          .executeTakeFirst();
+        const link = await findOwner(tx, identity);
         const known =
-          link === undefined ? await findUnlinkedPersonByEmail(tx, identity) : await findPrincipal(tx, link.principal);
+          link === undefined ? await findUnlinkedPersonByEmail(tx, identity) : await findPrincipal(tx, link);
         if (known !== undefined && known.disabledAt !== null) return { outcome: 'disabled' };
         if (known === undefined && identity.id !== undefined && (await findPrincipal(tx, identity.id)) !== undefined)
           return { outcome: 'id_taken' };
@@ -98,14 +100,37 @@ export function createIdentities(database: Database): Identities {
           .where((where) => where.or([where('subject', '=', subject), where('principal', '=', person)]))
           .execute();
         if (linked.some((each) => each.subject === subject && each.principal === person)) return 'linked';
-        if (linked.length > 0)
-          return linked.some((each) => each.subject === subject) ? 'subject_taken' : 'person_taken';
+        if (linked.some((each) => each.subject === subject)) return 'subject_taken';
+        if (linked.length > 0 && issuer !== GITHUB_ISSUER) return 'person_taken';
         await tx.insertInto('identities').values({ issuer, subject, principal: person }).execute();
         const fact = createPrincipalFact(principal, 'linked', changer);
         await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
         return 'linked';
       }),
+
+    unlinkAccount: ({ issuer, subject }, person, changer) =>
+      database.write(async (tx) => {
+        await database.lockLedger(tx);
+        const principal = await findPrincipal(tx, person);
+        if (principal === undefined || (await findOwner(tx, { issuer, subject })) !== person) return false;
+        await tx.deleteFrom('identities').where('issuer', '=', issuer).where('subject', '=', subject).execute();
+        const fact = createPrincipalFact(principal, 'unlinked', changer);
+        await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
+        return true;
+      }),
+
+    findPerson: (account) => database.read((db) => findOwner(db, account)),
   };
+}
+
+async function findOwner(db: Kysely<Tables>, { issuer, subject }: Account): Promise<string | undefined> {
+  const link = await db
+    .selectFrom('identities')
+    .select('principal')
+    .where('issuer', '=', issuer)
+    .where('subject', '=', subject)
+    .executeTakeFirst();
+  return link?.principal;
 }
 
 /** Includes disabled people, so that they are not added again as new people. */
