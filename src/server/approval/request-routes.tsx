@@ -1,19 +1,24 @@
 import type { Context } from 'hono';
 import { newId } from '../../activities/new-id.ts';
+import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
+import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';
 import { proveAskAgain } from '../../client/prove-order.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createGrantAction } from '../../contract/grant.ts';
 import type { StandingApproval } from '../../contract/grant.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
 import { REPEAT_LIMITS, createRepeatScopeIfAllowed } from '../../policy/grant/repeat-scope.ts';
+import { parseDiff } from '../../policy/review/diff.ts';
 import { requestRunGrant } from '../ask-as.ts';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
+import { DiffFilePage } from './diff.tsx';
 import { mayDecide } from './decision-state.ts';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
 import type { Html } from '../frame/icon.tsx';
@@ -48,6 +53,18 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     return context.html(<FilePage viewer={context.get('viewer')} requestId={id} file={file} bytes={bytes} />);
   });
 
+  app.get('/requests/:id/diff/:digest/:index{[0-9]+}', async (context) => {
+    const { id, digest, index } = context.req.param();
+    const found = await findApprovalRequest(store, id);
+    const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
+    const file = parseDiff(patch?.text ?? '')[Number(index)];
+    if (file === undefined) {
+      return context.html(<MessagePage title="Not found" text={patch?.problem ?? 'The diff has no such file.'} />, 404);
+    }
+    const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
+    return context.html(<DiffFilePage viewer={context.get('viewer')} requestId={id} file={file} from={from} />);
+  });
+
   app.get('/requests/:id/confirm', async (context) => {
     const found = await findApprovalRequest(store, context.req.param('id'));
     if (found === undefined) return showRequestNotFound(context);
@@ -76,6 +93,10 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     if (typeof decision === 'string') return showRequest(context, id, <Notice isBad>{decision}</Notice>, 400, form);
     if (isResentAcceptedForm(form, decision, found.state)) {
       return context.redirect(await findPathAfterDecision(context, found.item, undefined), 303);
+    }
+    const patches = decision.verdict === 'approve' ? await readPatches(found.item.action, artifacts) : [];
+    if (findPatchProblem(patches) !== undefined) {
+      return showRequest(context, id, <Notice isBad>The diff cannot be shown. Nothing was decided.</Notice>, 409, form);
     }
     if (
       decision.verdict === 'approve' &&
@@ -148,7 +169,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     const viewer = context.get('viewer');
     const { state, item } = found;
     const sessionId = readCodingAgentCall(item)?.session;
-    const [place, earlier, pipelines, rejected, files, pauses, decided, session] = await Promise.all([
+    const [place, earlier, pipelines, rejected, files, pauses, decided, session, review, patches] = await Promise.all([
       findPlaceInInbox(store, viewer.person, item),
       findEarlierWorkOfAgent(item),
       store.runs.mapRunsToPipelineNames(item.runId === undefined ? [] : [item.runId]),
@@ -159,16 +180,21 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
       store.pauses.list(),
       createDecisionNotice(context, store),
       sessionId === undefined ? undefined : store.agentSessions.get(sessionId),
+      readReview(item, store),
+      readPatches(item.action, artifacts),
     ]);
+    // An open page asks again after each change in the ledger, and keeps its diffs.
+    const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
       <RequestPage
         viewer={viewer}
-        item={item}
+        item={{ ...item, ...omitUndefined({ review }) }}
         state={state}
         earlier={earlier}
         pipeline={pipelines.get(item.runId ?? '')}
         sessionEndedAt={session?.endedAt}
         files={files}
+        patches={isUpdate ? patches.map((patch) => ({ ...patch, text: '' })) : patches}
         place={place}
         paused={describePauseDelayingAction(item, pauses)}
         mayAskAgain={
