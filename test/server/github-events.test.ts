@@ -295,7 +295,14 @@ describe('the server', () => {
   });
 
   it('refuses events with the cause while it has no secret', async () => {
-    const options = { store: world.workers.store, mandate: world.library, cancelGrantRequest: async () => undefined, operators: undefined, log: () => undefined, ...(await configure({})) };
+    const options = {
+      store: world.workers.store,
+      mandate: world.library,
+      cancelGrantRequest: async () => undefined,
+      operators: undefined,
+      log: () => undefined,
+      ...(await configure({})),
+    };
 
     const response = await createApp(options).request('/events/github', {
       method: 'POST',

@@ -108,7 +108,9 @@ export function minimumRuleFor(
   { kind, reversible }: { readonly kind: string; readonly reversible: boolean },
 ): MinimumApprovalRule {
   const own = findRuleByName(rules, kind) ?? NO_RULE;
-  return reversible ? own : combineToStricterRule(own, findRuleByName(rules, IRREVERSIBLE) ?? SOMEBODY);
+  // Its executor only opens a pull request that a completed push names, and the push had to satisfy the rules.
+  if (reversible || kind === 'github_pull_request') return own;
+  return combineToStricterRule(own, findRuleByName(rules, IRREVERSIBLE) ?? SOMEBODY);
 }
 
 /**
