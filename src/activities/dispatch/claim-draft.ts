@@ -18,6 +18,7 @@ import type { StandingApprovalUse } from '../../store/standing-approvals.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
+import { GitError } from '../git/git.ts';
 import type { ReadyAction } from '../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeDraft, explainRevocation } from './judge-draft.ts';
@@ -87,9 +88,11 @@ export async function judgeAndClaimDraft(
     }
   } catch (error) {
     if (error instanceof ApplicationFailure) throw error;
+    // Other errors may quote credentials.
+    const cause = error instanceof GitError ? error.message : 'See the log of the executor.';
     throw createFailure(
       'NothingStarted',
-      `Action ${id} did not start, because the executor could not check it or record its start. See the log of the executor.`,
+      `Action ${id} did not start, because the executor could not check it or record its start. ${cause}`,
       error,
     );
   }

@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { Action } from '../../../contract/action.ts';
 import type { AgentRunInput, StoredArtifact } from '../../../contract/agent/agent.ts';
 import type { Change } from '../../../contract/agent/change.ts';
@@ -29,6 +30,8 @@ interface Delivery {
 /** Waits for the outcome of a proposal. Returns undefined if the wait is cancelled. */
 type Propose = (proposal: ProposalEvent) => Promise<DecisionLine | undefined>;
 
+const LOOK_MS = 3_000;
+
 /**
  * Proposes the push of a verified change, and then its pull request if the stage allows one. Returns undefined if a wait
  * is cancelled. A repeated call proposes the same actions under the same ids.
@@ -45,7 +48,7 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
     ...omitUndefined({ pullRequest: describePullRequest(work, title) }),
   };
   const action: Action = { kind: 'git_push', target, payload };
-  const push = await propose({ type: 'proposal', id: `push-${round}`, title, action });
+  const push = await settle({ type: 'proposal', id: `push-${round}`, title, action }, propose);
   if (push?.outcome !== 'completed') return push && { push };
 
   const { url, note } = push.receipt ?? {};
@@ -60,13 +63,22 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
   if (pullRequest === undefined) return { push, note: `${pushed} ${byHand}` };
 
   const id = `pull-request-${round}`;
-  const pull = await propose({ type: 'proposal', id, action: toPullRequestAction(target, pullRequest) });
+  const pull = await settle({ type: 'proposal', id, action: toPullRequestAction(target, pullRequest) }, propose);
   if (pull === undefined) return undefined;
   if (pull.outcome === 'completed') {
     return { push, note: `${pushed} Pull request: ${pull.receipt?.['url'] ?? `opened in ${pullRequest.repo}.`}` };
   }
   const why = ensureEndPunctuation(pull.reason ?? pull.outcome);
   return { push, note: `${pushed} The pull request was not opened: ${why} ${byHand}` };
+}
+
+/** Waits through an unknown outcome too, which a later look-up or a person settles. */
+async function settle(proposal: ProposalEvent, propose: Propose): Promise<DecisionLine | undefined> {
+  for (;;) {
+    const decision = await propose(proposal);
+    if (decision?.outcome !== 'needs_reconciliation') return decision;
+    await sleep(LOOK_MS);
+  }
 }
 
 /** Only the executor knows whether it has a token, and whether a server with a name of its own is GitHub. */

@@ -1,0 +1,142 @@
+import { spawnSync } from 'node:child_process';
+import { readFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { describe, expect, it, onTestFinished } from 'vitest';
+import { digestOf } from '../../../src/activities/git/diff.ts';
+import { findForge, findFormUrl } from '../../../src/activities/git/forge.ts';
+import { pushCommit, requirePushable } from '../../../src/activities/git/push.ts';
+import { addAccess } from '../../../src/activities/git/remote.ts';
+import { createGitWorld, writeFiles } from '../../support/git-world.ts';
+
+type World = ReturnType<typeof createGitWorld>;
+
+const branch = 'mandate/fix';
+
+async function preparePush({ clone, git, remote }: World) {
+  const { base, change } = await clone();
+  const { commit, bundleFile, diffFile } = await change({ 'cart.js': '2\n' });
+  const diff = digestOf(readFileSync(diffFile));
+  return {
+    base,
+    push: { remote: base.remote, branch, base: base.commit, commit, diff, bundleFile },
+    tip: () => git(remote, 'for-each-ref', '--format=%(objectname)', `refs/heads/${branch}`),
+  };
+}
+
+/** Serves the remote with git's own HTTP program. Pushes need `ana:secret`. Returns host and path. */
+async function serveRemote({ root, options }: World): Promise<string> {
+  const server = createServer((request, response) => {
+    const { pathname, search } = new URL(request.url ?? '', 'http://localhost');
+    if (request.url?.includes('receive-pack') && request.headers.authorization !== `Basic ${btoa('ana:secret')}`) {
+      response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();
+      return;
+    }
+    const env = {
+      ...options.env,
+      GIT_PROJECT_ROOT: root,
+      GIT_HTTP_EXPORT_ALL: '1',
+      GIT_PROTOCOL: String(request.headers['git-protocol'] ?? ''),
+      REMOTE_USER: 'ana',
+      REQUEST_METHOD: request.method,
+      PATH_INFO: pathname,
+      QUERY_STRING: search.slice(1),
+      CONTENT_TYPE: request.headers['content-type'],
+    };
+    void buffer(request).then((input) => {
+      const { stdout } = spawnSync('git', ['http-backend'], { env, input });
+      const type = /^Content-Type: (.*)\r$/m.exec(stdout.toString('latin1'))?.[1];
+      return response.writeHead(200, { 'content-type': type }).end(stdout.subarray(stdout.indexOf('\r\n\r\n') + 4));
+    });
+  });
+  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
+  onTestFinished(() => void server.close());
+  return `127.0.0.1:${(server.address() as AddressInfo).port}/shop.git`;
+}
+
+describe('pushCommit', () => {
+  it('never moves a branch that has appeared since the check', async () => {
+    const world = createGitWorld();
+    const { push, tip } = await preparePush(world);
+    world.git(world.remote, 'branch', branch, 'main');
+
+    expect(await pushCommit(push, world.options)).toMatch(/mandate\/fix exists/);
+    expect(tip()).toBe(push.base);
+  });
+
+  it('refuses a second commit in the bundle, and a base that the remote lacks', async () => {
+    const world = createGitWorld();
+    const { push, tip } = await preparePush(world);
+    const hidden = world.commit({ 'secret.txt': '1\n' });
+    const commit = world.commit({ 'cart.js': '2\n' });
+    world.git(world.folder, 'bundle', 'create', push.bundleFile, 'origin/main..main');
+
+    expect(await pushCommit({ ...push, commit }, world.options)).toMatch(/only commit on the base/);
+    expect(await pushCommit({ ...push, commit, base: hidden }, world.options)).toMatch(/does not have the base/);
+    expect(tip()).toBe('');
+  });
+
+  it('reports why the remote refuses', async () => {
+    const world = createGitWorld();
+    const { push } = await preparePush(world);
+    writeFiles(world.remote, { 'hooks/pre-receive': '#!/bin/sh\necho Commits must be signed\nexit 1\n' }, 0o755);
+    expect(await pushCommit(push, world.options)).toMatch(/refused the push.*Commits must be signed/);
+  });
+
+  it('does not claim a failure if the connection breaks during the push', async () => {
+    const world = createGitWorld();
+    const { push } = await preparePush(world);
+    writeFiles(world.remote, { 'hooks/pre-receive': '#!/bin/sh\nkill -9 $PPID\n' }, 0o755);
+    await expect(pushCommit(push, world.options)).rejects.toThrow(/was interrupted/);
+  });
+
+  it.each(['address', 'helper'])("signs in with the checkout's credentials in its %s", async (place) => {
+    const world = createGitWorld();
+    const { folder, git, options } = world;
+    const address = await serveRemote(world);
+    git(folder, 'remote', 'set-url', 'origin', `http://${place === 'address' ? 'ana:secret@' : ''}${address}`);
+    if (place === 'helper') git(folder, 'config', 'credential.helper', '!printf "username=ana\\npassword=secret\\n" #');
+    const { base, push, tip } = await preparePush(world);
+    world.pushElsewhere({ 'other.js': '1\n' });
+
+    expect(base.remote).toBe(`http://${address}`);
+    expect(await pushCommit(push, options)).toMatch(/cannot push.*git push --dry-run/);
+    await requirePushable({ folder, base, branch }, options);
+    expect(await pushCommit(push, await addAccess(folder, base.remote, options))).toBeUndefined();
+    expect(tip()).toBe(push.commit);
+  });
+});
+
+it('finds out before the work that a branch cannot be pushed', async () => {
+  const world = createGitWorld();
+  const { folder, remote, git, options } = world;
+  git(folder, 'remote', 'set-url', 'origin', `http://${await serveRemote(world)}`);
+  const { base } = await world.clone();
+  const local = { folder, base: { ...base, remote }, branch };
+
+  await expect(requirePushable({ folder, base, branch }, options)).rejects.toThrow(/cannot push.*without a prompt/);
+  for (const name of ['main', 'mandate/a..b', 'mandate/a.lock', 'mandate/a b', 'mandate/'])
+    await expect(requirePushable({ ...local, branch: name }, options)).rejects.toThrow(/must be mandate\//);
+  git(remote, 'branch', 'mandate', 'main');
+  await expect(requirePushable(local, options)).rejects.toThrow(/cannot create mandate\/fix beside it/);
+});
+
+it.each([
+  ['git@github.com:acme/shop.git', 'https://github.com/acme/shop/compare/v1/a%23b...mandate/fix?expand=1'],
+  ['git@github-work:acme/shop', 'https://github.com/acme/shop/compare/v1/a%23b...mandate/fix?expand=1'],
+  [
+    'https://gitlab.com/acme/web/shop.git',
+    'https://gitlab.com/acme/web/shop/-/merge_requests/new?merge_request%5Bsource_branch%5D=mandate%2Ffix&merge_request%5Btarget_branch%5D=v1%2Fa%23b',
+  ],
+  [
+    'git@bitbucket.org:acme/shop.git',
+    'https://bitbucket.org/acme/shop/pull-requests/new?source=mandate%2Ffix&dest=v1%2Fa%23b',
+  ],
+  ['ssh://git@codeberg.org/acme/shop.git', 'https://codeberg.org/acme/shop/compare/v1/a%23b...mandate/fix'],
+  ['git@git.example.com:acme/shop.git', undefined],
+  ['/srv/shop.git', undefined],
+])('links to the form for a pull request of %s', (remote, url) => {
+  const forge = findForge(remote);
+  expect(forge && findFormUrl(forge, 'v1/a#b', branch)).toBe(url);
+});
