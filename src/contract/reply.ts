@@ -50,6 +50,7 @@ export const ReplyRefusal = z.enum([
   'unauthenticated',
   'automatic',
   'no_decision',
+  'not_shown',
 ]);
 export type ReplyRefusal = z.infer<typeof ReplyRefusal>;
 

@@ -1,7 +1,9 @@
 import { randomBytes } from 'node:crypto';
+import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import type { Channel } from '../../src/activities/notification/channel.ts';
 import type { MessageSettings } from '../../src/activities/notification/channels.ts';
 import { composeMessageSavingIfAnswerable } from '../../src/activities/notification/compose-message.ts';
+import type { NotificationDeps } from '../../src/activities/notification/notification-activities.ts';
 import type { Delivery, NewNotification, Notification } from '../../src/contract/notification.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
 import type { Store } from '../../src/store/open.ts';
@@ -45,12 +47,19 @@ export async function note(
   return (await noted()).filter((id) => !before.has(id));
 }
 
+/** An artifact store without files. */
+export const NO_FILES = createArtifactStore('/nonexistent');
+
 /** Sends once over a channel like the worker. Notifications without a request need no store. */
 export async function sendOver(
   channel: Channel,
   delivery: Delivery,
-  { store = {} as Store, ...channels }: MessageSettings & { readonly store?: Store } = {},
+  {
+    store = {} as Store,
+    artifacts = NO_FILES,
+    ...channels
+  }: MessageSettings & Partial<Pick<NotificationDeps, 'artifacts'> & { store: Store }> = {},
 ): Promise<string | undefined> {
-  const message = await composeMessageSavingIfAnswerable(delivery, channel, { store, channels });
+  const message = await composeMessageSavingIfAnswerable(delivery, channel, { store, channels, artifacts });
   return channel.send(message, AbortSignal.timeout(30_000));
 }

@@ -7,9 +7,8 @@ import type { FoundMail, MailDecision } from '../../store/notification/mails.ts'
 import type { Store } from '../../store/open.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { usesLinkedAddresses } from '../notification/channel.ts';
 import type { Channel } from '../notification/channel.ts';
-import { hashAddressIfLinked } from '../notification/compose-message.ts';
+import { findAddress, hashAddressIfLinked } from '../notification/compose-message.ts';
 
 /** A recorded decision, or the reason why the answer was refused. */
 export type JudgedAnswer =
@@ -20,18 +19,20 @@ export type JudgedAnswer =
 export async function recordAnswerIfValid(
   { id, via, codeHash, from, verdict, forSession, reason, receivedAt }: AnswerEvidence,
   channel: Channel,
-  { store, now }: { readonly store: Pick<Store, 'addresses' | 'mails' | 'requests'>; readonly now: string },
+  {
+    store,
+    now,
+  }: { readonly store: Pick<Store, 'addresses' | 'mails' | 'principals' | 'requests'>; readonly now: string },
 ): Promise<JudgedAnswer> {
   const messages = (await store.mails.findMails([], [codeHash])).filter((each) => each.channel === via);
   const message = from === null ? messages[0] : messages.find(({ address }) => address === from);
   if (message === undefined)
     return { message: messages[0], why: messages.length === 0 ? 'bad_token' : 'not_an_approver' };
   const { messageId, requestId, principal, digest } = message;
-  if (usesLinkedAddresses(channel)) {
-    const current = await store.addresses.getIfActive(via, principal);
-    const isCurrent = current !== undefined && hashAddressIfLinked(channel, current.address) === message.address;
-    if (!isCurrent) return { message, why: 'not_an_approver' };
-  }
+  const address = await findAddress(principal, channel, store);
+  if (address === undefined || hashAddressIfLinked(channel, address) !== message.address)
+    return { message, why: 'not_an_approver' };
+  if (verdict === 'approve' && message.hidden !== null) return { message, why: 'not_shown' };
   const edits = forSession === true ? await findAllowForSessionEdit(requestId, store) : undefined;
   const decision: MailDecision = {
     decisionId: toAnswerDecisionId(id),

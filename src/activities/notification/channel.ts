@@ -1,6 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { Notification, NotificationClass } from '../../contract/notification.ts';
+import type { Hidden } from '../../policy/notification/shown.ts';
 
 /** A message for one person, or for all people in a shared place. */
 export interface Message {
@@ -19,6 +20,10 @@ export interface Message {
   readonly request?: InboxItem;
   /** Authorizes an answer. Missing if the recipient cannot decide here. */
   readonly code?: string;
+  /** The files of the request, as text. Part of `text`. */
+  readonly files?: string;
+  /** Set if the message does not show the whole request. It must not offer Approve, and its code only rejects. */
+  readonly hidden?: Hidden;
   /** What `send` returned for the first message to this person about the request. */
   readonly previousMessageId?: string;
   /** When the notification was created. */
@@ -68,6 +73,8 @@ export interface Channel {
   readonly takesAnswers?: boolean;
   /** Whether an answer can include a reason. If not, requests that need a reason must be decided elsewhere. */
   readonly takesReasons?: boolean;
+  /** Returns whether the service shows a message without shortening it. Default: always. */
+  readonly fits?: (message: Message) => boolean;
   /**
    * Returns the address of a person, or undefined if the channel cannot reach them. A channel without this function and
    * without `shared` uses the addresses that people have linked.

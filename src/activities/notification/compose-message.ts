@@ -3,21 +3,27 @@ import { sha256Hex } from '../../contract/canonical.ts';
 import { isForApprovers, isDecisionNeeded, MAIL_CHANNEL } from '../../contract/notification.ts';
 import type { Delivery, Notification } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { hasDiff } from '../../policy/approval/request-files.ts';
 import {
   operatorAlertMail,
   requestMailWithoutReplyCode,
   requestEndedMail,
 } from '../../policy/notification/mail-text.ts';
 import type { MailText } from '../../policy/notification/mail-text.ts';
+import { filesText, hiddenText } from '../../policy/notification/shown.ts';
+import type { Hidden } from '../../policy/notification/shown.ts';
 import { findActivePersonEmail } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
+import type { ArtifactStore } from '../artifact-store.ts';
 import { usesLinkedAddresses, Undeliverable } from './channel.ts';
 import type { Channel, Message } from './channel.ts';
 import type { MessageSettings } from './channels.ts';
+import { readShownFiles } from './shown-files.ts';
 
 export interface ComposeDeps {
   readonly store: Pick<Store, 'addresses' | 'mails' | 'notifications' | 'principals'>;
   readonly channels: MessageSettings;
+  readonly artifacts: ArtifactStore;
 }
 
 /**
@@ -52,6 +58,7 @@ export async function composeMessageSavingIfAnswerable(
   const message = { ...common, id, ...(first === undefined || first === id ? {} : { previousMessageId: first }) };
   if (!isDecisionNeeded(type) || !(await canDecideInChannel(request, channel, to, deps))) return message;
   const code = codes.createCode(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
+  const answerable = await showWholeOrMark({ ...message, code }, request, channel, deps);
   // People in a shared place answer the same message, each once.
   for (const each of to) {
     await deps.store.mails.saveMail({
@@ -65,10 +72,42 @@ export async function composeMessageSavingIfAnswerable(
       digest,
       tokenHash: codes.hashCode(code),
       sentAt: time,
+      ...omitUndefined({ hidden: answerable.hidden }),
       ...(isMail ? {} : { channel: channel.name }),
     });
   }
-  return { ...message, code };
+  return answerable;
+}
+
+/** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */
+async function showWholeOrMark(
+  message: Message,
+  { action, requestId }: InboxItem,
+  channel: Channel,
+  { artifacts }: ComposeDeps,
+): Promise<Message> {
+  const mark = (hidden: Hidden): Message => ({
+    ...message,
+    hidden,
+    text: `${hiddenText(hidden, requestId, message.link)}\n\n${message.text}`,
+  });
+  if (hasDiff(action)) return mark('diff');
+  const found = await readShownFiles(action, artifacts);
+  if (found === undefined) return mark('file');
+  const files = filesText(found);
+  const whole = files === '' ? message : { ...message, files, text: `${message.text}\n${files}\n` };
+  return channel.fits?.(whole) === false ? mark('length') : whole;
+}
+
+/** Returns the current address of an active person in a channel. */
+export async function findAddress(
+  person: string,
+  channel: Channel,
+  { addresses, principals }: Pick<Store, 'addresses' | 'principals'>,
+): Promise<string | undefined> {
+  return usesLinkedAddresses(channel)
+    ? (await addresses.getIfActive(channel.name, person))?.address
+    : channel.findAddress?.(person, await findActivePersonEmail(principals, person));
 }
 
 /** Returns the id of an address for answers and the ledger. Linked addresses are secrets, so their hash is used. */
@@ -100,9 +139,7 @@ async function requireAddressesUnlessShared(
   const people = person === undefined ? (notification.to ?? []) : [person];
   const found = await Promise.all(
     people.map(async (each) => {
-      const address = usesLinkedAddresses(channel)
-        ? (await store.addresses.getIfActive(channel.name, each))?.address
-        : await channel.findAddress?.(each, await findActivePersonEmail(store.principals, each));
+      const address = await findAddress(each, channel, store);
       return address === undefined ? [] : [{ person: each, address }];
     }),
   );

@@ -13,9 +13,12 @@ export function createMailChannel(server: MailServer): Channel {
     takesAnswers: true,
     takesReasons: true,
     findAddress: async (_person, email) => email,
-    async send({ id, type, to, title, text, request, code, link, previousMessageId, time }) {
+    async send(message) {
+      const { id, type, to, title, text, request, code, previousMessageId, time } = message;
       const body =
-        request === undefined || code === undefined ? text : answerableRequestMailText(type, request, { code, link });
+        request === undefined || code === undefined
+          ? text
+          : answerableRequestMailText(type, request, { ...message, code });
       for (const { address } of to) {
         await mailer.send({
           to: address,

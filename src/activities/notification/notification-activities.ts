@@ -7,6 +7,7 @@ import { findReasonToStopRetrying } from '../../policy/notification/retry.ts';
 import type { StoredNotification } from '../../store/notification/notifications.ts';
 import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
+import type { ArtifactStore } from '../artifact-store.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import type { Channels } from './channels.ts';
 import { attemptDelivery, hasSameChannelAndRecipient } from './deliver.ts';
@@ -32,6 +33,7 @@ export interface NotificationDeps extends RecipientDeps {
     'addresses' | 'calls' | 'ledger' | 'mails' | 'notifications' | 'principals' | 'requests' | 'routes' | 'runs'
   >;
   readonly channels: Channels;
+  readonly artifacts: ArtifactStore;
 }
 
 // Well below the heartbeat timeout, so that a dead worker is noticed soon.

@@ -19,6 +19,8 @@ export interface NtfySetting {
 }
 
 const PRIORITIES: Readonly<Record<string, number>> = { P0: 5, P1: 4 };
+// ntfy allows 4,096 bytes, and its push services a little less. The rest is for the title and the buttons.
+const MAX_TEXT_BYTES = 2_000;
 // ntfy's limit.
 const MAX_BUTTONS = 3;
 /** The answers of the buttons, which are sent together with the message's code. */
@@ -57,6 +59,7 @@ export function createNtfyChannel(setting: NtfySetting | undefined): Channel {
     name: PHONE_CHANNEL,
     ...(setting === undefined ? {} : { host: new URL(setting.url).hostname }),
     takesAnswers: true,
+    fits: (message) => Buffer.byteLength(createText(message)) <= MAX_TEXT_BYTES,
 
     async send(message, signal) {
       const { id, to, previousMessageId } = message;
@@ -110,8 +113,13 @@ export function createNtfyChannel(setting: NtfySetting | undefined): Channel {
 
 const Refusal = z.object({ error: z.string() });
 
+function createText({ type, summary, code, link, request, files, hidden }: Message): string {
+  const canAnswer = code !== undefined;
+  return phoneText(summary, request, { isDecisionNeeded: isDecisionNeeded(type), canAnswer, link, files, hidden });
+}
+
 function createMessageContent(message: Message, phone: PhoneAddress): object {
-  const { type, title, summary, code, link, request, notification } = message;
+  const { title, code, link, request, hidden, notification } = message;
   const createAnswerButton = (label: string, answer: keyof typeof ANSWERS): object => ({
     action: 'http',
     label,
@@ -122,20 +130,14 @@ function createMessageContent(message: Message, phone: PhoneAddress): object {
   });
   const hasSession = request !== undefined && createAllowForSessionEdit(request) !== undefined;
   const forSession = hasSession ? [createAnswerButton('For this session', 'approve-session')] : [];
-  const buttons =
-    code === undefined
-      ? []
-      : [createAnswerButton('Approve', 'approve'), ...forSession, createAnswerButton('Reject', 'reject')];
+  const approve = hidden === undefined ? [createAnswerButton('Approve', 'approve'), ...forSession] : [];
+  const buttons = code === undefined ? [] : [...approve, createAnswerButton('Reject', 'reject')];
   // If there is no room for this button, a tap on the message opens the page.
   const open =
     link === undefined || buttons.length === MAX_BUTTONS ? [] : [{ action: 'view', label: 'Open', url: link }];
   return {
     title: request?.title ?? title,
-    message: phoneText(summary, request, {
-      isDecisionNeeded: isDecisionNeeded(type),
-      canAnswer: code !== undefined,
-      link,
-    }),
+    message: createText(message),
     priority: PRIORITIES[notification.priority ?? ''] ?? 3,
     actions: [...buttons, ...open],
     ...(link === undefined ? {} : { click: link }),

@@ -100,6 +100,7 @@ export async function judgeMailAndSaveDecision(
   if (isAutomaticMail(evidence)) return createRefusal('automatic');
   if (evidence.verdict === null) return createRefusal('no_decision');
   const { verdict, reason, receivedAt } = evidence;
+  if (verdict === 'approve' && sent.hidden !== null) return createRefusal('not_shown');
   const { messageId, requestId, principal, digest, run } = sent;
   const kept = {
     decisionId,

@@ -143,6 +143,7 @@ function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: bo
     `   iPhone: tap + in the ntfy app and enter the topic ${topic}${isDefaultPublicServer(phone) ? '' : ` and the server ${server}`}`,
     '3. The ntfy app shows a test message, and later each approval request with buttons.',
     '',
+    `A message with the button Approve shows the whole action, without credentials. The operator of ${new URL(server).hostname} can read it.`,
     'Keep the code and the topic secret: anyone who has them can read the requests and decide.',
     irreversible
       ? 'This phone also decides about actions that cannot be undone.'

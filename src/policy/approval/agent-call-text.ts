@@ -8,6 +8,7 @@ export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (rea
     command === undefined
       ? ['call', `${escapeControls(tool)} ${toEscapedJson(input, 2)}`]
       : ['command', command.split('\n').map(escapeControls).join('\n')],
+    ['options', command === undefined || Object.keys(input).length === 0 ? undefined : toEscapedJson(input, 2)],
     ['why', escapeControls(why)],
     ['folder', escapeControls(folder)],
     ['reason', reason === undefined ? undefined : `| ${escapeControls(reason)}`],

@@ -7,6 +7,8 @@ import { truncate } from '../../contract/text.ts';
 import { requestText } from '../approval/request-text.ts';
 import { statusText, voteText } from '../approval/request-status.ts';
 import { formatTwoColumns, escapeControls } from '../plain-text.ts';
+import { hiddenText } from './shown.ts';
+import type { Hidden } from './shown.ts';
 
 /** The subject and the plain text of a mail. */
 export interface MailText {
@@ -20,6 +22,9 @@ export interface WaysToAnswer {
   readonly code: string;
   /** The page of the request. */
   readonly link?: string | undefined;
+  /** The files of the request, as text. */
+  readonly files?: string;
+  readonly hidden?: Hidden;
 }
 
 /** The first line of mails about requests, by class of notification. */
@@ -38,15 +43,18 @@ const OPENINGS: Readonly<Partial<Record<NotificationClass, string>>> = {
 export function answerableRequestMailText(
   notificationClass: NotificationClass,
   item: InboxItem,
-  { code, link }: WaysToAnswer,
+  { code, link, files, hidden }: WaysToAnswer,
 ): string {
+  const orOnPage = link === undefined ? [] : [`Or decide on this page instead of answering this message:\n${link}`];
   const text = [
     OPENINGS[notificationClass] ?? '',
-    HOW_TO_ANSWER,
+    ...(hidden === undefined ? [HOW_TO_ANSWER] : [hiddenText(hidden, item.requestId, link), HOW_TO_REJECT]),
+    KEEP_CODE,
     `Code: ${code}`,
-    ...(link === undefined ? [] : [`Or decide on this page instead of answering this message:\n${link}`]),
+    ...(hidden === undefined ? orOnPage : []),
     `The request in its current form:`,
     requestText(item, timeText),
+    ...(files === undefined ? [] : [files]),
   ];
   return `${text.join('\n\n')}\n`;
 }
@@ -68,9 +76,13 @@ APPROVE
 
 or
 
-REJECT: and your reason
+REJECT: and your reason`;
 
-Keep the code below in the quotation of this message: an answer without the code does not count. The code is yours
+const HOW_TO_REJECT = `To reject, answer this message. The first line of your answer must be
+
+REJECT: and your reason`;
+
+const KEEP_CODE = `Keep the code below in the quotation of this message: an answer without the code does not count. The code is yours
 alone and counts once; do not pass it on.`;
 
 /** Returns the mail about the end of a request. */
@@ -121,6 +133,7 @@ const WHY: Readonly<Record<Exclude<ReplyRefusal, 'forged' | 'automatic'>, string
     'The message was not sent from the address that received the request, or names several senders. Answer from the address that received the request.',
   unauthenticated:
     'Your mail server did not prove that the message comes from you (DKIM or SPF, for the domain of your address). If you did not write the message, another person used your name.',
+  not_shown: 'The message that you answered does not show the whole request, so an answer to it can only reject.',
   no_decision: 'The first line must be exactly APPROVE or REJECT, optionally followed by a colon and a reason.',
 };
 
@@ -138,7 +151,7 @@ export function refusedReplyMail(
 ): MailText {
   const because = why === 'no_decision' && unread !== undefined ? UNREAD[unread] : WHY[why];
   // Another answer to the same message would be refused too.
-  const isMailUseless = why === 'used_token' || why === 'unauthenticated';
+  const isMailUseless = why === 'used_token' || why === 'unauthenticated' || why === 'not_shown';
   const how = isMailUseless ? `To decide, open the page of the request, or run: mandate inbox ${requestId}` : HOW;
   return createReplyMail(subject, [`Your message does not count as a decision. ${because}`, how, NOT_AGAIN]);
 }

@@ -1,29 +1,36 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
 import { readCodingAgentCall, sessionPagePath, formatShortSessionId } from '../approval/agent-call-request.ts';
 import type { CodingAgentCallRequest } from '../approval/agent-call-request.ts';
 import { timeoutEffectText, missingVotesText } from '../approval/request-text.ts';
-import { escapeControls } from '../plain-text.ts';
-import { redactSecrets } from '../secrets.ts';
+import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { redactSecrets, redactSecretsIn } from '../secrets.ts';
+import { hiddenText } from './shown.ts';
+import type { Hidden } from './shown.ts';
 
 export interface PhoneMessage {
   readonly isDecisionNeeded: boolean;
-  /** Whether the message has the buttons Approve and Reject. */
+  /** Whether the message has buttons. */
   readonly canAnswer: boolean;
   readonly link: string | undefined;
+  /** The files of the request, as text. */
+  readonly files?: string | undefined;
+  readonly hidden?: Hidden | undefined;
 }
 
 // ntfy limits a message with its buttons to 4,096 bytes, and a character can take four.
 const MAX_SUMMARY = 300;
+const MAX_LINE = 200;
 
 /**
- * Returns the text of a message for a phone. The server that delivers it can read it, so the content of an action is
- * left out. For a call of a coding agent, the text explains why a person must decide.
+ * Returns the text of a message for a phone. The server that delivers it can read it, so it has the content of an action,
+ * without credentials, only if it offers Approve. For a call of a coding agent, the text explains why a person must decide.
  */
 export function phoneText(
   summaryIfNoDecisionNeeded: string,
   request: InboxItem | undefined,
-  { isDecisionNeeded, canAnswer, link }: PhoneMessage,
+  { isDecisionNeeded, canAnswer, link, files, hidden }: PhoneMessage,
 ): string {
   if (request === undefined || !isDecisionNeeded)
     return escapeControls(truncate(summaryIfNoDecisionNeeded, MAX_SUMMARY));
@@ -31,6 +38,7 @@ export function phoneText(
   const howToDecide =
     link === undefined ? `Decide with: mandate approve ${requestId}` : 'To decide on the page, tap this message.';
   const call = readCodingAgentCall(request);
+  const isWhole = canAnswer && hidden === undefined;
   const about =
     call === undefined
       ? [
@@ -38,25 +46,45 @@ export function phoneText(
           ...(irreversible ? ['This action cannot be undone.'] : []),
           `Needed: ${truncate(missingVotesText(request), 120)}`,
         ]
-      : codingAgentCallLines(call, link);
+      : codingAgentCallLines(call, link, isWhole);
   return [
+    ...(hidden === undefined ? [] : [hiddenText(hidden, requestId, link)]),
+    ...(isWhole ? contentLines(request, call) : []),
+    ...(files === undefined ? [] : [files]),
     ...about,
     `Deadline: ${new Date(deadline).toUTCString()}; then ${timeoutEffectText(request)}`,
     ...(canAnswer ? [] : [howToDecide]),
   ].join('\n');
 }
 
+function contentLines({ action }: InboxItem, call: CodingAgentCallRequest | undefined): string[] {
+  if (call === undefined) return [...memberLines(action.target), ...memberLines(action.payload)];
+  const { command, tool, input } = call;
+  const lines = command === undefined ? [tool] : redactSecrets(command).split('\n');
+  return [...lines.map((line) => `| ${escapeControls(line)}`), ...memberLines(input)];
+}
+
+/** The prefix keeps untrusted text from imitating the other lines. */
+function memberLines(members: JsonObject): string[] {
+  return Object.entries(redactSecretsIn(members)).map(
+    ([name, value]) => `| ${escapeControls(name)}: ${toEscapedJson(value)}`,
+  );
+}
+
 function codingAgentCallLines(
   { why, folder, reason, session }: CodingAgentCallRequest,
   requestUrl: string | undefined,
+  isWhole: boolean,
 ): string[] {
-  const redactAndTruncateLine = (name: string, text: string): string =>
-    `${name}${escapeControls(truncate(redactSecrets(text), 200))}`;
+  const line = (name: string, text: string, maxLength = MAX_LINE): string => {
+    const redacted = redactSecrets(text);
+    return `${name}${escapeControls(redacted.length > maxLength ? `${truncate(redacted, maxLength)}…` : redacted)}`;
+  };
   return [
-    redactAndTruncateLine('', why),
-    redactAndTruncateLine('Folder: ', folder),
-    ...(reason === undefined ? [] : [redactAndTruncateLine('Reason of the agent: ', reason)]),
-    ...(session === undefined ? [] : [redactAndTruncateLine('Session: ', formatShortSessionId(session))]),
+    line('', why),
+    line('Folder: ', folder, isWhole ? Infinity : MAX_LINE),
+    ...(reason === undefined ? [] : [line('Reason of the agent: ', reason)]),
+    ...(session === undefined ? [] : [line('Session: ', formatShortSessionId(session))]),
     ...(session === undefined || requestUrl === undefined
       ? []
       : [new URL(`..${sessionPagePath(session)}`, requestUrl).href]),

@@ -4,6 +4,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
 import { isIrreversible } from './request-summary.ts';
 
 // Longer actions are decided one by one.
@@ -18,11 +19,15 @@ function similarityKey(row: InboxRow): string | undefined {
   return isIrreversible(row) ? undefined : JSON.stringify([kind, requester, runId, stage, agent]);
 }
 
-/** Returns the same key for a whole request. Undefined also for long actions, and for requests with a warning. */
+/**
+ * Returns the same key for a whole request. Undefined also for long actions, for requests with a warning, and for files
+ * and diffs, which a batch does not show.
+ */
 export function batchDecisionKey(item: InboxItem): string | undefined {
   const { concern, found, nonDelegable } = item.context;
   const isDoubtful = [concern, found, nonDelegable].some((each) => each !== undefined);
-  return isDoubtful || JSON.stringify(item.action).length > MAX_CHARACTERS
+  const hasFiles = hasDiff(item.action) || listNamedFiles(item.action).length > 0;
+  return isDoubtful || hasFiles || JSON.stringify(item.action).length > MAX_CHARACTERS
     ? undefined
     : similarityKey(toInboxRow(item));
 }

@@ -45,7 +45,7 @@ describeOnSqlite('delivering notifications', (fresh) => {
       approvals: { notify: [], requireChannels: { P0: 2 } },
       hostsByChannel: { ops: 'ops.example', pager: 'pager.example', mail: 'smtp.example' },
     };
-    activities = createNotificationActivities({ store, channels, operators: [{ id: 'oona' }] });
+    activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: [{ id: 'oona' }] });
   });
 
   afterEach(() => void vi.useRealTimers());

@@ -69,7 +69,7 @@ describeOnSqlite('the end of a run', (fresh) => {
     await run.open({ pipeline: PIPELINE, requester });
     await run.end({ 'stages[0]': status === 'failed' ? { status, run: status, error: 'broken' } : { status } });
 
-    const activities = createNotificationActivities({ store, channels, operators: undefined });
+    const activities = createNotificationActivities({ store, channels, artifacts: NO_FILES, operators: undefined });
     const before = new Date(Date.now() + 1_000).toISOString();
     for (const notice of await store.notifications.listDueIds({ before, limit: 10 }))
       await new MockActivityEnvironment().run(() => activities.tell({ notice }));

@@ -1,0 +1,42 @@
+import { escapeControls } from '../plain-text.ts';
+import { redactSecrets } from '../secrets.ts';
+
+/** Why a message does not show all that approvers decide about. Such a message can reject, but not approve. */
+export type Hidden = 'diff' | 'file' | 'length';
+
+/** A file of a request. Binary files have no text: they count as shown by name, size and digest. */
+export interface ShownFile {
+  readonly name: string;
+  readonly digest: string;
+  readonly size: number;
+  readonly text?: string;
+}
+
+const REASONS: Readonly<Record<Hidden, string>> = {
+  diff: 'This message does not show the diff.',
+  file: 'This message does not show the content of the files.',
+  length: 'This message is shortened, because the request is too long for it.',
+};
+
+/** Says what a message leaves out, and where to approve. */
+export function hiddenText(hidden: Hidden, requestId: string, link: string | undefined): string {
+  const where = link === undefined ? `with: mandate inbox ${requestId}` : `on the page: ${link}`;
+  return `${REASONS[hidden]} To approve, read the whole request ${where}`;
+}
+
+/** Formats files for a message. Their lines have a prefix, so that they are not mistaken for text of Mandate. */
+export function filesText(files: readonly ShownFile[]): string {
+  return files
+    .flatMap(({ name, digest, size, text }) =>
+      text === undefined
+        ? [`File ${escapeControls(name)}: binary, ${size} bytes, ${digest}`]
+        : [
+            `File ${escapeControls(name)}:`,
+            ...redactSecrets(text)
+              .replace(/\r?\n$/, '')
+              .split(/\r?\n/)
+              .map((line) => `| ${escapeControls(line)}`),
+          ],
+    )
+    .join('\n');
+}
