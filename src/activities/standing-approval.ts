@@ -1,9 +1,12 @@
 import type { Action } from '../contract/action.ts';
 import { isFullyReversible } from '../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
+import { isVoteEntitled } from '../policy/approval/rights.ts';
 import { checkCoverage } from '../policy/grant/coverage.ts';
 import type { Coverage, CoverageQuery } from '../policy/grant/coverage.ts';
 import type { Store } from '../store/open.ts';
+import { findEntitled } from './approval/current-rights.ts';
+import type { RequestDeps } from './approval/request-deps.ts';
 import { mergeNonDelegableClasses } from './kinds/non-delegable.ts';
 import type { ReadyAction } from './kinds/table.ts';
 
@@ -34,20 +37,36 @@ export async function checkStandingApprovalCoversDraft(
 
 /**
  * Returns the standing approval for a draft: the one that it already used, otherwise the first to expire that covers
- * it. Ignores those in `notCoveredBy`.
+ * it. Ignores those in `notCoveredBy`, and withdraws one whose granter has lost the right to grant it.
  */
 export async function findUsedOrCoveringApproval(
-  { standingApprovals }: Pick<Store, 'standingApprovals'>,
+  deps: RequestDeps,
   draft: DraftToCover,
   notCoveredBy: readonly string[] = [],
 ): Promise<string | undefined> {
+  const { standingApprovals } = deps.store;
   const used = await standingApprovals.findUsedStandingApprovalId(draft.draftId);
   // The draft's claim was made under it, so later changes do not matter.
   if (used !== undefined) return used;
   const nowMs = Date.now();
   const question = toCoverageQuery(draft);
   const live = await standingApprovals.list({ liveAt: new Date(nowMs).toISOString() });
-  return live.find((mandate) => !notCoveredBy.includes(mandate.id) && checkCoverage(mandate, question, nowMs).ok)?.id;
+  for (const mandate of live) {
+    if (notCoveredBy.includes(mandate.id) || !checkCoverage(mandate, question, nowMs).ok) continue;
+    const granter = await findLapsedGranter(mandate.requestId, deps);
+    if (granter === undefined) return mandate.id;
+    const reason = `${granter} granted it, and has since lost the right to do so`;
+    await standingApprovals.withdraw({ id: mandate.id, by: 'policy', reason, time: new Date(nowMs).toISOString() });
+  }
+  return undefined;
+}
+
+/** Returns a person who approved the request for a standing approval, and could not do so now. */
+async function findLapsedGranter(requestId: string, deps: RequestDeps): Promise<string | undefined> {
+  const question = (await deps.store.requests.get(requestId))?.state.question;
+  if (question === undefined) return undefined;
+  const people = (await findEntitled(question, deps)).flat();
+  return question.approval.approvals.find((vote) => !isVoteEntitled(vote, people))?.by;
 }
 
 function toCoverageQuery({ action, agent, run, declared, ready }: DraftToCover): CoverageQuery {

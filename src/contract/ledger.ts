@@ -39,6 +39,7 @@ export const LedgerEntryType = z.enum([
   'approval.decision',
   'approval.refused',
   'approval.edited',
+  'approval.vote_removed',
   'approval.escalated',
   'approval.suspended',
   'approval.superseded',

@@ -26,12 +26,15 @@ export type RoleHolder = Pick<Principal, 'id' | 'signedUpWith'> & { readonly gro
  * Returns a person's role. Auditors get no other role. People who signed up by themselves are operators only if the
  * configuration names them.
  */
-export function roleOf({ id, groups, signedUpWith }: RoleHolder, { operators, auditors = [] }: Roles): Role {
-  const isAmong = (some: Operators): boolean =>
-    some.some((each) => ('id' in each ? each.id === id : groups.includes(each.group)));
-  if (isAmong(auditors)) return 'auditor';
-  const isOperator = operators === undefined ? signedUpWith === null : isAmong(operators);
+export function roleOf(person: RoleHolder, { operators, auditors = [] }: Roles): Role {
+  if (isAmong(person, auditors)) return 'auditor';
+  const isOperator = operators === undefined ? person.signedUpWith === null : isAmong(person, operators);
   return isOperator ? 'operator' : 'person';
+}
+
+/** Returns whether a list names a person, or one of the person's groups. */
+export function isAmong({ id, groups }: Pick<RoleHolder, 'id' | 'groups'>, people: Readonly<Operators>): boolean {
+  return people.some((each) => ('id' in each ? each.id === id : groups.includes(each.group)));
 }
 
 /** Returns a role holder for a person who is named in a trusted namespace but missing in the database. */

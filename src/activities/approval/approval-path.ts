@@ -6,7 +6,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
-import { toApprovalSettings, minimumRuleFor } from '../../policy/approval/approval-rules.ts';
+import { isRoutingUpdateWithoutRule, toApprovalSettings, minimumRuleFor } from '../../policy/approval/approval-rules.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
@@ -18,6 +18,7 @@ import type { AdmittedAction } from '../dispatch/admission.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import { findUsedOrCoveringApproval } from '../standing-approval.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
+import { askOperators } from './ask-operators.ts';
 import { findRejection } from './earlier-rejections.ts';
 import { isRunRequesterTrusted, explainUnprovenIrreversibleAction } from './requester.ts';
 import type { ActionCheck, RequestDeps } from './request-deps.ts';
@@ -47,7 +48,7 @@ export async function findApprovalPath(
   const concern =
     input.concern ??
     explainLowConfidence(action, confidence, deps) ??
-    (approval === 'none' ? explainRoutingUpdateApproval(action, deps) : undefined);
+    explainRoutingUpdateApproval(action, deps);
   const request = { ...input, ...omitUndefined({ concern }) };
   const admitted = checkActionForApproval(action);
   if (!admitted.ok) return { kind: 'refused', reason: admitted.reason };
@@ -56,7 +57,7 @@ export async function findApprovalPath(
   const ready = parseActionWithItsKind(action);
   const mandate =
     mayUseStandingApproval && ready.ok && approval !== 'none' && concern === undefined
-      ? await findUsedOrCoveringApproval(deps.store, { draftId, action, agent, run, declared, ready }, notCoveredBy)
+      ? await findUsedOrCoveringApproval(deps, { draftId, action, agent, run, declared, ready }, notCoveredBy)
       : undefined;
   if (mandate !== undefined) return { kind: 'covered', mandate };
   if (approval === 'none' && concern === undefined) {
@@ -67,7 +68,8 @@ export async function findApprovalPath(
   const { obstacle, unchecked, details } = (await deps.checkAction?.(createUnsignedDraft(input, nowMs))) ?? {};
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
-  const terms = approval === 'none' ? createDefaultApprovalTerms(request, admitted, deps) : approval;
+  const stated = approval === 'none' ? createDefaultApprovalTerms(request, admitted, deps) : approval;
+  const terms = isRoutingUpdateWithoutRule(deps.approvalRules, action.kind) ? await askOperators(stated, deps) : stated;
   const asked = await prepareQuestion(
     toApprovalRequest(addUncheckedNote(request, unchecked), terms, { ...admitted, ...omitUndefined({ details }) }),
     nowMs,

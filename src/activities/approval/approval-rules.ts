@@ -4,6 +4,7 @@ import { EscalationLevelInput } from '../../contract/approval/terms.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../contract/dispatch/kinds.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT, StandingApprovalScope } from '../../contract/grant.ts';
+import type { Operators } from '../../contract/run/order.ts';
 import {
   isRoutingUpdateWithoutRule,
   minimumRuleFor,
@@ -40,6 +41,18 @@ export async function explainApprovalRuleViolation(
   return undefined;
 }
 
+/**
+ * Returns lists of people that each approver must be among, because the request no longer satisfies the approval rules:
+ * a person has left a group that they name, or they were changed. Returns none while it satisfies them.
+ */
+export async function listRequiredApprovers(terms: ApprovalTerms, deps: ApprovalRulesDeps): Promise<Operators[]> {
+  const required = findRulesForAction(terms.action, terms.irreversible, deps.approvalRules).flatMap(
+    ({ approvers, atHalfTime }) => (approvers === undefined ? [] : [[...approvers, ...atHalfTime]]),
+  );
+  const isViolated = required.length > 0 && (await explainApprovalRuleViolation(terms.action, terms, deps)) !== undefined;
+  return isViolated ? required : [];
+}
+
 /** Returns why the agent's low confidence requires an approval, or undefined if it does not. */
 export function explainLowConfidence(
   action: Action,
@@ -58,7 +71,7 @@ export function explainRoutingUpdateApproval(
   { approvalRules }: Pick<ApprovalRulesDeps, 'approvalRules'>,
 ): string | undefined {
   if (!isRoutingUpdateWithoutRule(approvalRules, kind)) return undefined;
-  return `The action changes who receives notifications, so it needs an approval. To allow the action without an approval, set allowNone: true in the configuration file, in approvals.rules.${kind}`;
+  return `The action changes who receives notifications, so an operator must approve it. To allow the action without an approval, set allowNone: true in the configuration file, in approvals.rules.${kind}`;
 }
 
 export function isApprovalReasonRequired(

@@ -2,6 +2,7 @@ import { log } from '@temporalio/activity';
 import type { Action } from '../../contract/action.ts';
 import type { JudgedMessages, JudgeInput } from '../../contract/approval/request-progress.ts';
 import type { DecisionAnswer, EditAdmission } from '../../contract/approval/request.ts';
+import type { Approver } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { GlobalStop } from '../../contract/global-stop.ts';
@@ -21,6 +22,7 @@ import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
 import { requireOwnWorkflow } from './activity-call.ts';
 import type { ActivityCall } from './activity-call.ts';
+import { findEntitled } from './current-rights.ts';
 import { buildRequestUpdate } from './request-change.ts';
 import { findEarlierRejections } from './earlier-rejections.ts';
 import type { EarlierRejections } from './earlier-rejections.ts';
@@ -58,7 +60,9 @@ export async function judgeMessagesAndSaveRequest(
   );
   const approvalPath = existing && (await findPathForUncoveredDraft(existing.state, nowMs, deps));
   const refusedBefore = await store.proofs.findAnswers(listPossiblyRefusedProofs(ready, existing));
-  const { approval, subject } = existing?.state.question ?? {};
+  const question = existing?.state.question;
+  const { approval, subject } = question ?? {};
+  const entitled = question && !isEnded(question.approval) ? await findEntitled(question, deps) : undefined;
   const isSilent = approval !== undefined && preventDueAutoApproval(approval, nowMs) !== approval;
   const edits = ready.flatMap((each) => (each.kind === 'decision' ? [each.wire.edits ?? {}] : []));
   const rejected = await findEarlierRejections(existing?.state, edits, store);
@@ -83,7 +87,7 @@ export async function judgeMessagesAndSaveRequest(
         current.state,
         ready,
         approvalPath,
-        { refusedBefore, standstill, rejected },
+        { refusedBefore, standstill, rejected, entitled },
         untilMs,
         nowMs,
       );
@@ -123,6 +127,7 @@ function applyMessagesAndDeadlines(
   if (now === state && question !== undefined && areDecisionsFrozen(standstill)) {
     now = { ...state, question: { ...question, approval: preventDueAutoApproval(question.approval, nowMs) } };
   }
+  now = applyRights(now, circumstances.entitled, changes);
   const cancellation = messages.find(({ kind }) => kind === 'cancel');
   const answers = messages.map((message) => {
     const messageChanges = createEmptyChanges();
@@ -171,6 +176,15 @@ interface Circumstances {
   readonly refusedBefore: Map<string, DecisionAnswer>;
   readonly standstill: GlobalStop | undefined;
   readonly rejected: EarlierRejections;
+  /** The people of each level who may decide now. Undefined unless people are being asked. */
+  readonly entitled: Approver[][] | undefined;
+}
+
+function applyRights(state: RequestState, entitled: Circumstances['entitled'], changes: RequestChanges): RequestState {
+  if (state.question === undefined || entitled === undefined) return state;
+  const asked = new ApprovalLifecycle(state, state.question, changes);
+  asked.applyRights(entitled);
+  return { ...state, question: asked.question };
 }
 
 /** Ends a request whose action people have rejected in another request of the run. */

@@ -18,6 +18,7 @@ import { prepareGrantRequest } from '../../policy/grant/admission.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { applyTimeoutAndEscalationRules } from './approval-rules.ts';
+import { GIVES_RIGHTS } from './current-rights.ts';
 import { findRejection } from './earlier-rejections.ts';
 import { isRunRequesterTrusted, setRequesterFromOptionalProof, explainUnprovenRightsRequest } from './requester.ts';
 import type { ResolvedRequest } from './requester.ts';
@@ -27,9 +28,6 @@ import type { RequestDeps } from './request-deps.ts';
 import { applyApprovalPath, findApprovalPath } from './approval-path.ts';
 import type { ApprovalPath } from './approval-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
-
-/** Once approved, these give an agent more rights. */
-const GIVES_RIGHTS: readonly string[] = [MANDATE_GRANT, AGENT_PROMOTION];
 
 /** The first call of a request's workflow. */
 export interface Opening extends ActivityCall {

@@ -99,7 +99,7 @@ async function reconcileAction(
     if (!verified.ok) {
       const refused = verified.outcome === 'NotAnOperator' ? verified.outcome : 'Invalid';
       const order = { id: call.call, order: `reconcile ${id}`, outcome: refused, message: verified.message };
-      await deps.store.ledger.append([createRefusedOrderFact({ ...order, run: name.run })]);
+      await deps.store.ledger.append([createRefusedOrderFact({ ...order, by: verified.by, run: name.run })]);
       return { outcome: refused, status, message: verified.message };
     }
     const { by } = verified;

@@ -127,9 +127,9 @@ async function applyOrderOrRecordRefusal<Order extends AgentOrder | GlobalStopOr
   const verified = await verifyOperator(data, getProvenContent(order), { createdAtMs: 0, arrivedAtMs }, deps);
   return deps.store.proofs.answerOnce(verified.genuine, data.orderId, async () => {
     if (!verified.ok) {
-      const { outcome, message } = verified;
+      const { outcome, message, by } = verified;
       await deps.store.ledger.append([
-        createRefusedOrderFact({ id: data.orderId, order: data.order, outcome, message }),
+        createRefusedOrderFact({ id: data.orderId, order: data.order, outcome, message, by }),
       ]);
       return { outcome, message } as GlobalStopAnswer;
     }

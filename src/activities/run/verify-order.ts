@@ -11,7 +11,9 @@ import type { AuthorDeps } from '../approval/author.ts';
 export type OperatorDeps = AuthorDeps & Roles;
 
 export type OrderVerification = (
-  { readonly ok: true; readonly by: string } | ({ readonly ok: false } & Pick<RunOrderAnswer, 'outcome' | 'message'>)
+  | { readonly ok: true; readonly by: string }
+  // `by` is set if the author is known, but lacks the permission.
+  | ({ readonly ok: false; readonly by?: string } & Pick<RunOrderAnswer, 'outcome' | 'message'>)
 ) & {
   /** The proof if it was valid for this order. It is then used up, even if the order was refused. */
   readonly genuine?: string;
@@ -50,5 +52,5 @@ export async function verifyOperator(
   const role = roleOf(author.principal ?? toTrustedUnregisteredPerson(author.by), deps);
   const message = missingPermissionText(permissionFor(author.by), role, deps);
   if (message === undefined) return { ok: true, by: author.by, ...genuine };
-  return { ok: false, outcome: 'NotAnOperator', message, ...genuine };
+  return { ok: false, outcome: 'NotAnOperator', message, by: author.by, ...genuine };
 }

@@ -40,6 +40,8 @@ interface Bodies {
     readonly stage?: string;
   };
   'approval.edited': Readonly<Record<'requestId' | 'by' | 'from' | 'to', string>>;
+  /** An approval no longer counts, because its author lost the right to decide the open request. */
+  'approval.vote_removed': Readonly<Record<'requestId' | 'by', string>>;
   'approval.decision': {
     readonly requestId: string;
     readonly by: string;

@@ -2,8 +2,9 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import { parsePromotion } from '../../contract/agent/trust.ts';
 import type { ProvenBy, AuthorVerification } from '../../contract/approval/proof.ts';
 import type { ApprovalResult, DecisionAnswer, EditAdmission, Supersession } from '../../contract/approval/request.ts';
-import type { Verdict } from '../../contract/approval/terms.ts';
+import type { Approver, Verdict } from '../../contract/approval/terms.ts';
 import type { Action } from '../../contract/action.ts';
+import { canonicalize } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
@@ -24,7 +25,8 @@ import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
 import type { RequestIdentity, ApprovalQuestion, RequestState } from './request-state.ts';
 import { eligibleApprovers } from './quorum.ts';
-import { isEnded } from './state.ts';
+import { isVoteEntitled, listLevels } from './rights.ts';
+import { currentApprovers, isEnded } from './state.ts';
 import type { DecisionResult } from './decide.ts';
 import type { ApprovalState, Vote } from './state.ts';
 import { grantedStandingApproval } from '../grant/admission.ts';
@@ -82,6 +84,17 @@ export class ApprovalLifecycle {
       this.eligibleApproverIds(),
       `${title}: a decision is needed by ${this.formatDeadline()}. ${this.decideHint}`,
     );
+  }
+
+  /** Records who may still decide an open request, and removes the approvals of the others. Rejections stand. */
+  applyRights(entitled: readonly Approver[][]): void {
+    if (isEnded(this.approval)) return;
+    const { entitled: _before, ...asked } = this.approval;
+    const next = canonicalize(entitled) === canonicalize(listLevels(asked.terms)) ? asked : { ...asked, entitled };
+    const approvals = next.approvals.filter((vote) => isVoteEntitled(vote, currentApprovers(next)));
+    for (const { by } of next.approvals.filter((vote) => !approvals.includes(vote)))
+      this.addFact('approval.vote_removed', { by });
+    this.question = { ...this.question, approval: { ...next, approvals } };
   }
 
   /** Judges a decision as of its arrival and returns the answer. */
@@ -304,7 +317,7 @@ export class ApprovalLifecycle {
   }
 
   private eligibleApproverIds(): string[] {
-    return eligibleApprovers(this.approval).map(({ id }) => id);
+    return eligibleApprovers({ ...this.approval, approvers: currentApprovers(this.approval) }).map(({ id }) => id);
   }
 
   private get decideHint(): string {

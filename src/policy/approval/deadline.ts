@@ -1,6 +1,6 @@
 import type { OnTimeout } from '../../contract/approval/terms.ts';
 import { eligibleApprovers } from './quorum.ts';
-import { isEnded, mergeApprovers, listValidVotes } from './state.ts';
+import { currentApprovers, isEnded, mergeApprovers, listValidVotes } from './state.ts';
 import type { ApprovalState } from './state.ts';
 
 /** Advances a request to `nowMs` and applies all escalations and deadlines up to then in order. */
@@ -60,7 +60,7 @@ export function nextReminderMs(
 /** Returns the approvers who have not decided. */
 export function eligibleApproversWithoutVote(state: ApprovalState): string[] {
   const voted = new Set(listValidVotes(state).map(({ by }) => by));
-  return eligibleApprovers(state)
+  return eligibleApprovers({ ...state, approvers: currentApprovers(state) })
     .map(({ id }) => id)
     .filter((id) => !voted.has(id));
 }

@@ -10,7 +10,7 @@ import { applyDueEscalationsAndDeadlines } from './deadline.ts';
 import { refuseInvalidDecision, findDecisionRefusal } from './refusal.ts';
 import type { RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
-import { isEnded, listValidVotes } from './state.ts';
+import { currentApprovers, isEnded, listValidVotes } from './state.ts';
 import type { AcceptedDecision, ApprovalState, Vote } from './state.ts';
 
 export interface Accepted {
@@ -121,7 +121,7 @@ function findVoteGroup(
   state: ApprovalState,
   { by, verdict, group }: Decision,
 ): RefusedDecision | { readonly group: string | undefined } {
-  const own = state.approvers.find(({ id }) => id === by)?.groups ?? [];
+  const own = currentApprovers(state).find(({ id }) => id === by)?.groups ?? [];
   const asked = quorumGroups(state.terms);
   const open = asked === undefined ? own : own.filter((each) => asked.includes(each));
   const listed = open.map((each) => JSON.stringify(each)).join(', ') || 'none';

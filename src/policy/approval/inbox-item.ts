@@ -5,7 +5,7 @@ import { timeoutOutcome } from './deadline.ts';
 import type { DecisionResult } from './decide.ts';
 import type { RequestIdentity, ApprovalQuestion } from './request-state.ts';
 import { isBarredFromDeciding, remainingVotes } from './quorum.ts';
-import { listValidVotes } from './state.ts';
+import { currentApprovers, listValidVotes } from './state.ts';
 import type { ApprovalState } from './state.ts';
 
 /** Returns a request as an inbox shows it. */
@@ -18,7 +18,7 @@ export function toInboxItem(
   const { context, reminders: _reminders, channels: _channels, run: runId, ...about } = subject;
   const { nonDelegable: proposed, ...others } = context;
   const refused = nonDelegable ?? proposed;
-  const approvers = approval.approvers.map(({ id }) => id);
+  const approvers = currentApprovers(approval).map(({ id }) => id);
   return {
     requestId,
     workflowId,

@@ -1,7 +1,7 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
 import { isActingOrBenefitingAgent, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
 import { isDecidedByVotes } from './request-status.ts';
-import { isEnded, listValidVotes } from './state.ts';
+import { currentApprovers, isEnded, listValidVotes } from './state.ts';
 import type { ApprovalState } from './state.ts';
 
 export interface RefusedDecision {
@@ -20,11 +20,11 @@ export function refuseInvalidDecision(message: string): RefusedDecision {
 export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decision): RefusedDecision | undefined {
   const who = JSON.stringify(by);
   if (isEnded(state)) return refuseDecisionAfterEnd(state);
-  if (!state.approvers.some(({ id }) => id === by)) {
-    return {
-      outcome: 'NotAnApprover',
-      message: `${who} is not an approver of this request; ask ${eligibleApproversText(state)}`,
-    };
+  if (!currentApprovers(state).some(({ id }) => id === by)) {
+    const why = state.approvers.some(({ id }) => id === by)
+      ? 'was asked, but has left the group or lost the role that this request needs'
+      : 'is not an approver of this request';
+    return { outcome: 'NotAnApprover', message: `${who} ${why}; ask ${eligibleApproversText(state)}` };
   }
   if (isBarredFromDeciding(state.terms, by)) {
     const why = isActingOrBenefitingAgent(state.terms, by)
@@ -61,5 +61,6 @@ function refuseDecisionAfterEnd(state: ApprovalState): RefusedDecision {
 }
 
 function eligibleApproversText(state: ApprovalState): string {
-  return formatUpToFiveNames(eligibleApprovers(state), 'or');
+  const people = eligibleApprovers({ ...state, approvers: currentApprovers(state) });
+  return people.length === 0 ? 'the requester for a new request' : formatUpToFiveNames(people, 'or');
 }

@@ -1,4 +1,5 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
+import type { ApproverList } from '../../contract/approval/terms.ts';
 import type { DraftState } from '../dispatch/draft-state.ts';
 import type { ApprovalState } from './state.ts';
 
@@ -25,6 +26,8 @@ export type Subject = Pick<
 export interface ApprovalQuestion {
   readonly subject: Subject;
   readonly approval: ApprovalState;
+  /** The approvers and each escalation level before groups were resolved. Missing in requests of earlier versions. */
+  readonly askedAs?: readonly ApproverList[];
   readonly remindedAtMs: number;
   readonly refused: number;
   /** Why the last refused decision did not count. */

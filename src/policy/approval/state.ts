@@ -12,8 +12,10 @@ export interface ApprovalState {
   readonly digest: string;
   /** The digests of the original action and of each edit. The last one is current. */
   readonly digests: readonly string[];
-  /** The current approvers, including those of the reached escalation levels. */
+  /** The people who were asked, including those of the reached escalation levels. */
   readonly approvers: readonly Approver[];
+  /** For each level, the people who may still decide. Missing while no approver has lost a right. */
+  readonly entitled?: readonly (readonly Approver[])[];
   readonly level: number;
   readonly levelReachedAtMs: number;
   readonly deadlineMs: number;
@@ -52,6 +54,11 @@ export function listValidVotes(state: ApprovalState): (Vote & { readonly verdict
     ...state.approvals.map((vote) => ({ ...vote, verdict: 'approve' as const })),
     ...state.rejections.map((vote) => ({ ...vote, verdict: 'reject' as const })),
   ].sort((a, b) => (order.get(a.decisionId) ?? 0) - (order.get(b.decisionId) ?? 0));
+}
+
+/** Returns the people who were asked and have not lost their right since, with the groups that they are still in. */
+export function currentApprovers({ approvers, entitled, level }: ApprovalState): readonly Approver[] {
+  return entitled === undefined ? approvers : mergeApprovers(...entitled.slice(0, level + 1));
 }
 
 /** Merges lists of approvers. Each person appears once, with the groups of all lists. */

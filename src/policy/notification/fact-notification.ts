@@ -56,7 +56,7 @@ export function createNotificationForFact({ type, run, agent, body }: LedgerFact
       return createNotification(
         'order_refused',
         'medium',
-        `The order "${readFactField('message')}" was refused as ${readFactField('outcome')}: ${readFactField('reason')}`,
+        `The order "${readFactField('message')}"${readFactField('by') && ` of ${readFactField('by')}`} was refused as ${readFactField('outcome')}: ${readFactField('reason')}`,
       );
     case 'everything.stopped':
       return createNotification(

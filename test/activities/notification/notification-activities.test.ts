@@ -11,7 +11,7 @@ import type { ConfiguredRoutes, NewNotification } from '../../../src/contract/no
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
-import { aNotice, note } from '../../support/notifications.ts';
+import { aNotice, NO_FILES, note } from '../../support/notifications.ts';
 
 /** A request that ana and ben are asked about, over these channels. */
 function asking(overrides: Partial<NewNotification> = {}): NewNotification {

@@ -5,6 +5,7 @@ import type { Channels } from '../../../src/activities/notification/channels.ts'
 import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
 import type { RunRequest } from '../../../src/client.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
+import { NO_FILES } from '../../support/notifications.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
 
 const PIPELINE: RunRequest['pipeline'] = {

@@ -3,6 +3,7 @@ import { AgentPacket } from '../../../contract/agent/protocol.ts';
 import type { AgentAnswer } from '../../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { setAwakeTimeout } from '../../awake.ts';
+import { provideMandate } from '../../own-package.ts';
 import { waitForExit, startProgram } from './process.ts';
 import type { StartOptions } from './process.ts';
 import { keepLogTail } from './streams.ts';
@@ -47,7 +48,7 @@ export async function runCommandAgent(options: CommandAgentOptions): Promise<Age
   const packet = AgentPacket.parse(options.packet);
   if (options.signal.aborted) return { status: 'cancelled' };
 
-  const agent = await startProgram({ ...options, killGraceMs });
+  const agent = await startProgram({ ...options, env: provideMandate(options.env, options.command, options.cwd), killGraceMs });
   if ('failure' in agent) return { status: 'failed', ...agent, stderrTail: '' };
 
   const log = keepLogTail([agent.stderr], LOG_BYTES);

@@ -1,0 +1,60 @@
+import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
+import type { ApprovalTerms, Approver, ApproverList } from '../../contract/approval/terms.ts';
+import { MANDATE_GRANT } from '../../contract/grant.ts';
+import { isRoutingUpdateWithoutRule } from '../../policy/approval/approval-rules.ts';
+import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
+import { listEntitled, listLevels } from '../../policy/approval/rights.ts';
+import { isAmong, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
+import type { RoleHolder } from '../../policy/roles.ts';
+import type { Store } from '../../store/open.ts';
+import { listRequiredApprovers } from './approval-rules.ts';
+import type { RequestDeps } from './request-deps.ts';
+
+/** Once approved, these give an agent more rights. */
+export const GIVES_RIGHTS: readonly string[] = [MANDATE_GRANT, AGENT_PROMOTION];
+
+/** Returns the people of each level of a request who may decide it now, by the database and the configuration. */
+export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps: RequestDeps): Promise<Approver[][]> {
+  const { terms } = approval;
+  const { kind } = terms.action;
+  const [, ...later] = listLevels(terms);
+  const people = await readActivePeople(terms, deps.store);
+  const required = await listRequiredApprovers(terms, deps);
+  if (GIVES_RIGHTS.includes(kind) && deps.mandateApprovers !== undefined)
+    required.push([...deps.mandateApprovers.approvers, ...later.flat()]);
+  const roles = isRoutingUpdateWithoutRule(deps.approvalRules, kind) ? ['operator'] : ['operator', 'person'];
+  return listEntitled(terms, askedAs ?? (await guessAskedAs(terms, deps.store)), (id) => {
+    const person = people.get(id);
+    const mayDecide = person && roles.includes(roleOf(person, deps)) && required.every((some) => isAmong(person, some));
+    return mayDecide === true ? person.groups : undefined;
+  });
+}
+
+async function readActivePeople(terms: ApprovalTerms, { principals }: Store): Promise<Map<string, RoleHolder>> {
+  const ids = [...new Set(listLevels(terms).flatMap((people) => people.map(({ id }) => id)))];
+  const found = await Promise.all(
+    ids.map(async (id): Promise<RoleHolder[]> => {
+      const principal = await principals.get(id);
+      if (principal === undefined) return [toTrustedUnregisteredPerson(id)];
+      return principal.disabledAt === null ? [principal] : [];
+    }),
+  );
+  return new Map(found.flat().map((person) => [person.id, person]));
+}
+
+/** Earlier versions kept only the members. A group counts as one of the database if the person has ever been in it. */
+async function guessAskedAs(terms: ApprovalTerms, { ledger }: Store): Promise<ApproverList[]> {
+  const levels = listLevels(terms);
+  if (levels.flat().every(({ groups }) => groups.length === 0)) return levels;
+  const memberships = new Set<string>();
+  for await (const { body } of ledger.streamEntries('principals')) {
+    const { principal, groups } = body;
+    if (Array.isArray(groups)) for (const group of groups) memberships.add(JSON.stringify([principal, group]));
+  }
+  return levels.map((people) =>
+    people.flatMap(({ id, groups }) => {
+      const named = groups.filter((group) => !memberships.has(JSON.stringify([id, group])));
+      return named.length > 0 || groups.length === 0 ? [{ id, groups: named }] : [];
+    }),
+  );
+}
