@@ -185,6 +185,39 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
     });
   });
 
+  const aCallOf = (command: string): ApprovalRequestInput => {
+    const call = anAgentCall({ title: `Call ${(asked += 1)}` });
+    return { ...call, action: { ...call.action, payload: { ...call.action.payload, command } } };
+  };
+
+  it('shows the whole action where it offers Approve', async () => {
+    await link('ana', true);
+    const command = `echo ${'ready '.repeat(40)}&& npm publish`;
+    const [note, call] = [await askOnPhones(), await askOnPhones(aCallOf(command))];
+
+    const messages = await Promise.all([note, call].map(({ isAbout }) => messageTo('ana', isAbout)));
+
+    expect(messages.map(hasButtons)).toEqual([true, true]);
+    expect(messages[0]?.message).toContain('Ship it on Monday.');
+    expect(messages[1]?.message).toContain(command);
+    await Promise.all([note, call].map(({ handle }) => handle.cancel()));
+  });
+
+  it('only rejects a command that is too long to show, whatever is sent', async () => {
+    await link('ana', true);
+    const { handle, isAbout } = await askOnPhones(aCallOf(`echo ${'ready '.repeat(400)}&& npm publish`));
+    const message = await messageTo('ana', isAbout);
+    expect(message.actions?.map(({ label }) => label)).toEqual(['Reject']);
+    expect(message.message).toContain('shortened');
+
+    const actions = message.actions?.map((each) => ({ ...each, body: each.body?.replace('reject', 'approve') ?? '' }));
+    await ntfy.tap({ ...message, actions: actions ?? [] }, 'Reject');
+    await messageTo('ana', (each) => each.message.includes('does not show the whole request'));
+    await ntfy.tap(message, 'Reject');
+
+    expect(await handle.result()).toMatchObject({ status: 'rejected' });
+  });
+
   it('runs a call that waits in the hook of a coding agent after one tap', async () => {
     await link('ana', true);
     const project = await mkdtemp(join(tmpdir(), 'mandate-phones-'));

@@ -6,7 +6,11 @@ import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
-import { isRoutingUpdateWithoutRule, toApprovalSettings, minimumRuleFor } from '../../policy/approval/approval-rules.ts';
+import {
+  isRoutingUpdateWithoutRule,
+  toApprovalSettings,
+  minimumRuleFor,
+} from '../../policy/approval/approval-rules.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
@@ -46,9 +50,7 @@ export async function findApprovalPath(
 ): Promise<ApprovalPath> {
   const { action, approval, agent, run, declared, draftId, confidence } = input;
   const concern =
-    input.concern ??
-    explainLowConfidence(action, confidence, deps) ??
-    explainRoutingUpdateApproval(action, deps);
+    input.concern ?? explainLowConfidence(action, confidence, deps) ?? explainRoutingUpdateApproval(action, deps);
   const request = { ...input, ...omitUndefined({ concern }) };
   const admitted = checkActionForApproval(action);
   if (!admitted.ok) return { kind: 'refused', reason: admitted.reason };

@@ -49,7 +49,8 @@ export async function listRequiredApprovers(terms: ApprovalTerms, deps: Approval
   const required = findRulesForAction(terms.action, terms.irreversible, deps.approvalRules).flatMap(
     ({ approvers, atHalfTime }) => (approvers === undefined ? [] : [[...approvers, ...atHalfTime]]),
   );
-  const isViolated = required.length > 0 && (await explainApprovalRuleViolation(terms.action, terms, deps)) !== undefined;
+  const isViolated =
+    required.length > 0 && (await explainApprovalRuleViolation(terms.action, terms, deps)) !== undefined;
   return isViolated ? required : [];
 }
 

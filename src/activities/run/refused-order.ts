@@ -14,7 +14,14 @@ interface RefusedOrder {
 }
 
 /** Records a refused order, which also notifies operators. */
-export function createRefusedOrderFact({ id, order, outcome, message, by, run = 'operators' }: RefusedOrder): LedgerFact {
+export function createRefusedOrderFact({
+  id,
+  order,
+  outcome,
+  message,
+  by,
+  run = 'operators',
+}: RefusedOrder): LedgerFact {
   return {
     entryId: `${run}/${id}/refused`,
     run,

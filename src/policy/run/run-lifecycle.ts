@@ -191,10 +191,16 @@ export class RunLifecycle {
   }
 
   /** Records a message that cannot be applied. */
-  recordOrCountRefusedMessage(message: string, reason: string, outcome: RunOrderAnswer['outcome'] = 'Invalid', by?: string): void {
+  recordOrCountRefusedMessage(
+    message: string,
+    reason: string,
+    outcome: RunOrderAnswer['outcome'] = 'Invalid',
+    by?: string,
+  ): void {
     const refused = this.run.refused + 1;
     this.run = { ...this.run, refused };
-    if (refused <= MAX_RECORDED_REFUSALS) this.addFact('message.refused', { message, outcome, reason, ...omitUndefined({ by }) });
+    if (refused <= MAX_RECORDED_REFUSALS)
+      this.addFact('message.refused', { message, outcome, reason, ...omitUndefined({ by }) });
   }
 
   private startFailOrEndStage(move: StageChange): void {

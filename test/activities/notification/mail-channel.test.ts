@@ -78,6 +78,7 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(await store.mails.findMails([messageId])).toEqual([
       {
         messageId,
+        hidden: null,
         notificationId: 'n1',
         requestId: 'q1',
         run: 'r1',

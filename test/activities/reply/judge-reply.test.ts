@@ -37,7 +37,7 @@ describeOnSqlite('an answer by mail', (fresh) => {
     await put('m2', OTHER);
   });
 
-  const put = (id: string, code: string): Promise<void> =>
+  const put = (id: string, code: string, more = {}): Promise<void> =>
     store.mails.saveMail({
       messageId: `<${id}@mandate.example>`,
       notificationId: 'n1',
@@ -49,6 +49,7 @@ describeOnSqlite('an answer by mail', (fresh) => {
       digest: `sha256:${'5'.repeat(64)}`,
       tokenHash: hashReplyToken(code),
       sentAt: TIME,
+      ...more,
     });
 
   let count = 0;
@@ -78,6 +79,15 @@ describeOnSqlite('an answer by mail', (fresh) => {
     };
     return judgeMailAndSaveDecision(evidence, { store, now: TIME, ours: OURS });
   }
+
+  it('only rejects if our message did not show the whole request', async () => {
+    const code = `mdt_${'d4'.repeat(16)}`;
+    await put('m3', code, { hidden: 'diff' });
+    const reply = { as: ANA, inReplyTo: '<m3@mandate.example>', code };
+
+    expect(await judge({ ...reply, text: 'APPROVE' })).toMatchObject({ kind: 'refused', why: 'not_shown' });
+    expect(await judge({ ...reply, text: 'REJECT: no' })).toMatchObject({ kind: 'decision', verdict: 'reject' });
+  });
 
   it.each<[string, string, Partial<Sent>, string | null]>([
     ['no_decision', 'DISAPPROVE', { text: 'DISAPPROVE' }, ANA],

@@ -19,7 +19,7 @@ it('names the command if no page is configured', () => {
   expect(text).toMatch(new RegExp(`Decide with: mandate approve ${REQUEST.requestId}$`));
 });
 
-it('keeps the content of an action from the server that delivers it', () => {
+it('keeps the content of an action from the server that delivers it, unless the phone can approve', () => {
   const action = { ...REQUEST.action, payload: { text: 'a secret plan' } };
 
   const text = phoneText('A request', { ...REQUEST, action }, { ...ASKED, link: undefined });

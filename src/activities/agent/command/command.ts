@@ -48,7 +48,11 @@ export async function runCommandAgent(options: CommandAgentOptions): Promise<Age
   const packet = AgentPacket.parse(options.packet);
   if (options.signal.aborted) return { status: 'cancelled' };
 
-  const agent = await startProgram({ ...options, env: provideMandate(options.env, options.command, options.cwd), killGraceMs });
+  const agent = await startProgram({
+    ...options,
+    env: provideMandate(options.env, options.command, options.cwd),
+    killGraceMs,
+  });
   if ('failure' in agent) return { status: 'failed', ...agent, stderrTail: '' };
 
   const log = keepLogTail([agent.stderr], LOG_BYTES);

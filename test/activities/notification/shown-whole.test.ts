@@ -1,0 +1,114 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { recordAnswerIfValid } from '../../../src/activities/answer/judge-answer.ts';
+import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
+import type { Channel, Message } from '../../../src/activities/notification/channel.ts';
+import { composeMessageSavingIfAnswerable } from '../../../src/activities/notification/compose-message.ts';
+import { createMessageCodeFactory } from '../../../src/activities/notification/message-codes.ts';
+import type { Action } from '../../../src/contract/action.ts';
+import type { Verdict } from '../../../src/contract/approval/terms.ts';
+import { sha256Hex } from '../../../src/contract/canonical.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { answerableRequestMailText } from '../../../src/policy/notification/mail-text.ts';
+import { batchDecisionKey } from '../../../src/server/approval/similar-requests.ts';
+import type { Store } from '../../../src/store/open.ts';
+import { describeOnSqlite, openFresh } from '../../support/databases.ts';
+import { anInboxItem } from '../../support/inbox-items.ts';
+import { aNotification } from '../../support/notifications.ts';
+
+const TIME = '2026-03-01T12:00:00.000Z';
+const codes = createMessageCodeFactory({ secret: Buffer.alloc(32, 5).toString('base64') });
+const CHAT: Channel = {
+  name: 'chat',
+  takesAnswers: true,
+  findAddress: async (_person, email) => email,
+  fits: ({ text }) => text.length <= 3_000,
+  send: async () => undefined,
+};
+
+describeOnSqlite('a message with buttons', (fresh) => {
+  let store: Store;
+  let folder: string;
+  beforeEach(async () => {
+    store = await openFresh(fresh);
+    folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-shown-'));
+    const ana = { id: 'ana', kind: 'person', email: 'ana@example.org' } as const;
+    await store.principals.add({ ...ana, groups: [] }, { by: 'gus', time: TIME });
+  });
+  afterEach(() => rm(folder, { recursive: true }));
+
+  async function aGate(name: string, content: string | Uint8Array): Promise<Action> {
+    await writeFile(path.join(folder, name), content);
+    const file = await createArtifactStore(folder).storeFile(path.join(folder, name));
+    return { kind: 'gate', target: {}, payload: { artifacts: [{ name, ...file }] } };
+  }
+
+  function compose(action: Action): Promise<Message> {
+    const details = { ...anInboxItem(), action, kind: action.kind } as unknown as JsonObject;
+    const notification = aNotification({ class: 'approval_required', details });
+    return composeMessageSavingIfAnswerable({ notification, channel: 'chat', to: 'ana', time: TIME }, CHAT, {
+      store,
+      channels: { codes, page: 'https://mandate.example' },
+      artifacts: createArtifactStore(folder),
+    });
+  }
+
+  async function answer({ code = '' }: Message, verdict: Verdict): Promise<string> {
+    const evidence = {
+      via: 'chat',
+      id: sha256Hex(verdict),
+      from: 'ana@example.org',
+      messageId: null,
+      receivedAt: TIME,
+    };
+    const judged = await recordAnswerIfValid({ ...evidence, codeHash: codes.hashCode(code), verdict }, CHAT, {
+      store,
+      now: TIME,
+    });
+    return 'why' in judged ? judged.why : judged.decision.verdict;
+  }
+
+  it('shows a text file whole, without credentials, and approves', async () => {
+    const message = await compose(await aGate('notes.md', 'First\nTOKEN=abc123\nLast\n'));
+
+    expect(message.text).toContain('| First\n| TOKEN=[removed]\n| Last');
+    expect(await answer(message, 'approve')).toBe('approve');
+  });
+
+  it('shows a binary file by name, size and digest, and approves', async () => {
+    const message = await compose(await aGate('site.tgz', new Uint8Array(200_000)));
+
+    expect(message.files).toMatch(/site\.tgz: binary, 200000 bytes, sha256:[0-9a-f]{64}$/);
+    expect(await answer(message, 'approve')).toBe('approve');
+  });
+
+  const missing = { artifact: 'notes.md', digest: `sha256:${'5'.repeat(64)}` };
+  it.each<[string, string, () => Promise<Action> | Action]>([
+    ['a long payload', 'length', () => ({ kind: 'note', target: {}, payload: { text: 'x '.repeat(2_000) } })],
+    ['a long file', 'length', () => aGate('notes.md', 'line\n'.repeat(1_000))],
+    ['a file that no message can hold', 'file', () => aGate('notes.md', 'ä'.repeat(100_001))],
+    ['a file on another machine', 'file', () => ({ kind: 'note', target: {}, payload: missing })],
+    ['a push', 'diff', () => ({ kind: 'git_push', target: {}, payload: {} })],
+    ['a gate after a coding agent', 'diff', () => aGate('change.diff', '+one line\n')],
+  ])('links to the page for %s, and only rejects', async (_what, hidden, createAction) => {
+    const action = await createAction();
+    const message = await compose(action);
+
+    expect(message.hidden).toBe(hidden);
+    expect(message.text.split('\n')[0]).toContain(message.link);
+    expect(answerableRequestMailText(message.type, message.request!, { ...message, code: '' })).not.toContain(
+      'APPROVE',
+    );
+    expect([await answer(message, 'approve'), await answer(message, 'reject')]).toEqual(['not_shown', 'reject']);
+    expect(batchDecisionKey({ ...anInboxItem({ irreversible: false }), action })).toBeUndefined();
+  });
+
+  it('is refused from an account that is no longer that of the person', async () => {
+    const message = await compose({ kind: 'note', target: {}, payload: {} });
+    await store.principals.update('ana', { email: 'ana@elsewhere.example' }, { by: 'gus', time: TIME });
+
+    expect(await answer(message, 'approve')).toBe('not_an_approver');
+  });
+});
