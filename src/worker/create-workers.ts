@@ -40,6 +40,7 @@ import {
   createErrorRedactionInterceptor,
   refuseEffectsOnShutdown,
 } from './interceptors.ts';
+import { followGithubRuns } from './follow-github-runs.ts';
 import { createSilenceWatch, failAgentActivitiesOrphanedLocally, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
 import { logDecisionsAndEffects } from './log-facts.ts';
@@ -196,6 +197,7 @@ async function createWorker(
         worker,
         () => [
           stopAllOnLedgerLoss(),
+          followGithubRuns(client, deps, createWarningLogger('cannot follow the runs of GitHub events; retrying')),
           listenForAnswers({
             client,
             store,
