@@ -78,7 +78,6 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(await store.mails.findMails([messageId])).toEqual([
       {
         messageId,
-        hidden: null,
         notificationId: 'n1',
         requestId: 'q1',
         run: 'r1',
