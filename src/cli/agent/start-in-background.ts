@@ -30,16 +30,23 @@ export function getBackgroundLogPath(dataFolder: string): string {
   return join(dataFolder, 'dev.log');
 }
 
+/** Returns false if `mandate init` did not record how to start Mandate, or if people have stopped it. */
+export function mayStartServer(hookFolder: string): boolean {
+  return existsSync(join(hookFolder, START_FILE)) && !existsSync(join(hookFolder, STOPPED_FILE));
+}
+
 /**
- * Starts Mandate in the background, unless another hook is starting it. Returns false if `mandate init` did not record
- * how, if the program is gone, or if people have stopped Mandate.
+ * Starts Mandate in the background, unless another hook is starting it. Returns false if hooks may not, or if the
+ * program is gone. `gonePid` is an announced process that turned out not to be the server.
  */
-export function ensureServerStartsInBackground(hookFolder: string): boolean {
-  const program = readServerProgramPath(hookFolder);
-  if (program === undefined || !existsSync(program) || existsSync(join(hookFolder, STOPPED_FILE))) return false;
+export function ensureServerStartsInBackground(hookFolder: string, gonePid?: number): boolean {
+  if (!mayStartServer(hookFolder)) return false;
+  const { program } = JSON.parse(readFileSync(join(hookFolder, START_FILE), 'utf8')) as StartFile;
+  if (!existsSync(program)) return false;
   if (!claimServerStart(hookFolder)) return true;
   // It may have become ready in the meantime.
-  if (findRunningHookServer(hookFolder) !== undefined) {
+  const running = findRunningHookServer(hookFolder);
+  if (running !== undefined && running.pid !== gonePid) {
     rmSync(join(hookFolder, STARTING_FILE), { force: true });
     return true;
   }
@@ -70,11 +77,6 @@ export function spawnServer(program: string, hookFolder: string, variables: Node
   closeSync(log);
   writeFileSync(join(hookFolder, STARTING_FILE), String(child.pid ?? ''));
   return child;
-}
-
-function readServerProgramPath(hookFolder: string): string | undefined {
-  const file = join(hookFolder, START_FILE);
-  return existsSync(file) ? (JSON.parse(readFileSync(file, 'utf8')) as StartFile).program : undefined;
 }
 
 /** Returns whether this process may start the server. If two may, the second server ends by itself. */
