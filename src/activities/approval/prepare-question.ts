@@ -42,5 +42,6 @@ export async function prepareQuestion(
     reminders,
     ...omitUndefined({ risk, run, stage, channels }),
   };
-  return { ok: true, question: { subject, approval: opened.state, remindedAtMs: nowMs, refused: 0 } };
+  const askedAs = [request.approvers, ...request.escalation.map(({ to }) => to)];
+  return { ok: true, question: { subject, approval: opened.state, askedAs, remindedAtMs: nowMs, refused: 0 } };
 }

@@ -265,8 +265,9 @@ function applyOrRecordRefusedOrder(
 ): Pick<RunOrderAnswer, 'outcome' | 'message'> {
   const { order, reason = 'no reason given' } = wire;
   if (!verification.ok) {
-    changing.recordOrCountRefusedMessage(order, verification.message, verification.outcome);
-    return verification;
+    const { outcome, message, by } = verification;
+    changing.recordOrCountRefusedMessage(order, message, outcome, by);
+    return { outcome, message };
   }
   const { runId, endedAt, status } = changing.run;
   if (endedAt !== undefined)
