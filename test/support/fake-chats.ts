@@ -1,4 +1,5 @@
 import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { z } from 'zod';
 
@@ -65,6 +66,8 @@ export interface FakeChats {
   address(service: 'slack' | 'discord' | 'teams'): string;
   /** Accepted messages, in order. */
   readonly taken: readonly unknown[];
+  /** The paths of all requests, with their queries. */
+  readonly paths: readonly string[];
   /** Sets the next response. */
   next(answer: Answer): void;
   close(): Promise<void>;
@@ -73,15 +76,17 @@ export interface FakeChats {
 /** The incoming webhooks of Slack, Discord and Teams. Each rejects malformed messages like the real service. */
 export async function startFakeChats(): Promise<FakeChats> {
   const taken: unknown[] = [];
+  const paths: string[] = [];
   const answers: Answer[] = [];
   const server = createServer((request, response) => {
     const chunks: Uint8Array[] = [];
     request.on('data', (chunk: Uint8Array) => void chunks.push(chunk));
     request.on('end', () => {
       const text = Buffer.concat(chunks).toString();
+      paths.push(request.url ?? '');
       const service = (request.url ?? '').split('/')[1] ?? '';
-      const { status, text: said, headers = {} } = answers.shift() ?? judge(service, text);
-      if (status < 300 && /^(?:ok|1|)$/.test(said)) taken.push(JSON.parse(text));
+      const { status, text: said, headers = {} } = answers.shift() ?? judge(service, text, request);
+      if (status < 300 && /^(?:ok|1|\{"id".*|)$/.test(said)) taken.push(JSON.parse(text));
       response.writeHead(status, headers).end(said);
     });
   });
@@ -92,6 +97,7 @@ export async function startFakeChats(): Promise<FakeChats> {
   return {
     address: (service) => `${service}+http://127.0.0.1:${port}/${service}/T0/B0/secret`,
     taken,
+    paths,
     next: (answer) => void answers.push(answer),
     close: () =>
       new Promise((resolve) => {
@@ -101,15 +107,16 @@ export async function startFakeChats(): Promise<FakeChats> {
   };
 }
 
-function judge(service: string, text: string): Answer {
+function judge(service: string, text: string, { headers, url = '' }: IncomingMessage): Answer {
   const body = JSON.parse(text) as unknown;
   switch (service) {
     case 'slack':
       return SlackBody.safeParse(body).success ? { status: 200, text: 'ok' } : { status: 400, text: 'invalid_payload' };
     case 'discord':
-      return DiscordBody.safeParse(body).success
-        ? { status: 204, text: '' }
-        : { status: 400, text: '{"message": "Invalid Form Body", "code": 50035}' };
+      if (!/^DiscordBot \(.+, .+\)/.test(headers['user-agent'] ?? '')) return { status: 403, text: 'error code: 1010' };
+      if (!DiscordBody.safeParse(body).success)
+        return { status: 400, text: '{"message": "Invalid Form Body", "code": 50035}' };
+      return /[?&]wait=true/.test(url) ? { status: 200, text: '{"id": "1"}' } : { status: 204, text: '' };
     default:
       if (Buffer.byteLength(text) > MAX_TEAMS_BYTES) return { status: 413, text: 'Request Entity too large' };
       return TeamsBody.safeParse(body).success ? { status: 202, text: '' } : { status: 400, text: 'Bad payload' };

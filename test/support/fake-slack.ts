@@ -15,11 +15,13 @@ export interface SlackMessage {
   readonly thread_ts?: string | undefined;
   /** The one user who sees it. */
   readonly onlyFor?: string | undefined;
+  /** Addresses that Slack has turned into links. */
+  readonly links: readonly string[];
 }
 
 interface SlackBlock {
   readonly type: string;
-  readonly text?: { readonly text: string };
+  readonly text?: { readonly type: string; readonly text: string };
   readonly elements?: readonly {
     readonly text: { readonly text: string };
     readonly action_id: string;
@@ -72,6 +74,10 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
     if (!isInstalled) return { ok: false, error: 'account_inactive' };
     const get = (name: string): string => args.get(name) ?? '';
     const blocks = JSON.parse(args.get('blocks') ?? '[]') as SlackBlock[];
+    if (blocks.some((block) => (block.text?.text.length ?? 0) > 3_000)) return { ok: false, error: 'invalid_blocks' };
+    if (get('blocks').length > 13_000) return { ok: false, error: 'msg_blocks_too_long' };
+    const markup = blocks.flatMap((block) => (block.text?.type === 'mrkdwn' ? [block.text.text] : []));
+    const links = [get('parse') === 'none' ? '' : get('text'), ...markup].join(' ').match(/(?<!<)https?:\S+/g) ?? [];
     switch (method) {
       case 'auth.test':
         return {
@@ -92,17 +98,17 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
         // A message to a user goes to the direct messages with them.
         const channel = get('channel').replace(/^U/, 'D');
         const ts = `${(seconds += 1)}.000100`;
-        messages.push({ channel, ts, text: get('text'), blocks, thread_ts: args.get('thread_ts') ?? undefined });
+        messages.push({ channel, ts, text: get('text'), blocks, links, thread_ts: args.get('thread_ts') ?? undefined });
         return { ok: true, channel, ts, message: { type: 'message', text: get('text'), ts } };
       }
       case 'chat.postEphemeral':
-        messages.push({ channel: get('channel'), ts: '', text: get('text'), blocks, onlyFor: get('user') });
+        messages.push({ channel: get('channel'), ts: '', text: get('text'), blocks, links, onlyFor: get('user') });
         return { ok: true, message_ts: `${(seconds += 1)}.000100` };
       case 'chat.update': {
         const index = messages.findIndex(({ channel, ts }) => channel === get('channel') && ts === get('ts'));
         const before = messages[index];
         if (before === undefined) return { ok: false, error: 'message_not_found' };
-        messages[index] = { ...before, text: get('text'), blocks };
+        messages[index] = { ...before, text: get('text'), blocks, links };
         return { ok: true, channel: before.channel, ts: before.ts, text: get('text') };
       }
       case 'views.open': {

@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createSlackChannel } from '../../src/activities/notification/slack/channel.ts';
 import { createMandate } from '../../src/client.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { requestIdOf } from '../../src/contract/ids.ts';
@@ -39,7 +40,7 @@ describe.each([
 
   let asked = 0;
   async function askInSlack(overrides: Partial<ApprovalRequestInput> = {}) {
-    const title = `Send note ${(asked += 1)}.`;
+    const { title = `Send note ${(asked += 1)}.` } = overrides;
     const handle = await ask(mandate.client, { title, channels: ['slack'], ...overrides });
     /** The one message about it whose state is current. */
     const messageIn = (channel: string, fits: (message: SlackMessage) => boolean = () => true): Promise<SlackMessage> =>
@@ -69,6 +70,54 @@ describe.each([
     ]);
     const ended = await messageIn(toBen, (each) => !hasButtons(each));
     await until('the line in the thread', () => slack.messages.find(({ thread_ts }) => thread_ts === ended.ts));
+  });
+
+  it('turns no address in a title into a link, and mentions approvers where they see it', async () => {
+    const { handle, messageIn } = await askInSlack({ title: 'See https://example.org/login <!channel>' });
+    const message = await messageIn(toAna, hasButtons);
+    const mentions = message.blocks.flatMap(({ text }) => (text?.type === 'mrkdwn' ? [text.text] : []));
+
+    await slack.press(message, 'Approve', 'UANA');
+    await handle.result();
+    const { ts } = await messageIn(toBen, (each) => !hasButtons(each));
+    const line = await until('the line in the thread', () => slack.messages.find(({ thread_ts }) => thread_ts === ts));
+
+    expect(mentions).toEqual(sharedChannel === undefined ? [] : ['<@UANA> <@UBEN>']);
+    expect(line.blocks[0]?.text).toMatchObject({ type: 'plain_text', text: expect.stringContaining('https://') });
+    expect(slack.messages.flatMap(({ links }) => links)).toEqual([]);
+  });
+
+  it.each([
+    [4_000, ['Approve', 'Reject']],
+    [20_000, ['Reject']],
+  ])('offers Approve only with the whole text (%i characters)', async (length, buttons) => {
+    const action = { kind: 'note', target: {}, payload: { text: `${'word '.repeat(length / 5)}THE-END` } };
+    const { handle, messageIn } = await askInSlack({ action });
+
+    const { blocks } = await messageIn(toAna, hasButtons);
+
+    expect(blocks.flatMap(({ elements = [] }) => elements.map(({ text }) => text.text))).toEqual(buttons);
+    expect(JSON.stringify(blocks).includes('THE-END')).toBe(buttons.includes('Approve'));
+    await handle.cancel();
+  });
+
+  it('warns if another installation is connected to the app', async () => {
+    const troubles: unknown[] = [];
+    const stop = new AbortController();
+    const other = createSlackChannel({ url: slack.url, botToken: 'xoxb-test', appToken: 'xapp-test' });
+    const listening = other.receiveAnswersUntilAborted?.({
+      onAnswer: () => Promise.resolve(),
+      onTrouble: (trouble) => void troubles.push(trouble),
+      listAddresses: () => Promise.resolve([]),
+      signal: stop.signal,
+    });
+
+    await until('the warning', () => troubles[0]);
+    stop.abort();
+    await listening;
+
+    expect(troubles).toMatchObject([{ message: expect.stringContaining('2 connections') }]);
+    await until('one connection', () => slack.connections === 1);
   });
 
   it('asks for the reason of a rejection in a dialog', async () => {

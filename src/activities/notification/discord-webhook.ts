@@ -10,6 +10,10 @@ export const discordWebhook: WebhookFormat = {
   name: 'discord',
   isServiceUrl: ({ hostname, pathname }) =>
     /^(?:(?:ptb|canary)\.)?discord(?:app)?\.com$/.test(hostname) && pathname.startsWith('/api/'),
+  // Otherwise Discord answers with success even if it drops the message.
+  query: { wait: 'true' },
+  // Discord may block requests without a header of this form.
+  userAgent: 'DiscordBot (mandate, 1)',
   createBody: ({ title, text, link }) => ({
     embeds: [
       {

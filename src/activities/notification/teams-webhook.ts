@@ -13,6 +13,10 @@ export const teamsWebhook: WebhookFormat = {
   name: 'teams',
   isServiceUrl: ({ hostname }) =>
     /\.(?:webhook\.office\.com|logic\.azure\.com|api\.powerplatform\.com)$/.test(hostname),
+  explainRetired: ({ hostname }) =>
+    /\.(?:webhook\.office\.com|logic\.azure\.com)$/.test(hostname)
+      ? 'create a workflow in Teams that posts webhook alerts to the channel, and use its address at api.powerplatform.com'
+      : undefined,
   createBody(message) {
     const lines = message.text.trimEnd().split('\n');
     const whole = createTeamsMessage(message, lines);

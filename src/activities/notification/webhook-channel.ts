@@ -15,9 +15,11 @@ const FINAL = [410];
  * Webhooks.
  */
 export function createWebhookChannel({ name, url, format }: WebhookSetting, secret: string | undefined): Channel {
+  const address = new URL(url);
+  for (const [parameter, value] of Object.entries(format?.query ?? {})) address.searchParams.set(parameter, value);
   return {
     name,
-    host: new URL(url).hostname,
+    host: address.hostname,
     shared: true,
     async send(message, signal) {
       const request =
@@ -26,7 +28,14 @@ export function createWebhookChannel({ name, url, format }: WebhookSetting, secr
           : createJsonRequest(format.createBody(message));
       // The body is read only if it contains the status.
       const isBodyIgnored = format?.findHttpStatus === undefined;
-      const answer = await sendToChannel(name, url, { method: 'POST', ...request, signal, isBodyIgnored });
+      const headers = { ...request.headers, 'user-agent': format?.userAgent ?? 'mandate' };
+      const answer = await sendToChannel(name, address.href, {
+        method: 'POST',
+        ...request,
+        headers,
+        signal,
+        isBodyIgnored,
+      });
       const status = format?.findHttpStatus?.(answer.text) ?? answer.status;
       if (status >= 200 && status < 300) return undefined;
       const refusal = `Channel ${name} answered ${status}.`;

@@ -10,6 +10,12 @@ export interface WebhookFormat {
   readonly isServiceUrl: (url: URL) => boolean;
   /** Returns a message in the service's format, within its limits. Untrusted text must not create links or mentions. */
   readonly createBody: (message: Message) => object;
+  /** Query parameters that the service needs. */
+  readonly query?: Readonly<Record<string, string>>;
+  /** Default: `mandate`. */
+  readonly userAgent?: string;
+  /** Returns what to do if the service has retired the host of an address. */
+  readonly explainRetired?: (url: URL) => string | undefined;
   /** Returns the real status for services that always answer 200. */
   readonly findHttpStatus?: (text: string) => number | undefined;
 }

@@ -15,8 +15,8 @@ beforeAll(async () => {
 });
 afterAll(async () => chats.close());
 
-async function tell(service: (typeof SERVICES)[number], message: string): Promise<unknown> {
-  const [setting] = WebhookChannels.parse(`team ${chats.address(service)}`);
+async function tell(service: (typeof SERVICES)[number], message: string, query = ''): Promise<unknown> {
+  const [setting] = WebhookChannels.parse(`team ${chats.address(service)}${query}`);
   const notification = aNotification({ class: 'run_failed', message, details: { others: [message] } });
   const delivery = { notification, channel: 'team', time: '2026-03-01T09:00:00.000Z' };
   await sendOver(createWebhookChannel(setting!, undefined), delivery);
@@ -76,6 +76,15 @@ describe("agents' text", () => {
       expect(block).toMatchObject({ type: 'RichTextBlock', inlines: [{ type: 'TextRun' }] });
     }
   });
+});
+
+it.each([
+  ['', '?wait=true'],
+  ['?thread_id=7&wait=false', '?thread_id=7&wait=true'],
+])('lets Discord confirm a message to an address that ends in "%s"', async (query, sent) => {
+  await tell('discord', 'a', query);
+
+  expect(chats.paths.at(-1)).toBe(`/discord/T0/B0/secret${sent}`);
 });
 
 it('retries if an older Teams connector reports an error with status 200', async () => {

@@ -2,13 +2,23 @@ import { isDecisionNeeded, SLACK_CHANNEL } from '../../../contract/notification.
 import { errorMessage, truncate } from '../../../contract/text.ts';
 import type { Channel, Message } from '../channel.ts';
 import { reconnectUntilAborted } from '../reconnect.ts';
-import { escapeSlackMarkup, createSlackBlocks } from '../slack-webhook.ts';
+import {
+  createMarkupSection,
+  createPlainSection,
+  createSlackBlocks,
+  escapeSlackMarkup,
+  MAX_SLACK_TEXT,
+  NO_LINKS,
+} from '../slack-webhook.ts';
+import type { SlackContent } from '../slack-webhook.ts';
 import { createSlackApi, SlackRefusal } from './web-api.ts';
 import type { SlackAnswer, SlackSetting } from './web-api.ts';
 import { BUTTONS, forwardAnswerOrAskReason } from './interaction.ts';
 
 const ANSWERED_WITHIN_MS = 20_000;
 const MAX_LINE = 600;
+// They fit into one section.
+const MAX_MENTIONS = 150;
 const NOT_EDITABLE = new Set(['message_not_found', 'cant_update_message', 'edit_window_closed']);
 
 /**
@@ -23,12 +33,12 @@ export function createSlackChannel(setting: SlackSetting): Channel {
   /** Returns false if the message was deleted or can no longer be edited. */
   const updateMessageIfPossible = async (
     messageId: string,
-    content: ReturnType<typeof createMessageContent>,
+    content: SlackContent,
     signal: AbortSignal,
   ): Promise<boolean> => {
     const [place, ts] = messageId.split('/');
     try {
-      await call('chat.update', { channel: place, ts, ...content }, signal);
+      await call('chat.update', { channel: place, ts, ...content, parse: 'none' }, signal);
       return true;
     } catch (error) {
       if (error instanceof SlackRefusal && NOT_EDITABLE.has(error.code)) return false;
@@ -42,6 +52,7 @@ export function createSlackChannel(setting: SlackSetting): Channel {
     shared: sharedChannel !== undefined,
     takesAnswers: true,
     takesReasons: true,
+    fits: ({ text }) => text.length <= MAX_SLACK_TEXT,
 
     async findAddress(_person, email) {
       if (email === undefined) return undefined;
@@ -54,30 +65,24 @@ export function createSlackChannel(setting: SlackSetting): Channel {
 
     async send(message, signal) {
       const { to, previousMessageId, summary } = message;
-      const content = createMessageContent(message);
+      const content = mention(sharedChannel === undefined ? [] : to, createMessageContent(message));
       if (previousMessageId === undefined || !(await updateMessageIfPossible(previousMessageId, content, signal))) {
         const place = sharedChannel ?? to[0]?.address;
-        const mentions = sharedChannel === undefined ? '' : `${formatMentions(message)} `;
-        const sent = await call(
-          'chat.postMessage',
-          { channel: place, ...content, text: `${mentions}${content.text}` },
-          signal,
-        );
-        return requireMessageId(sent);
+        return requireMessageId(await call('chat.postMessage', { channel: place, ...content, ...NO_LINKS }, signal));
       }
       const [place, ts] = previousMessageId.split('/');
-      const line = `${formatMentions(message)} ${escapeSlackMarkup(truncate(summary, MAX_LINE))}`.trim();
-      await call('chat.postMessage', { channel: place, thread_ts: ts, text: line, unfurl_links: false }, signal);
+      const line = mention(to, createLine(summary));
+      await call('chat.postMessage', { channel: place, thread_ts: ts, ...line, ...NO_LINKS }, signal);
       return previousMessageId;
     },
 
     async reply(user, text, previousMessageId, signal) {
       const [place = user, thread] = previousMessageId?.split('/') ?? [];
-      const line = escapeSlackMarkup(truncate(text, MAX_LINE));
+      const line = createLine(text);
       // In a shared channel, only the person who pressed the button sees the reply.
       if (place.startsWith('D') || place === user)
-        await call('chat.postMessage', { channel: place, thread_ts: thread, text: line }, signal);
-      else await call('chat.postEphemeral', { channel: place, user, text: line }, signal);
+        await call('chat.postMessage', { channel: place, thread_ts: thread, ...line, ...NO_LINKS }, signal);
+      else await call('chat.postEphemeral', { channel: place, user, ...line, parse: 'none' }, signal);
     },
   };
   if (appToken === undefined) return channel;
@@ -85,8 +90,14 @@ export function createSlackChannel(setting: SlackSetting): Channel {
   const openConnection = createSlackApi(url, appToken);
   return {
     ...channel,
-    receiveAnswersUntilAborted: ({ onAnswer, onTrouble, signal }) =>
-      reconnectUntilAborted({
+    receiveAnswersUntilAborted({ onAnswer, onTrouble, signal }) {
+      // After a reconnection, Slack may still count the previous connection.
+      let ownConnections = 1;
+      const warnOfOthers = (connections: number): void => {
+        if (connections > ownConnections) onTrouble(new Error(describeSharedApp(connections)));
+        ownConnections = 2;
+      };
+      return reconnectUntilAborted({
         onTrouble,
         signal,
         async connectAndReadAnswers(onWell) {
@@ -95,10 +106,19 @@ export function createSlackChannel(setting: SlackSetting): Channel {
           const { url: socketUrl = '' } = await openConnection('apps.connections.open', {}, within);
           const forwardOrAskReason = (payload: unknown): Promise<void> =>
             forwardAnswerOrAskReason(payload, { call, onAnswer });
-          await readSocketUntilClosed(socketUrl, { onWell, onPayload: forwardOrAskReason, onTrouble, signal });
+          const onHello = (connections: number): void => {
+            onWell();
+            warnOfOthers(connections);
+          };
+          await readSocketUntilClosed(socketUrl, { onHello, onPayload: forwardOrAskReason, onTrouble, signal });
         },
-      }),
+      });
+    },
   };
+}
+
+function describeSharedApp(connections: number): string {
+  return `The Slack app has ${connections} connections, and each press goes to only one. That is harmless if all workers use this database. Otherwise presses are lost: create a Slack app for each installation of Mandate.`;
 }
 
 /** Returns the Slack account for an e-mail address, or undefined. */
@@ -119,8 +139,8 @@ export async function findSlackWorkspaceName({ url, botToken }: SlackSetting): P
   return team;
 }
 
-function createMessageContent(message: Message): { readonly text: string; readonly blocks: readonly object[] } {
-  const { code, request, type } = message;
+function createMessageContent(message: Message): SlackContent {
+  const { code, hidden, request, type } = message;
   const createButton = (label: string, action_id: string, style: string): object => ({
     type: 'button',
     text: { type: 'plain_text', text: label },
@@ -129,14 +149,28 @@ function createMessageContent(message: Message): { readonly text: string; readon
     style,
   });
   const approve = request?.needs['reason'] === true ? BUTTONS.approveWithReason : BUTTONS.approve;
-  const elements = [createButton('Approve', approve, 'primary'), createButton('Reject', BUTTONS.reject, 'danger')];
+  const elements = [
+    ...(hidden === undefined ? [createButton('Approve', approve, 'primary')] : []),
+    createButton('Reject', BUTTONS.reject, 'danger'),
+  ];
   const hasButtons = code !== undefined && isDecisionNeeded(type);
   const { text, blocks } = createSlackBlocks(message);
   return { text, blocks: [...blocks, ...(hasButtons ? [{ type: 'actions', elements }] : [])] };
 }
 
-function formatMentions({ to }: Message): string {
-  return to.map(({ address }) => `<@${address}>`).join(' ');
+function createLine(text: string): SlackContent {
+  const line = truncate(text, MAX_LINE);
+  return { text: escapeSlackMarkup(line), blocks: [createPlainSection(line)] };
+}
+
+/** Mentions people in a block too, because Slack does not show the text of a message with blocks. */
+function mention(people: Message['to'], content: SlackContent): SlackContent {
+  if (people.length === 0) return content;
+  const mentions = people
+    .slice(0, MAX_MENTIONS)
+    .map(({ address }) => `<@${address}>`)
+    .join(' ');
+  return { text: `${mentions} ${content.text}`, blocks: [...content.blocks, createMarkupSection(mentions)] };
 }
 
 function requireMessageId({ channel, ts }: SlackAnswer): string {

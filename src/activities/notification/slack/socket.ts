@@ -9,11 +9,16 @@ import { createProxyAgent } from '../../kinds/provider/http.ts';
 
 const PING_EVERY_MS = 20_000;
 
-const Envelope = z.object({ type: z.string(), envelope_id: z.string().optional(), payload: z.unknown().optional() });
+const Envelope = z.object({
+  type: z.string(),
+  envelope_id: z.string().optional(),
+  num_connections: z.number().optional(),
+  payload: z.unknown().optional(),
+});
 
 export interface SocketReader {
-  /** Called when Slack confirms that the connection works. */
-  readonly onWell: () => void;
+  /** Called when Slack confirms that the connection works, with the number of all connections of the app. */
+  readonly onHello: (connections: number) => void;
   /** Handles one interaction, which is then acknowledged to Slack, unless this throws. */
   readonly onPayload: (payload: unknown) => Promise<void>;
   readonly onTrouble: (trouble: unknown) => void;
@@ -25,7 +30,7 @@ export interface SocketReader {
  */
 export async function readSocketUntilClosed(
   url: string,
-  { onWell, onPayload, onTrouble, signal }: SocketReader,
+  { onHello, onPayload, onTrouble, signal }: SocketReader,
 ): Promise<void> {
   let connection: Duplex | undefined;
   const agent = createProxyAgent().compose(
@@ -43,7 +48,7 @@ export async function readSocketUntilClosed(
   };
   const handleSocketMessage = async (text: string): Promise<void> => {
     const envelope = Envelope.safeParse(parseJsonOrUndefined(text)).data;
-    if (envelope?.type === 'hello') onWell();
+    if (envelope?.type === 'hello') onHello(envelope.num_connections ?? 1);
     if (envelope?.type === 'disconnect') stopReading();
     if (envelope?.envelope_id === undefined) return;
     if (envelope.type === 'interactive') await onPayload(envelope.payload);

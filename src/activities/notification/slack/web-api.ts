@@ -62,6 +62,7 @@ export function createSlackApi(url: string, token: string): SlackCall {
     const headers = {
       authorization: `Bearer ${token}`,
       'content-type': 'application/x-www-form-urlencoded; charset=utf-8',
+      'user-agent': 'mandate',
     };
     const { status, header, text } = await sendHttpRequest(`${url}/${method}`, {
       method: 'POST',
