@@ -7,13 +7,14 @@ COPY src src
 RUN npm ci && npm prune --omit=dev --ignore-scripts
 
 FROM node:20.20.2-bookworm-slim
-# Temporal's core reads the system's certificates, which the slim image does not have.
+# Temporal's core reads the system's certificates, which the slim image does not have. Pipelines need git.
 RUN apt-get update \
-  && apt-get install --yes --no-install-recommends ca-certificates \
+  && apt-get install --yes --no-install-recommends ca-certificates git \
   && rm -rf /var/lib/apt/lists/*
-# Volumes that are mounted here take over the owner.
-RUN install --directory --owner=node --group=node \
-  /var/lib/mandate /var/lib/mandate/artifacts /var/lib/mandate/registries /var/lib/mandate/workspaces
+# The agents' user may pass through the data folder, but not list it. Volumes that are mounted here take over the owner.
+RUN install --directory --owner=node --group=node --mode=711 /var/lib/mandate \
+  && install --directory --owner=node --group=node \
+  /var/lib/mandate/artifacts /var/lib/mandate/registries /var/lib/mandate/workspaces
 # Whom agents' programs run as: see MANDATE_AGENT_USER in docker-compose.yml.
 RUN useradd --uid 10001 --create-home agent
 WORKDIR /app

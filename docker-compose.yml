@@ -4,14 +4,16 @@ name: mandate
 
 x-mandate: &mandate
   image: mandate:local
-  build: .
+  # Only mandate-migrate builds the image: several builds of one tag at once fail.
+  pull_policy: never
   init: true
   restart: unless-stopped
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   configs:
     - source: mandate
-      target: /etc/mandate.yaml
+      # Relative paths in the file start at /app, where the examples and your pipelines are.
+      target: /app/mandate.yaml
   # What has begun settles first: longer than a worker takes to end.
   stop_grace_period: 100s
   depends_on:
@@ -23,9 +25,33 @@ x-settings: &settings
   TEMPORAL_NAMESPACE: mandate
   DATABASE_URL_FILE: /run/secrets/database_url
   MANDATE_DATA: /var/lib/mandate
-  MANDATE_CONFIG: /etc/mandate.yaml
+  MANDATE_CONFIG: /app/mandate.yaml
   MANDATE_LOG: ${MANDATE_LOG:-}
   MANDATE_LOG_LEVEL: ${MANDATE_LOG_LEVEL:-}
+
+x-channels: &channels
+  MANDATE_NOTIFY_SECRET: ${MANDATE_NOTIFY_SECRET:-}
+  MANDATE_NOTIFY_WEBHOOKS: ${MANDATE_NOTIFY_WEBHOOKS:-}
+  MANDATE_NTFY_URL: ${MANDATE_NTFY_URL:-}
+  MANDATE_NTFY_TOKEN: ${MANDATE_NTFY_TOKEN:-}
+  MANDATE_SLACK_BOT_TOKEN: ${MANDATE_SLACK_BOT_TOKEN:-}
+  MANDATE_SLACK_APP_TOKEN: ${MANDATE_SLACK_APP_TOKEN:-}
+  MANDATE_SLACK_CHANNEL: ${MANDATE_SLACK_CHANNEL:-}
+  MANDATE_GITHUB_STATUS_TOKEN: ${MANDATE_GITHUB_STATUS_TOKEN:-}
+  MANDATE_GITHUB_URL: ${MANDATE_GITHUB_URL:-https://api.github.com}
+  MANDATE_SMTP_URL: ${MANDATE_SMTP_URL:-}
+  MANDATE_MAIL_FROM: ${MANDATE_MAIL_FROM:-}
+  MANDATE_MAIL_OAUTH: ${MANDATE_MAIL_OAUTH:-}
+  MANDATE_MAIL_SECRET_FILE: /run/secrets/mail_secret
+
+x-page: &page
+  MANDATE_SIGN_IN_SECRET: ${MANDATE_SIGN_IN_SECRET:-}
+  MANDATE_SLACK_BOT_TOKEN: ${MANDATE_SLACK_BOT_TOKEN:-}
+  MANDATE_SLACK_SIGNING_SECRET: ${MANDATE_SLACK_SIGNING_SECRET:-}
+  MANDATE_GITHUB_EVENTS_SECRET: ${MANDATE_GITHUB_EVENTS_SECRET:-}
+
+# At the same path in every service that starts runs or agents.
+x-pipelines: &pipelines ./deploy/pipelines:/app/pipelines:ro
 
 services:
   postgresql:
@@ -124,6 +150,7 @@ services:
 
   mandate-migrate:
     <<: *mandate
+    build: .
     restart: on-failure:5
     command: [migrate]
     environment: *settings
@@ -138,21 +165,8 @@ services:
     <<: *mandate
     command: [worker, --roles, worker]
     environment:
-      <<: *settings
+      <<: [*settings, *channels]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
-      MANDATE_NOTIFY_SECRET: ${MANDATE_NOTIFY_SECRET:-}
-      MANDATE_NOTIFY_WEBHOOKS: ${MANDATE_NOTIFY_WEBHOOKS:-}
-      MANDATE_NTFY_URL: ${MANDATE_NTFY_URL:-}
-      MANDATE_NTFY_TOKEN: ${MANDATE_NTFY_TOKEN:-}
-      MANDATE_SLACK_BOT_TOKEN: ${MANDATE_SLACK_BOT_TOKEN:-}
-      MANDATE_SLACK_APP_TOKEN: ${MANDATE_SLACK_APP_TOKEN:-}
-      MANDATE_SLACK_CHANNEL: ${MANDATE_SLACK_CHANNEL:-}
-      MANDATE_GITHUB_STATUS_TOKEN: ${MANDATE_GITHUB_STATUS_TOKEN:-}
-      MANDATE_GITHUB_URL: ${MANDATE_GITHUB_URL:-https://api.github.com}
-      MANDATE_SMTP_URL: ${MANDATE_SMTP_URL:-}
-      MANDATE_MAIL_FROM: ${MANDATE_MAIL_FROM:-}
-      MANDATE_MAIL_OAUTH: ${MANDATE_MAIL_OAUTH:-}
-      MANDATE_MAIL_SECRET_FILE: /run/secrets/mail_secret
     secrets: [database_url, mail_secret]
 
   mandate-executor:
@@ -195,6 +209,7 @@ services:
       MANDATE_MAX_AGENTS: ${MANDATE_MAX_AGENTS:-100}
     secrets: [agents_database_url]
     volumes:
+      - *pipelines
       - artifacts:/var/lib/mandate/artifacts
       - workspaces:/var/lib/mandate/workspaces
 
@@ -203,13 +218,10 @@ services:
     <<: *mandate
     command: [serve, --listen, '0.0.0.0:8320']
     environment:
-      <<: *settings
-      MANDATE_SIGN_IN_SECRET: ${MANDATE_SIGN_IN_SECRET:-}
-      MANDATE_SLACK_BOT_TOKEN: ${MANDATE_SLACK_BOT_TOKEN:-}
-      MANDATE_SLACK_SIGNING_SECRET: ${MANDATE_SLACK_SIGNING_SECRET:-}
-      MANDATE_GITHUB_EVENTS_SECRET: ${MANDATE_GITHUB_EVENTS_SECRET:-}
+      <<: [*settings, *page]
     secrets: [database_url]
     volumes:
+      - *pipelines
       - artifacts:/var/lib/mandate/artifacts:ro
     ports:
       - 127.0.0.1:8320:8320
@@ -241,8 +253,13 @@ services:
     <<: *mandate
     profiles: [cli]
     restart: 'no'
-    environment: *settings
-    secrets: [database_url]
+    # The commands doctor and people phone need the settings of the worker and the page.
+    environment:
+      <<: [*settings, *channels, *page]
+    secrets: [database_url, mail_secret]
+    volumes:
+      - *pipelines
+      - artifacts:/var/lib/mandate/artifacts:ro
 
 volumes:
   postgresql:

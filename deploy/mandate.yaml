@@ -1,4 +1,5 @@
 # What Mandate's processes have in common; each reads it when it starts. See docs/operations.md.
+# Relative paths start at /app in the containers: pipelines/ is deploy/pipelines, and examples/ has the examples.
 
 # How people reach the page, and how they sign in to it: docs/page.md.
 page:

@@ -5,14 +5,18 @@ import { BadConfiguration } from './configuration-errors.ts';
  * Creates the data folder with access for this user only, or checks that an existing one is writable. Calls `warn` if
  * other users can read it. Throws {@link BadConfiguration}.
  */
-export async function prepareDataFolder(folder: string, warn: (line: string) => void): Promise<void> {
+export async function prepareDataFolder(
+  folder: string,
+  warn: (line: string) => void,
+  hasAgentUser = false,
+): Promise<void> {
   try {
-    await mkdir(folder, { recursive: true, mode: 0o700 });
+    await mkdir(folder, { recursive: true, mode: getPrivateMode(hasAgentUser) });
     await access(folder, constants.W_OK | constants.X_OK);
   } catch (cause) {
     throw createUnusableDataFolderError(folder, cause);
   }
-  const { todo } = await checkDataFolderIsPrivate(folder);
+  const { todo } = await checkDataFolderIsPrivate(folder, hasAgentUser);
   if (todo !== undefined) warn(todo);
 }
 
@@ -20,7 +24,10 @@ export async function prepareDataFolder(folder: string, warn: (line: string) => 
  * Returns in `todo` how to protect a data folder that other users can read. Throws {@link BadConfiguration} if the
  * folder is missing or a file.
  */
-export async function checkDataFolderIsPrivate(folder: string): Promise<{ readonly todo?: string }> {
+export async function checkDataFolderIsPrivate(
+  folder: string,
+  hasAgentUser: boolean,
+): Promise<{ readonly todo?: string }> {
   const found = await stat(folder).catch((cause: unknown) => {
     throw createUnusableDataFolderError(folder, cause);
   });
@@ -29,8 +36,13 @@ export async function checkDataFolderIsPrivate(folder: string): Promise<{ readon
   if (process.platform === 'win32' || (found.mode & 0o066) === 0) return {};
   const mode = (found.mode & 0o777).toString(8);
   return {
-    todo: `Other users can read the data folder ${folder} (mode ${mode}). Protect the folder with: chmod 700 ${folder}`,
+    todo: `Other users can read the data folder ${folder} (mode ${mode}). Protect the folder with: chmod ${getPrivateMode(hasAgentUser).toString(8)} ${folder}`,
   };
+}
+
+/** The agents' user must pass through the folder to reach its workspaces. */
+function getPrivateMode(hasAgentUser: boolean): number {
+  return hasAgentUser ? 0o711 : 0o700;
 }
 
 function createUnusableDataFolderError(folder: string, cause: unknown): BadConfiguration {

@@ -110,7 +110,7 @@ async function openStoreForRoles(
 ): Promise<Store | undefined> {
   if (roles.every((role) => role === 'mail')) return undefined;
   const where = getStoreLocation(config);
-  if ('file' in where) await prepareDataFolder(config.dataFolder, say);
+  if ('file' in where) await prepareDataFolder(config.dataFolder, say, config.agentUser !== undefined);
   return openStore(where, config.notifications.approvals.notify, config.notifications.routes);
 }
 

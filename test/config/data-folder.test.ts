@@ -46,6 +46,16 @@ describe('a data folder', () => {
     ]);
   });
 
+  it("stays passable for the agents' user", async () => {
+    await mkdir(folder, { recursive: true });
+    await chmod(folder, 0o755);
+    const warnings: string[] = [];
+
+    await prepareDataFolder(folder, (line) => warnings.push(line), true);
+
+    expect(warnings).toEqual([expect.stringContaining(`chmod 711 ${folder}`)]);
+  });
+
   it.each(['file', 'file/data'])('is refused if a file has its name: %s', async (at) => {
     await writeFile(join(home, 'file'), '');
 

@@ -13,6 +13,8 @@ import { readConfigFile } from '../../src/config/file.ts';
 interface Service {
   readonly image: string;
   readonly build?: string;
+  readonly pull_policy?: string;
+  readonly configs?: readonly { readonly target: string }[];
   readonly environment?: Readonly<Record<string, string>>;
   readonly volumes?: readonly string[];
   readonly secrets?: readonly string[];
@@ -34,7 +36,7 @@ const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const text = await readFile(path.join(ROOT, 'docker-compose.yml'), 'utf8');
 const compose = parse(text, { merge: true }) as Compose;
 const services = Object.entries(compose.services);
-const roles = services.filter(([, { build }]) => build !== undefined);
+const roles = services.filter(([, { image }]) => image === 'mandate:local');
 
 let secretsFolder: string;
 beforeAll(async () => {
@@ -53,15 +55,38 @@ describe('docker-compose.yml', () => {
     expect(ajv.errors ?? []).toEqual([]);
   });
 
-  it.each(services)('pins the image of %s to a version, or builds it here', (_, { image, build }) => {
-    expect(image).toMatch(build === undefined ? /:\d+(\.\d+)+(-[a-z]+)?$/ : /^mandate:local$/);
+  it.each(services)('pins the image of %s to a version, or builds it here', (_, { image, pull_policy }) => {
+    expect(image).toMatch(pull_policy === 'never' ? /^mandate:local$/ : /:\d+(\.\d+)+(-[a-z]+)?$/);
+  });
+
+  it('builds the image once, in the service that all roles wait for', () => {
+    expect(services.filter(([, { build }]) => build !== undefined).map(([name]) => name)).toEqual(['mandate-migrate']);
+    for (const [name, { depends_on }] of roles)
+      if (name !== 'mandate-migrate') expect(depends_on).toHaveProperty('mandate-migrate');
+  });
+
+  it.each(['mandate-worker', 'mandate-page'])('gives the command line the channels of %s', (name) => {
+    const { MANDATE_MAX_CACHED_WORKFLOWS: _own, ...settings } = compose.services[name]?.environment ?? {};
+
+    expect(compose.services['mandate']?.environment).toMatchObject(settings);
+  });
+
+  it.each(['mandate', 'mandate-page', 'mandate-agents'])('lets %s find pipelines by relative paths', async (name) => {
+    const { environment = {}, configs, volumes } = compose.services[name] ?? {};
+    const folder = path.posix.dirname(environment['MANDATE_CONFIG'] ?? '');
+
+    expect(configs).toMatchObject([{ target: environment['MANDATE_CONFIG'] }]);
+    expect(volumes).toContain(`./deploy/pipelines:${folder}/pipelines:ro`);
+    expect(await readFile(path.join(ROOT, 'Dockerfile'), 'utf8')).toMatch(
+      new RegExp(`WORKDIR ${folder}\n(COPY .*\n)*COPY examples examples`),
+    );
   });
 
   it.each(services)('mounts only existing files into %s', async (_, { volumes = [], secrets = [] }) => {
     const sources = volumes.map((volume) => volume.split(':')[0] ?? '');
 
     for (const source of sources.filter((each) => each.startsWith('.'))) {
-      expect((await stat(path.join(ROOT, source))).isFile()).toBe(true);
+      expect((await stat(path.join(ROOT, source))).isFile()).toBe(path.extname(source) !== '');
     }
     for (const source of sources.filter((each) => !each.startsWith('.')))
       expect(compose.volumes).toHaveProperty(source);
@@ -105,6 +130,7 @@ describe('docker-compose.yml', () => {
 
     expect(environment['MANDATE_AGENT_USER']).toBe('10001:10001');
     expect(dockerfile).toContain('useradd --uid 10001 ');
+    expect(dockerfile).toContain('--mode=711 /var/lib/mandate ');
     for (const secret of secrets) expect((await stat(path.join(secretsFolder, secret))).mode & 0o777).toBe(0o600);
   });
 
@@ -176,7 +202,7 @@ describe('Dockerfile', () => {
 /** Returns a value as the container sees it, with the secrets of this test. */
 function inside(value: string, secrets: readonly string[]): string {
   const interpolated = value.replaceAll(/\$\{\w+:-([^}]*)\}/g, '$1');
-  if (interpolated === '/etc/mandate.yaml') return path.join(ROOT, compose.configs.mandate.file);
+  if (interpolated === '/app/mandate.yaml') return path.join(ROOT, compose.configs.mandate.file);
   const secret = /^\/run\/secrets\/(\w+)$/.exec(interpolated)?.[1];
   if (secret === undefined) return interpolated;
   expect(secrets).toContain(secret);
