@@ -76,6 +76,13 @@ it('reviews a pull request, asks a person, and unblocks the merge', async () => 
   expect(world.github.statuses[0]?.context).toBe('mandate/pull-request');
 });
 
+it('lets the owner not approve her own pull request, and says why', async () => {
+  const { status, answer } = await world.deliver(pullRequestEvent({ author: 'ana' }));
+
+  expect(status).toBe(422);
+  expect(answer.error).toContain('does not count as an approver');
+});
+
 it('blocks a pull request that changes a workflow, without asking', async () => {
   const runId = await openPullRequest('.github/workflows/ci.yaml');
 

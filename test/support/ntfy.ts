@@ -1,7 +1,8 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { inject } from 'vitest';
+import { parse } from 'yaml';
 import { spawnProcessEndingWithParent } from '../../src/dev/temporal-process.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { until } from './until.ts';
@@ -44,15 +45,18 @@ export async function startNtfy(): Promise<Ntfy> {
   const [port = 0] = await findFreePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const config = path.join(folder, 'server.yml');
+  const manual = await readFile(new URL('../../docs/channels.md', import.meta.url), 'utf8');
+  const [, documented = ''] = /```yaml\n(base-url: .*?)```/s.exec(manual) ?? [];
+  const local = documented
+    .replaceAll('/var/lib/ntfy', folder)
+    .replace('HASH', () => PASSWORD_HASH)
+    .replace('TOKEN', TOKEN);
+  // Tests send nothing to the public server.
+  const { 'upstream-base-url': _upstream, ...own } = parse(local) as Record<string, unknown>;
   const settings = {
+    ...own,
     'base-url': url,
     'listen-http': `127.0.0.1:${port}`,
-    'cache-file': path.join(folder, 'cache.db'),
-    'auth-file': path.join(folder, 'auth.db'),
-    'auth-default-access': 'deny-all',
-    'auth-users': [`mandate:${PASSWORD_HASH}:admin`],
-    'auth-tokens': [`mandate:${TOKEN}`],
-    'auth-access': ['*:mdt-*:read-only', '*:answers-*:write-only'],
     'visitor-request-limit-exempt-hosts': '127.0.0.1',
     'web-root': 'disable',
   };

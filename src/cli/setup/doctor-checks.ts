@@ -21,6 +21,7 @@ import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withStoreIfExists, findMissingStorePath } from '../access/store.ts';
 import { checkRulesAndHooks } from '../agent/check-hooks.ts';
 import { checkNotificationsAwaitingRetry, listLinkedPhones, checkSlack } from './doctor-channels.ts';
+import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
 import { checkSignIn, checkToken, checkTokensIfProofRequired } from './doctor-people.ts';
 import { failureWithFix, passedCheck, warningWithFix } from './finding.ts';
@@ -59,6 +60,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Finding[]> {
     await runCheck('channels', () => listNotificationChannels(config)),
     await runCheck('phones', () => listLinkedPhones(config)),
     await runCheck('slack', () => checkSlack(config)),
+    ...(usesGithubEvents(config) ? [await runCheck('github', () => checkGithubEvents(config))] : []),
     await runCheck('deliveries', () => checkNotificationsAwaitingRetry(config)),
     await runCheck('mail out', () => checkSmtpLogin(config.mail)),
     await runCheck('mail in', () => checkImapLogin(config.mail)),
@@ -69,9 +71,9 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Finding[]> {
   ];
 }
 
-async function checkDataFolderIfExists({ dataFolder }: Config): Promise<CheckOutcome> {
+async function checkDataFolderIfExists({ dataFolder, agentUser }: Config): Promise<CheckOutcome> {
   if (!existsSync(dataFolder)) return passedCheck(`${dataFolder} does not exist yet; the first run creates the folder`);
-  const { todo } = await checkDataFolderIsPrivate(dataFolder);
+  const { todo } = await checkDataFolderIsPrivate(dataFolder, agentUser !== undefined);
   if (todo !== undefined) return warningWithFix(dataFolder, todo);
   await access(dataFolder, constants.R_OK | constants.W_OK | constants.X_OK);
   return passedCheck(dataFolder);
@@ -199,6 +201,11 @@ async function checkDraftSigningKey(config: Config, env: NodeJS.ProcessEnv): Pro
 
 function listNotificationChannels({ notifications }: Config): CheckOutcome {
   const { defaults } = createChannels(notifications);
+  for (const { name, url, format } of notifications.webhooks) {
+    const todo = format?.explainRetired?.(new URL(url));
+    if (todo !== undefined)
+      return warningWithFix(`the channel ${name} has an address that its service has retired`, todo);
+  }
   return passedCheck(`${listChannelNames(notifications).join(', ')}; default for operators: ${defaults.join(', ')}`);
 }
 
