@@ -13,6 +13,9 @@ const UNIT = [
 // Kills, resets, floods and the soak: what takes long or much of the machine has a run of its own.
 const LONG = 'test/**/*.long.test.ts';
 
+// Everything with the real coding agents. CI runs only those of them that are long tests.
+const CLIENTS = 'test/**/*.clients.test.ts';
+
 const SERVER_SETUP = [
   'test/support/temporal-setup.ts',
   'test/support/postgres-notice.ts',
@@ -39,7 +42,7 @@ export default defineConfig({
         test: {
           name: 'server',
           include: ['test/**/*.test.ts'],
-          exclude: [...UNIT, LONG],
+          exclude: [...UNIT, LONG, CLIENTS],
           globalSetup: SERVER_SETUP,
         },
       },
@@ -47,6 +50,16 @@ export default defineConfig({
         extends: true,
         // Each process that is killed here has loaded everything anew, which a busy machine needs minutes for.
         test: { name: 'long', include: [LONG], globalSetup: SERVER_SETUP, testTimeout: 900_000, hookTimeout: 900_000 },
+      },
+      {
+        extends: true,
+        test: {
+          name: 'clients',
+          include: ['test/agents/**/*.test.ts'],
+          globalSetup: SERVER_SETUP,
+          testTimeout: 900_000,
+          hookTimeout: 900_000,
+        },
       },
     ],
   },

@@ -1,5 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
+import { Context } from '@temporalio/activity';
 import { Client } from '@temporalio/client';
 import { Runtime, Worker } from '@temporalio/worker';
 import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
@@ -25,6 +26,8 @@ import {
   createRunActivities,
   createEndAgentActivities,
 } from '../activities/index.ts';
+import { startApprovalRequest } from '../client/approval/request.ts';
+import { loadCodingAgentRules } from '../config/agent-rules.ts';
 import { listChannelNames } from '../activities/notification/channels.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
@@ -48,6 +51,7 @@ import { createActionChecker } from './check-action.ts';
 import { createNeededExecutorOutageRecorder } from './executor-watch.ts';
 import { startExecutorHeartbeat } from './executor-heartbeat.ts';
 import { stopEverythingIfDatabaseRestored, stopEverythingOnLedgerLoss } from './fence.ts';
+import { followGithubRuns } from './follow-github-runs.ts';
 import { runInBackground, createRoleWorker } from './role-worker.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { startEndingOrphanedWork } from './orphan-sweep.ts';
@@ -272,6 +276,9 @@ async function createWorker(
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
+              loadRules: loadCodingAgentRules,
+              // The activity's own client stops waiting when the activity is cancelled.
+              ask: (request, { requestId }) => startApprovalRequest(Context.current().client, request, requestId),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },
             }),

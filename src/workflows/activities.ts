@@ -179,8 +179,8 @@ export function bootstrapAndPreflight(): Promise<PreparedAgent> {
 }
 
 /** VERIFY, PACKAGE, REPORT and EXIT: checks the outputs, bundles them and writes the report. */
-export function verifyAndReportAgentWork(): Promise<NextAgentStep> {
-  return unwrapActivityFailure(agents.finishAgent());
+export function verifyAndReportAgentWork(secret: string | undefined): Promise<NextAgentStep> {
+  return unwrapActivityFailure(agents.finishAgent({ secret }));
 }
 
 /**

@@ -17,7 +17,8 @@ import type { TurnInput } from './turn/turn.ts';
 export interface AgentActivities {
   prepareAgent(): Promise<PreparedAgent>;
   takeTurn(input: TurnInput): Promise<NextAgentStep>;
-  finishAgent(): Promise<NextAgentStep>;
+  /** Workflows of earlier releases pass no input. */
+  finishAgent(input?: Pick<TurnInput, 'secret'>): Promise<NextAgentStep>;
 }
 
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
@@ -37,6 +38,6 @@ export function createAgentActivities(deps: AgentDeps): AgentActivities {
       secret: newId(),
     }),
     takeTurn: (input) => runAgentStep((id, work) => takeTurn(id, input, deps, work)),
-    finishAgent: () => runAgentStep((id, work) => verifyPackageAndReport(id, deps, work)),
+    finishAgent: (input) => runAgentStep((id, work) => verifyPackageAndReport(id, input?.secret, deps, work)),
   };
 }

@@ -2,28 +2,40 @@ import type { AgentRunInput, CheckResult } from '../../contract/agent/agent.ts';
 import type { AgentEvent, FindingEvent } from '../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Check } from '../../contract/run/pipeline.ts';
+import { keepLastBytes, truncate } from '../../contract/text.ts';
 import type { TemplateContext } from '../../policy/run/template-context.ts';
 import { renderCommand, createCommandContext, validateTemplate } from '../../policy/run/template.ts';
 import type { AgentDeps } from './agent-deps.ts';
+import { findErrorAndLastLines } from './command/error-in-log.ts';
 import { readEventLine } from './command/event-line.ts';
 import { waitForExit, startProgram } from './command/process.ts';
-import type { ProcessExit } from './command/process.ts';
+import type { ProcessExit, Program, StartFailure } from './command/process.ts';
 import { keepLogTail } from './command/streams.ts';
-import { selectAgentEnvironment } from './agent-user.ts';
+import { getWorkspacePath, selectAgentEnvironment } from './agent-user.ts';
 import { listLatestStageArtifacts } from './package.ts';
+import { confineTo, withSandbox } from './sandbox.ts';
+import type { Confinement, Launch } from './sandbox.ts';
 
 const OUTPUT_BYTES = 64 * 1024;
 const KILL_GRACE_MS = 2_000;
+// What a coding agent reads of a failed check.
+const FEEDBACK_BYTES = 8 * 1024;
+
+/** Where checks run. */
+export interface CheckPlace extends Omit<Launch, 'command'> {
+  readonly confinement: Confinement;
+}
 
 /**
  * Runs the checks of a phase in order until one fails. If all checks of VERIFY pass, the stage's files are marked as
- * validated, which publishing requires.
+ * validated, which publishing requires. `place` replaces the pipeline's folder.
  */
 export async function runChecksAndMarkVerifiedFiles(
   input: AgentRunInput,
   phase: 'PREFLIGHT' | 'VERIFY',
   deps: AgentDeps,
   signal: AbortSignal,
+  place?: CheckPlace,
 ): Promise<readonly CheckResult[]> {
   const { stage } = input;
   const checks = phase === 'VERIFY' ? stage.verify : stage.preflight;
@@ -31,8 +43,16 @@ export async function runChecksAndMarkVerifiedFiles(
   const own = phase === 'VERIFY' ? await listLatestStageArtifacts(input, deps) : [];
   const names = createCommandContext(input, [...input.artifacts, ...own]);
   const results: CheckResult[] = [];
+  const where = place ?? {
+    cwd: input.baseDirectory ?? process.cwd(),
+    env: selectAgentEnvironment(deps.hostEnv, []),
+    confinement: confineTo(getWorkspacePath(input, deps.workspaces), [...input.artifacts, ...own], deps),
+  };
   for (const check of checks) {
-    const result = await runCheck(check, names, input, deps, signal);
+    // All other names were validated with the pipeline.
+    const result = check.command.some((word) => validateTemplate(word, names) !== undefined)
+      ? describeMissingArtifacts(check, names, input)
+      : await runCheck({ ...check, command: renderCommand(check.command, names) }, where, input, deps, signal);
     results.push(result);
     if (!result.passed) return results;
   }
@@ -48,26 +68,25 @@ export async function runChecksAndMarkVerifiedFiles(
   return results;
 }
 
-async function runCheck(
+function describeMissingArtifacts({ name }: Check, names: TemplateContext, { stage }: AgentRunInput): CheckResult {
+  const missing = stage.artifacts.filter((each) => names[`artifacts.${each}`] === undefined);
+  return { name, passed: false, detail: `agent ${stage.agent.id} did not produce ${missing.join(', ')}` };
+}
+
+/** Runs a check whose templates are filled in, in the sandbox if its agent has one. */
+export function runCheck(
   check: Check,
-  names: TemplateContext,
-  input: AgentRunInput,
-  deps: AgentDeps,
+  { confinement, ...place }: CheckPlace,
+  { stage }: AgentRunInput,
+  { user }: AgentDeps,
   signal: AbortSignal,
 ): Promise<CheckResult> {
-  // All other names were validated with the pipeline.
-  if (check.command.some((word) => validateTemplate(word, names) !== undefined)) {
-    const missing = input.stage.artifacts.filter((name) => names[`artifacts.${name}`] === undefined);
-    const detail = `agent ${input.stage.agent.id} did not produce ${missing.join(', ')}`;
-    return { name: check.name, passed: false, detail };
-  }
-  const program = await startProgram({
-    command: renderCommand(check.command, names),
-    cwd: input.baseDirectory ?? process.cwd(),
-    env: selectAgentEnvironment(deps.hostEnv, []),
-    user: deps.user,
-    killGraceMs: KILL_GRACE_MS,
-  });
+  return withSandbox(stage.agent, { ...place, command: check.command }, confinement, async (launch) =>
+    watchCheck(check, await startProgram({ ...launch, user, killGraceMs: KILL_GRACE_MS }), signal),
+  );
+}
+
+async function watchCheck(check: Check, program: Program | StartFailure, signal: AbortSignal): Promise<CheckResult> {
   if ('failure' in program) return { name: check.name, passed: false, detail: program.message };
   const pipes = [program.stdout, program.stderr];
   const output = keepLogTail(pipes, OUTPUT_BYTES);
@@ -95,7 +114,17 @@ async function runCheck(
     exit === undefined
       ? `the check did not finish within ${check.timeoutSeconds} s (to allow more, raise its timeoutSeconds)`
       : describeExit(exit);
-  return { name: check.name, passed: false, detail: tail === '' ? why : `${why}: ${tail}`, ...reported };
+  // The last lines of a crash are the end of its stack.
+  const { error = '' } = findErrorAndLastLines(printed);
+  const said = tail.includes(error) ? tail : truncate(error, 500);
+  const detail = said === '' ? why : `${why}: ${said}`;
+  return {
+    name: check.name,
+    passed: false,
+    detail,
+    output: `${keepLastBytes(printed, FEEDBACK_BYTES).trim()}\n(${why})`.trim(),
+    ...reported,
+  };
 }
 
 /**

@@ -54,7 +54,7 @@ export async function endAgentAndWithdrawDrafts(
   const { as, by = null, reason = '' } = run?.stopping ?? {};
   const revocation = as === 'revoked' ? { by, reason } : toRevocation(itself);
   // The end is recorded first: the executor checks for a revocation, and actions that have not started yet for any end.
-  const { asking, requestId } = await agents.update(id, (changing) => {
+  const { asking, requestId, coding } = await agents.update(id, (changing) => {
     // An earlier attempt may have stopped before all drafts were withdrawn.
     const isFirstAttempt = !isAgentEndedOrEnding(changing.agent);
     if (revocation !== undefined) changing.recordFirstRevocation(revocation);
@@ -62,7 +62,8 @@ export async function endAgentAndWithdrawDrafts(
       changing.applyViolation('HEARTBEAT_TIMEOUT', error, { phase: changing.agent.phase });
     changing.markAsFailing(error);
   });
-  if (asking !== undefined) await requestCancellationIfRunning(approvalWorkflowId(requestId), workflows);
+  for (const open of [...(asking === undefined ? [] : [requestId]), ...(coding?.callRequests ?? [])])
+    await requestCancellationIfRunning(approvalWorkflowId(open), workflows);
   await withdrawAgentDrafts(id, agents, withinMs, workflows);
   return agents.update(id, (changing) => changing.endFailedOrRevoked(error));
 }

@@ -1,20 +1,27 @@
 import { describeFailureAfterProgramDeath } from '../../policy/agent/program.ts';
 import { isAgentEndedOrEnding, isAgentWorking } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
+import { applyVerification } from '../../policy/agent/rounds.ts';
 import { buildReport } from '../../policy/run/report.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 import { injectDueFault } from './chaos.ts';
 import { runChecksAndMarkVerifiedFiles } from './checks.ts';
+import { finishChange } from './coding/finish.ts';
 import { waitUntilDraftsSettled } from './turn/drafts.ts';
 import { wouldTimeoutCancelRun, expiredDraftIds, NOBODY_DECIDED, requireAgentRecord } from './agent-record.ts';
 import { findOutputsWithCorruptContentOrFile, saveOutputManifest } from './package.ts';
 
 /** Runs VERIFY, PACKAGE and REPORT until the agent's EXIT. Fails the agent if its outputs were changed in between. */
-export async function verifyPackageAndReport(id: string, deps: AgentDeps, work: AgentWork): Promise<AgentRecord> {
+export async function verifyPackageAndReport(
+  id: string,
+  secret: string | undefined,
+  deps: AgentDeps,
+  work: AgentWork,
+): Promise<AgentRecord> {
   try {
-    return await awaitDraftsAndTryFinishing(id, deps, work);
+    return await awaitDraftsAndTryFinishing(id, secret, deps, work);
   } catch (error) {
     if (!(error instanceof OutputChecksumMismatch)) throw error;
     return deps.store.agents.update(id, (changing) =>
@@ -23,7 +30,12 @@ export async function verifyPackageAndReport(id: string, deps: AgentDeps, work: 
   }
 }
 
-async function awaitDraftsAndTryFinishing(id: string, deps: AgentDeps, work: AgentWork): Promise<AgentRecord> {
+async function awaitDraftsAndTryFinishing(
+  id: string,
+  secret: string | undefined,
+  deps: AgentDeps,
+  work: AgentWork,
+): Promise<AgentRecord> {
   const { store } = deps;
   const { signal } = work;
   await waitUntilDraftsSettled(id, store.agents, work);
@@ -34,7 +46,9 @@ async function awaitDraftsAndTryFinishing(id: string, deps: AgentDeps, work: Age
   let agent = await injectDueFault(id, await requireAgentRecord(id, store), 'VERIFY', store, signal);
   if (!isAgentEndedOrEnding(agent) && agent.phase === 'EXECUTE') agent = await restartIfOutputsCorrupt(id, agent, deps);
   if (!isAgentEndedOrEnding(agent) && agent.hasWorked && agent.phase !== 'PACKAGE')
-    agent = await runVerifyAndPackagePhases(id, agent, deps, signal);
+    agent = await (agent.coding === undefined
+      ? runVerifyAndPackagePhases(id, agent, deps, signal)
+      : finishChange(id, agent, secret, deps, work));
   if (isAgentEndedOrEnding(agent) || agent.asking !== undefined || !agent.hasWorked) return agent;
   await storeStageReport(agent, deps);
   return store.agents.update(id, (changing) => changing.completeAgent());
@@ -75,8 +89,7 @@ async function runVerifyAndPackagePhases(
   const results = await runChecksAndMarkVerifiedFiles(spec, 'VERIFY', deps, signal);
   const made = results.every(({ passed }) => passed) ? await saveOutputManifest(spec, deps) : undefined;
   return deps.store.agents.update(id, (changing) => {
-    changing.enterPhase('VERIFY');
-    changing.applyCheckResults('VERIFY', results);
+    applyVerification(changing, results);
     if (made !== undefined && isAgentWorking(changing.agent)) changing.enterPackageAndApplyResult(made);
   });
 }

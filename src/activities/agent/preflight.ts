@@ -1,7 +1,5 @@
-import { access, constants, open, readdir, stat } from 'node:fs/promises';
-import path from 'node:path';
+import { open, readdir } from 'node:fs/promises';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isAgentEndedOrEnding, isAgentWorking } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
@@ -11,6 +9,13 @@ import { digestProtectedPaths, validateBaselineFileCounts } from './baseline.ts'
 import { injectDueFault } from './chaos.ts';
 import { runChecksAndMarkVerifiedFiles } from './checks.ts';
 import { getOrCreateAgent } from './agent-record.ts';
+import { checkClient } from './coding/check-client.ts';
+import { CLIENTS } from './coding/clients.ts';
+import { prepareClone } from './coding/clone.ts';
+import type { Prepared } from './coding/clone.ts';
+import { findProgram } from './find-program.ts';
+import type { ProgramSearchResult } from './find-program.ts';
+import { findSandboxFault, isSandboxed } from './sandbox.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 
 /** Runs BOOTSTRAP and PREFLIGHT, and also PLAN if the pipeline is the plan. */
@@ -24,13 +29,20 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
   const wrong = checks.find(({ ok }) => !ok);
   const baseline = wrong === undefined ? await digestProtectedPaths(spec) : {};
   const fault = wrong === undefined ? validateBaselineFileCounts(baseline) : `${wrong.name}: ${wrong.detail}`;
-  const results = fault === undefined ? await runChecksAndMarkVerifiedFiles(spec, 'PREFLIGHT', deps, signal) : [];
+  const prepared = fault === undefined ? await prepareWork(spec, deps, signal) : { fault };
   return store.agents.update(id, (changing) => {
     changing.addFact('preflight.checked', { ok: wrong === undefined, checks: checks.map((each) => ({ ...each })) });
-    if (fault !== undefined) changing.markAsFailing(`PREFLIGHT failed: ${fault}`);
-    changing.applyCheckResults('PREFLIGHT', results);
+    if ('fault' in prepared) return changing.markAsFailing(`PREFLIGHT failed: ${prepared.fault}`);
+    if (prepared.coding !== undefined) changing.agent = { ...changing.agent, coding: prepared.coding };
+    const failed = changing.recordChecks('PREFLIGHT', prepared.results);
+    if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
     if (isAgentWorking(changing.agent)) changing.enterExecuteUnlessPlanRequired(baseline);
   });
+}
+
+async function prepareWork(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
+  if (spec.stage.agent.adapter !== 'command') return prepareClone(spec, deps, signal);
+  return { results: await runChecksAndMarkVerifiedFiles(spec, 'PREFLIGHT', deps, signal) };
 }
 
 interface CheckedPrerequisite {
@@ -40,26 +52,24 @@ interface CheckedPrerequisite {
 }
 
 /** Checks that the folder, program, files and environment of a stage exist. */
-async function checkPrerequisites(
-  input: AgentRunInput,
-  { hostEnv, artifacts }: AgentDeps,
-): Promise<CheckedPrerequisite[]> {
+async function checkPrerequisites(input: AgentRunInput, deps: AgentDeps): Promise<CheckedPrerequisite[]> {
+  const { hostEnv, artifacts } = deps;
   const { inputs, stage, baseDirectory: folder = process.cwd() } = input;
-  const [program = ''] = renderCommand(stage.agent.command, createCommandContext(input, input.artifacts));
   const entries = await readdir(folder).catch(() => undefined);
   const absent = stage.agent.environment.filter((name) => hostEnv[name] === undefined);
   const intact = input.artifacts.map(async ({ name, path: file, digest }) => {
     const wrong = `the file ${file} is missing or was changed; share the data folder between machines, or run the stage that produced the file again`;
     return toCheckedPrerequisite(`artifact ${name}`, (await artifacts.isIntact(digest)) ? file : undefined, wrong);
   });
-  const found = await findProgram(program, folder, hostEnv['PATH'] ?? '');
+  const [program, sandbox] = await Promise.all([checkAgent(input, folder, deps), checkSandbox(input, deps)]);
   return [
     toCheckedPrerequisite(
       'directory',
       entries && folder,
       `the agents' machine has no folder ${folder}; create the folder on that machine`,
     ),
-    await checkProgram(program, found),
+    program,
+    ...sandbox,
     ...(await Promise.all(intact)),
     // Recorded to show what the agent found.
     toCheckedPrerequisite(
@@ -74,14 +84,38 @@ async function checkPrerequisites(
   ];
 }
 
-function toCheckedPrerequisite(name: string, value: string | undefined, fault = ''): CheckedPrerequisite {
-  return { name, ok: value !== undefined, detail: value ?? fault };
+const SEPARATE_USER = "MANDATE_AGENT_USER gives agents a separate user; remove the setting from the agents' worker";
+
+async function checkAgent(
+  input: AgentRunInput,
+  folder: string,
+  { hostEnv, user }: AgentDeps,
+): Promise<CheckedPrerequisite> {
+  const { adapter, budget, command: given } = input.stage.agent;
+  const command = renderCommand(given, createCommandContext(input, input.artifacts));
+  const [program = ''] = command;
+  if (adapter === 'command') return checkProgram(program, await findProgram(program, folder, hostEnv['PATH'] ?? ''));
+  const { name, reportsUsd } = CLIENTS[adapter];
+  if (user !== undefined)
+    return toCheckedPrerequisite('client', undefined, `${name} needs its user's login, but ${SEPARATE_USER}`);
+  if (budget.maxUsd !== undefined && !reportsUsd)
+    return toCheckedPrerequisite('client', undefined, `${name} reports no prices; replace maxUsd by maxTokens`);
+  const checked = await checkClient(adapter, { env: hostEnv, folder, command });
+  if ('fault' in checked) return toCheckedPrerequisite('client', undefined, checked.fault);
+  return toCheckedPrerequisite('client', `${command.length > 0 ? program : name} ${checked.version}`);
 }
 
-interface ProgramSearchResult {
-  readonly isExecutable: boolean;
-  /** Undefined if no file has this name. */
-  readonly path?: string;
+async function checkSandbox({ stage }: AgentRunInput, { hostEnv, user }: AgentDeps): Promise<CheckedPrerequisite[]> {
+  if (!isSandboxed(stage.agent)) return [];
+  const fault =
+    user === undefined
+      ? await findSandboxFault(hostEnv)
+      : `the sandbox runs as the worker's user, but ${SEPARATE_USER}`;
+  return [toCheckedPrerequisite('sandbox', fault === undefined ? 'available' : undefined, fault)];
+}
+
+function toCheckedPrerequisite(name: string, value: string | undefined, fault = ''): CheckedPrerequisite {
+  return { name, ok: value !== undefined, detail: value ?? fault };
 }
 
 async function checkProgram(program: string, found: ProgramSearchResult): Promise<CheckedPrerequisite> {
@@ -109,20 +143,4 @@ async function hasInterpreterWithCarriageReturn(file: string): Promise<boolean> 
   } finally {
     await handle.close();
   }
-}
-
-/** Returns the first executable file with this name, or else the first file with this name. */
-async function findProgram(program: string, folder: string, searchPath: string): Promise<ProgramSearchResult> {
-  const folders = program.includes('/') ? [folder] : searchPath.split(path.delimiter);
-  let file: string | undefined;
-  for (const candidate of folders.map((each) => path.resolve(each, program))) {
-    if (!(await stat(candidate).catch(() => undefined))?.isFile()) continue;
-    const isExecutable = await access(candidate, constants.X_OK).then(
-      () => true,
-      () => false,
-    );
-    if (isExecutable) return { isExecutable, path: candidate };
-    file ??= candidate;
-  }
-  return { isExecutable: false, ...omitUndefined({ path: file }) };
 }

@@ -71,6 +71,8 @@ export interface CheckResult {
   readonly passed: boolean;
   /** Why it failed, or the last lines it printed. */
   readonly detail: string;
+  /** The end of what a failed check printed, for the agent. */
+  readonly output?: string;
   /** Set if the check proposed an action, which only an agent may do during its turn. */
   readonly proposed?: { readonly proposalId: string; readonly kind: string };
   /** Set if the check reported a finding that people must judge. */

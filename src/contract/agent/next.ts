@@ -33,6 +33,8 @@ export type NextAgentStep =
   | { readonly do: 'take a turn'; readonly turn: Turn }
   /** People decide how the agent continues. The turn after that receives their answer. */
   | { readonly do: 'ask'; readonly requestId: string; readonly request: ApprovalRequestInput; readonly turn: Turn }
+  /** The model's provider has reported a usage limit. The turn starts after this time. */
+  | { readonly do: 'wait'; readonly untilMs: number; readonly turn: Turn }
   /** Wait until all proposed actions are settled. */
   | { readonly do: 'finish' }
   /** The agent failed or was revoked: withdraw its proposals first. */

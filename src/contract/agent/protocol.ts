@@ -29,6 +29,7 @@ export const AgentPacket = z.strictObject({
   turn: z.strictObject({
     attempt: z.int().min(1),
     deferred: z.string().optional().describe('why the previous turn was interrupted and has to be repeated'),
+    round: z.int().min(2).optional().describe('how often the agent has entered EXECUTE; missing in the first round'),
   }),
   inputs: z.record(z.string(), JsonValue),
   artifacts: z.array(
@@ -52,6 +53,14 @@ export const AgentPacket = z.strictObject({
     .describe(
       'another agent that repeated the same error; answer with a plan whose objective and adjustments tell that agent how to continue',
     ),
+  feedback: z
+    .strictObject({
+      cause: z.enum(['check', 'review']),
+      check: z.string().optional().describe('the name of the check that failed'),
+      message: z.string().describe("the end of the check's output, or the reviewer's text"),
+    })
+    .optional()
+    .describe('why the work has returned to the agent, in a stage with maxRounds'),
   clarifiedPlans: z
     .array(ClarifiedPlan)
     .optional()

@@ -1,11 +1,13 @@
 import type { AgentRunInput, AgentStatus, CheckResult, PackageResult, Revocation } from '../../contract/agent/agent.ts';
 import type { Plan } from '../../contract/agent/plan.ts';
 import type { FindingEvent } from '../../contract/agent/protocol.ts';
+import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Fact } from '../approval/request-changes.ts';
+import { formatAmount } from './budget.ts';
 import { mergeConductOfStages, applyFactToConduct } from './conduct.ts';
 import type { ConductFact, Judgement } from './conduct.ts';
 import { findApprovalSettingsForFinding } from './next.ts';
@@ -14,7 +16,7 @@ import type { Phase } from './phase.ts';
 import { validatePlan, isSamePlan } from './plan.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';
 import { markTurnEndedByDeath, NOT_STARTED } from './program.ts';
-import { hasAgentEnded, isAgentEndedOrEnding } from './record.ts';
+import { hasAgentEnded, isAgentEndedOrEnding, isAgentWorking } from './record.ts';
 import type { AgentRecord, PendingQuestion } from './record.ts';
 import type { ViolationType } from './violation.ts';
 import { restartStageCommand } from '../run/stage-end.ts';
@@ -40,8 +42,11 @@ export class AgentLifecycle {
     requestId: string,
     sameAgentInOtherStages: readonly AgentRecord[],
   ): AgentLifecycle {
+    const { agent: its } = spec.stage;
+    // A coding agent continues its session, so an interrupted turn repeats nothing.
+    const repeatable = its.repeatable || its.adapter !== 'command';
     const agent = new AgentLifecycle({
-      spec,
+      spec: { ...spec, stage: { ...spec.stage, agent: { ...its, repeatable } } },
       phase: 'BOOTSTRAP',
       status: 'RUNNING',
       requestId,
@@ -66,9 +71,9 @@ export class AgentLifecycle {
 
   /** Enters a phase, unless the agent is already there. Throws an Error if the transition is not allowed. */
   enterPhase(phase: Phase): void {
-    const { phase: from } = this.agent;
+    const { phase: from, spec } = this.agent;
     if (phase === from) return;
-    if (!isAllowedTransition(from, phase))
+    if (!isAllowedTransition(from, phase, maxRoundsOf(spec.stage.agent) !== undefined))
       throw new Error(
         `Mandate cannot move agent ${this.agentId} from phase ${from} to phase ${phase}, because the phases have a fixed order.`,
       );
@@ -87,18 +92,21 @@ export class AgentLifecycle {
     return true;
   }
 
-  /** Records check results. A failed check ends the agent. */
-  applyCheckResults(phase: 'PREFLIGHT' | 'VERIFY', results: readonly CheckResult[]): void {
-    for (const { proposed, finding, ...result } of results) {
-      this.addFact('check.ran', { phase, ...result });
+  /** Records check results, and returns the check that failed. */
+  recordChecks(phase: 'PREFLIGHT' | 'VERIFY', results: readonly CheckResult[]): CheckResult | undefined {
+    for (const { proposed, finding, output: _output, ...result } of results) {
+      this.addFact('check.ran', { phase, ...result, ...omitUndefined({ round: this.agent.round }) });
       if (finding !== undefined) this.askOrFailAfterFinding(finding);
       if (proposed === undefined) continue;
       const type = phase === 'PREFLIGHT' ? 'RUN_WITHOUT_CHECK' : 'PROCEDURE_VIOLATION';
       const message = `The ${phase} check "${result.name}" proposed an action, but only agents may propose actions. Correct the command of the check in the pipeline.`;
       this.applyViolation(type, message, { phase, check: result.name, ...proposed });
     }
-    const failed = results.find(({ passed }) => !passed);
-    if (failed !== undefined) this.markAsFailing(`${phase} failed: check "${failed.name}": ${failed.detail}`);
+    return results.find(({ passed }) => !passed);
+  }
+
+  failAfterCheck(phase: 'PREFLIGHT' | 'VERIFY', { name, detail }: CheckResult): void {
+    this.markAsFailing(`${phase} failed: check "${name}": ${detail}`);
   }
 
   /** Starts the agent's work. If the stage requests no plan, the pipeline counts as the plan. */
@@ -137,7 +145,17 @@ export class AgentLifecycle {
     if (asking === undefined) return;
     const { asking: _answered, requestId: id, ...agent } = this.agent;
     this.agent = { ...agent, requestId: nextRequestId };
-    if (asking.about === 'plan') return this.acceptPlanAndEnterExecute(asking.plan);
+    if (asking.about === 'plan') {
+      // Approvers may have edited the plan of a coding agent.
+      return this.acceptPlanAndEnterExecute(agent.coding ? { text: payload['plan'] ?? '' } : asking.plan);
+    }
+    if (asking.about === 'login') return;
+    if (asking.about === 'budget') {
+      const edited = Number(payload['newLimit']);
+      const limit = Number.isFinite(edited) ? edited : asking.newLimit;
+      this.agent = { ...this.agent, raisedLimits: { ...agent.raisedLimits, [asking.budget]: limit } };
+      return;
+    }
     if (asking.about === 'finding' || asking.about === 'confidence') {
       this.agent = { ...this.agent, status: 'RUNNING', findings: [...agent.findings, asking.title] };
       return;
@@ -165,6 +183,14 @@ export class AgentLifecycle {
     else if (asking?.about === 'confidence')
       this.markAsFailing(
         `Agent ${this.agentId} may not continue. ${asking.title}. ${ensureEndPunctuation(explanation)} ${this.restartHint}`,
+      );
+    else if (asking?.about === 'budget')
+      this.markAsFailing(
+        `Agent ${this.agentId} has used its budget of ${formatAmount(asking.budget, asking.limit)}, and got no more. ${ensureEndPunctuation(explanation)}`,
+      );
+    else if (asking?.about === 'login')
+      this.markAsFailing(
+        `Agent ${this.agentId} is not logged in. ${ensureEndPunctuation(explanation)} Log in with: ${asking.command}`,
       );
     else if (asking !== undefined)
       this.markAsFailing(
@@ -307,6 +333,11 @@ export class AgentLifecycle {
     this.pauseForQuestion({ about: 'finding', title, details, ...more }, reason, more);
   }
 
+  /** Ends the turn with a question to people, unless the agent ends or already has one. */
+  ask(question: PendingQuestion): void {
+    if (isAgentWorking(this.agent)) this.agent = { ...this.agent, asking: question };
+  }
+
   /** Does nothing for an agent that ends, whose program can still send events. Nobody would be asked. */
   private pauseForQuestion(question: PendingQuestion, reason: string, details: JsonObject = {}): void {
     if (isAgentEndedOrEnding(this.agent)) return;
@@ -392,7 +423,11 @@ export class AgentLifecycle {
   }
 
   private setAndRecordFinalStatus(status: AgentStatus): void {
-    this.agent = { ...this.agent, status };
+    const { error: cause, coding } = this.agent;
+    const hasWork =
+      cause !== undefined && coding !== undefined && (coding.session !== undefined || this.agent.hasWorked);
+    const where = hasWork && { error: `${ensureEndPunctuation(cause)} The agent's work is in ${coding.tree}` };
+    this.agent = { ...this.agent, status, ...where };
     const { phase, error } = this.agent;
     this.addFact('agent.ended', { status, phase, ...omitUndefined({ error }) });
   }

@@ -1,23 +1,28 @@
-import type { AgentOutcome } from '../../contract/agent/agent.ts';
+import type { AgentOutcome, AgentRunInput } from '../../contract/agent/agent.ts';
 import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ApprovalSettings, ErrorBudget } from '../../contract/run/pipeline.ts';
-import { truncate } from '../../contract/text.ts';
+import { keepLastBytes, truncate, truncateAndSanitizeTitle } from '../../contract/text.ts';
+import { formatAmount } from './budget.ts';
 import { diffPlans } from './plan.ts';
 import { ABANDONED } from './program.ts';
 import { isAgentEndedOrEnding } from './record.ts';
 import type { AgentRecord, PendingQuestion, ProposedDraft, OverseerQuestion } from './record.ts';
 
+// Enough for approvers to see why a check fails.
+const FEEDBACK_BYTES = 1_000;
+
 /** Returns the agent's next step. The result depends only on the record, so that an activity can be retried. */
 export function nextAgentStep(agent: AgentRecord): Exclude<NextAgentStep, { do: 'end' }> {
-  const { phase, hasWorked, asking, spec } = agent;
+  const { phase, hasWorked, asking, spec, resumeAt } = agent;
   if (isAgentEndedOrEnding(agent)) return { do: 'give up' };
   // An overseer agent answers at the start of the next turn.
   const isOverseen = asking?.about === 'clarified plan' && spec.stage.agent.budget.overseerAgent !== undefined;
   if (asking !== undefined && !isOverseen) return createQuestionStep(agent, asking);
   if (hasWorked) return { do: 'finish' };
-  return { do: 'take a turn', turn: createTurn(agent, phase === 'PLAN' ? 'PLAN' : 'EXECUTE') };
+  const turn = createTurn(agent, phase === 'PLAN' ? 'PLAN' : 'EXECUTE');
+  return resumeAt === undefined ? { do: 'take a turn', turn } : { do: 'wait', untilMs: Date.parse(resumeAt), turn };
 }
 
 function createTurn({ spec: { stage } }: AgentRecord, phase: Turn['phase']): Turn {
@@ -50,9 +55,8 @@ export function findApprovalSettingsForFinding(
 
 function createQuestionRequest(agent: AgentRecord, question: PendingQuestion): ApprovalRequestInput {
   const { runId: run, requester, stage } = agent.spec;
-  const { id, budget } = stage.agent;
-  const category = question.about === 'finding' ? question.category : undefined;
-  const settings = question.about === 'plan' ? stage.plan?.approval : findApprovalSettingsForFinding(budget, category);
+  const { id } = stage.agent;
+  const settings = findApprovers(agent, question);
   if (settings === undefined) {
     const field = question.about === 'plan' ? 'plan.approval' : 'agent.budget.overseer';
     throw new Error(
@@ -62,6 +66,20 @@ function createQuestionRequest(agent: AgentRecord, question: PendingQuestion): A
   const { title, ...about } = describeQuestion(agent, question);
   const known = { requester, actingAgent: id, run, stage: stage.name };
   return { context: {}, ...settings, ...about, ...known, title: settings.title ?? title };
+}
+
+function findApprovers({ spec }: AgentRecord, question: PendingQuestion): Asked | undefined {
+  const { plan, agent } = spec.stage;
+  if (question.about === 'plan') return plan?.approval;
+  if (question.about === 'budget' || question.about === 'login') return overseerOrRequester(spec);
+  return findApprovalSettingsForFinding(agent.budget, question.about === 'finding' ? question.category : undefined);
+}
+
+type Asked = Pick<ApprovalRequestInput, 'approvers' | 'rule'> & { readonly title?: string | undefined };
+
+/** Returns who answers an agent's questions about budget, login and calls. */
+export function overseerOrRequester({ stage, requester }: AgentRunInput): Asked {
+  return stage.agent.budget.overseer ?? { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
 }
 
 function describeQuestion(
@@ -74,6 +92,12 @@ function describeQuestion(
   const target = { run, stage: stage.name, agent: id };
   switch (question.about) {
     case 'plan':
+      if (agent.coding !== undefined) {
+        const payload = { plan: question.plan['text'] ?? '' };
+        const action = { kind: 'plan', target: { run, stage: stage.name }, payload };
+        const title = truncateAndSanitizeTitle(`Plan for: ${stage.agent.objective.trim().split('\n')[0]}`);
+        return { title, action, editable: ['plan'] };
+      }
       return {
         title: `Plan of ${id} for stage ${stage.name}`,
         action: { kind: 'plan', target: { run, stage: stage.name }, payload: { plan: question.plan } },
@@ -94,6 +118,25 @@ function describeQuestion(
         action: { kind: 'confidence', target, payload: { title, value, minConfidence } },
       };
     }
+    case 'budget': {
+      const { about: _about, ...payload } = question;
+      const { budget, used, newLimit } = payload;
+      const { feedback } = agent;
+      const isStuck = budget === 'maxRounds' && feedback !== undefined;
+      return {
+        title: `${id} has used ${formatAmount(budget, used)}. Allow up to ${formatAmount(budget, newLimit)}?`,
+        action: { kind: 'budget', target, payload },
+        editable: ['newLimit'],
+        context: isStuck ? { ...feedback, message: keepLastBytes(feedback.message, FEEDBACK_BYTES) } : {},
+      };
+    }
+    case 'login': {
+      const { about: _about, ...payload } = question;
+      return {
+        title: `${id} is not logged in. Run "${question.command}", then approve to continue`,
+        action: { kind: 'login', target, payload },
+      };
+    }
     case 'clarified plan':
       return {
         title: `New instructions for ${id} in stage ${stage.name}`,
@@ -104,11 +147,11 @@ function describeQuestion(
 }
 
 export function toAgentOutcome(
-  { spec, status, phase, artifacts, error, abandoned }: AgentRecord,
+  { spec, status, phase, artifacts, error, abandoned, note: given }: AgentRecord,
   effects: readonly ProposedDraft[],
   cancelsRun: boolean,
 ): AgentOutcome {
-  const note = abandoned === undefined ? undefined : ABANDONED;
+  const note = abandoned === undefined ? given : ABANDONED;
   const its = { agentId: spec.stage.agent.id, status, phase, artifacts, cancelsRun, effects };
   return { ...its, ...omitUndefined({ error, note }) };
 }

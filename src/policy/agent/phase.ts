@@ -29,8 +29,12 @@ export function nextPhase(phase: string): Phase | null {
   return at < PHASES.indexOf('EXIT') ? (PHASES[at + 1] ?? null) : null;
 }
 
-/** Returns whether a transition is allowed: only to the next phase or to REVOKED. Throws {@link UnknownPhase}. */
-export function isAllowedTransition(from: string, to: string): boolean {
+/**
+ * Returns whether a transition is allowed: to the next phase, to REVOKED, and for an agent with rounds from VERIFY back
+ * to EXECUTE. Throws {@link UnknownPhase}.
+ */
+export function isAllowedTransition(from: string, to: string, hasRounds = false): boolean {
+  if (hasRounds && from === 'VERIFY' && to === 'EXECUTE') return true;
   const next = nextPhase(from);
   const goal = PHASES[requirePhaseIndex(to)];
   return next !== null && (goal === next || goal === 'REVOKED');

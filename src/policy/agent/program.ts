@@ -6,6 +6,7 @@ export const NOT_STARTED: ProgramState = { isStarted: false, waitsFor: [] };
 export function markProgramStarted({
   abandoned: _abandoned,
   confidence: _confidence,
+  resumeAt: _resumeAt,
   ...agent
 }: AgentRecord): AgentRecord {
   return { ...agent, program: { isStarted: true, waitsFor: [] } };
@@ -32,6 +33,15 @@ export function markProgramEnded(agent: AgentRecord): AgentRecord {
 /** Records that the program died while it waited for these drafts, which ends its turn. The drafts stay open. */
 export function markTurnEndedByDeath(agent: AgentRecord, openDraftIds: readonly string[]): AgentRecord {
   return { ...agent, program: NOT_STARTED, hasWorked: true, abandoned: openDraftIds };
+}
+
+/** A program that crashes its machine or runs out of memory would otherwise restart forever. */
+export const MAX_INTERRUPTIONS = 3;
+
+/** Counts a program that was killed from outside. Returns undefined if its turn may not be repeated. */
+export function markKilled(agent: AgentRecord): AgentRecord | undefined {
+  const kills = (agent.kills ?? 0) + 1;
+  return agent.spec.stage.agent.repeatable && kills < MAX_INTERRUPTIONS ? { ...agent, kills } : undefined;
 }
 
 /** Note for a completed stage whose program had died. */

@@ -1,5 +1,7 @@
 import type { AgentRunInput, AgentStatus, Revocation, StoredArtifact } from '../../contract/agent/agent.ts';
+import type { Base } from '../../contract/agent/change.ts';
 import type { Plan } from '../../contract/agent/plan.ts';
+import type { Usage } from '../../contract/agent/usage.ts';
 import type { Conduct } from './conduct.ts';
 import type { Phase } from './phase.ts';
 
@@ -43,6 +45,48 @@ export interface AgentRecord {
   readonly error?: string;
   /** The lowest confidence that the agent reported in its turn. */
   readonly confidence?: number;
+  /** How often the agent has entered EXECUTE. Default: once. */
+  readonly round?: number;
+  /** Why the current round began. */
+  readonly feedback?: Feedback;
+  /** The drafts whose reviewers have requested changes. */
+  readonly reviewed?: readonly string[];
+  /** Set if the checks of this round have passed, so that a restart does not run them again. */
+  readonly isVerified?: true;
+  readonly usage?: Usage;
+  /** The limits of the stage's budget that people have raised. */
+  readonly raisedLimits?: Readonly<Partial<Record<BudgetName, number>>>;
+  /** How often the program was killed from outside. */
+  readonly kills?: number;
+  /** The time at which a usage limit of the model's provider ends. */
+  readonly resumeAt?: string;
+  /** Set for coding agents after PREFLIGHT. */
+  readonly coding?: CodingState;
+  /** A note for people about an agent that completed. */
+  readonly note?: string;
+}
+
+export type BudgetName = 'maxUsd' | 'maxTokens' | 'maxCalls' | 'maxRounds';
+
+export interface Feedback {
+  readonly cause: 'check' | 'review';
+  readonly check?: string;
+  /** The end of the check's output, or the reviewer's text. */
+  readonly message: string;
+}
+
+export interface CodingState {
+  readonly base: Base;
+  /** The folder of the clone. */
+  readonly tree: string;
+  /** The digest of the clone's files after the set-up. */
+  readonly startDigest: string;
+  /** The rules file of the user's checkout at the start, as JSON. The agent cannot change this copy. */
+  readonly rules: string;
+  /** The requests about calls, which end with the turn. */
+  readonly callRequests?: readonly string[];
+  /** The client's session, with the totals that the client has reported for it. */
+  readonly session?: { readonly id: string; readonly usd: number; readonly tokens: number };
 }
 
 /** The state of an agent's program, so that another process can continue after its machine was lost. */
@@ -64,6 +108,15 @@ export type PendingQuestion =
     }
   /** The agent's confidence is below the threshold. */
   | { readonly about: 'confidence'; readonly title: string; readonly value: number }
+  | {
+      readonly about: 'budget';
+      readonly budget: BudgetName;
+      readonly used: number;
+      readonly limit: number;
+      readonly newLimit: number;
+    }
+  /** The client's provider refuses its login. */
+  | { readonly about: 'login'; readonly error: string; readonly command: string }
   /** The agent repeated one error. `outputs` are its results until then. */
   | { readonly about: 'clarified plan'; readonly reason: string; readonly outputs: readonly string[] };
 

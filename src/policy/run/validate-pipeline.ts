@@ -3,6 +3,7 @@ import type { Fault } from '../../contract/issues.ts';
 import { createFault } from '../../contract/issues.ts';
 import type { Json } from '../../contract/json.ts';
 import { MAX_STAGES } from '../../contract/run/bounds.ts';
+import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import type { AgentSpec, AgentStage, GateStage, InputSpec, Pipeline, Votes } from '../../contract/run/pipeline.ts';
 import { validateExpression } from './condition.ts';
 import type { RunName } from './inputs.ts';
@@ -167,6 +168,7 @@ function validateAgentStage(stage: AgentStage, path: Path, names: TemplateContex
   const afterwards = { ...names, artifacts: { ...(names['artifacts'] as TemplateContext), ...own } };
   const overseer = [...path, 'agent', 'budget', 'overseerAgent'];
   return [
+    ...validateAdapter(stage, path),
     ...findReservedEnvironmentNames(agent, [...path, 'agent']),
     ...(overseerAgent === undefined ? [] : findReservedEnvironmentNames(overseerAgent, overseer)),
     ...(overseerAgent?.id === agent.id
@@ -193,6 +195,17 @@ function validateAgentStage(stage: AgentStage, path: Path, names: TemplateContex
       const message = `ttlSeconds (${ttlSeconds}) is shorter than the approval's timeoutSeconds (${approval.timeoutSeconds}); raise ttlSeconds, or the action may expire before its approval`;
       return [createFault([...path, 'actions', index, 'ttlSeconds'], message)];
     }),
+  ];
+}
+
+function validateAdapter({ agent, repository }: AgentStage, path: Path): Fault[] {
+  if (agent.adapter !== 'command') return [];
+  const onlyCoding = `only coding agents have this field; remove it, or set the adapter to one of ${CodingAdapter.options.join(', ')}`;
+  const limits = (['maxUsd', 'maxTokens', 'maxCalls'] as const).filter((name) => agent.budget[name] !== undefined);
+  return [
+    ...(agent.command.length === 0 ? [createFault([...path, 'agent', 'command'], 'is missing')] : []),
+    ...(repository === undefined ? [] : [createFault([...path, 'repository'], onlyCoding)]),
+    ...limits.map((name) => createFault([...path, 'agent', 'budget', name], onlyCoding)),
   ];
 }
 

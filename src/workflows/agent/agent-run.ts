@@ -1,5 +1,12 @@
 import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { CancellationScope, executeChild, isCancellation, patched, setCurrentDetails } from '@temporalio/workflow';
+import {
+  CancellationScope,
+  executeChild,
+  isCancellation,
+  patched,
+  setCurrentDetails,
+  sleep,
+} from '@temporalio/workflow';
 import type { AgentOutcome } from '../../contract/agent/agent.ts';
 import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
 import { approvalWorkflowId } from '../../contract/ids.ts';
@@ -21,6 +28,8 @@ import { truncateSummary } from '../search-attributes.ts';
  * Runs one agent through its phases:
  *
  *     BOOTSTRAP, PREFLIGHT, PLAN, EXECUTE, VERIFY, PACKAGE, REPORT, EXIT
+ *                                    ^       |
+ *                                    +-------+  a failed check or requested changes, up to maxRounds
  *
  * PLAN is skipped for stages without a plan. People may have to approve the plan, clarify it after repeated errors, or
  * decide about a finding; the agent's program then runs again. In any phase, an error can end the agent as FAILED, and
@@ -51,8 +60,12 @@ async function runUntilExitOrFailure(): Promise<AgentOutcome | undefined> {
       case 'ask':
         next = await runAgentTurnWithRecovery(next.turn, secret, await askPeopleAndReturnError(next));
         break;
+      case 'wait':
+        await sleep(Math.max(next.untilMs - Date.now(), 1), { summary: 'usage limit of the model' });
+        next = await runAgentTurnWithRecovery(next.turn, secret);
+        break;
       case 'finish':
-        next = await verifyAndReportAgentWork();
+        next = await verifyAndReportAgentWork(secret);
         break;
       case 'give up':
         return undefined;
@@ -69,6 +82,8 @@ function describeStep(next: NextAgentStep): string {
       return next.turn.phase;
     case 'ask':
       return `${next.turn.phase}, waiting for a decision`;
+    case 'wait':
+      return `${next.turn.phase}, waiting for the end of a usage limit`;
     case 'finish':
       return 'VERIFY';
     case 'give up':

@@ -29,6 +29,9 @@ async function check(script: string, timeoutSeconds = 60, signal?: AbortSignal):
     lockSeconds: 300,
     workspaces: '',
     hostEnv: process.env,
+    dataFolder: '',
+    loadRules: undefined as never,
+    ask: undefined as never,
   };
   const [result] = await runChecksAndMarkVerifiedFiles(
     input,

@@ -4,8 +4,15 @@ import { json } from 'node:stream/consumers';
 import { PROTOCOLS } from './protocols.ts';
 import type { Conversation, Reply } from './protocols.ts';
 
-/** Returns the model's next reply, after this number of replies. */
-export type NextReply = (replies: number) => Reply | Promise<Reply>;
+/** An error of the provider. */
+export interface Refusal {
+  readonly status: number;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body: object;
+}
+
+/** Returns the model's next reply, after this number of replies. `request` is the client's whole request as JSON. */
+export type NextReply = (replies: number, request: string) => Reply | Refusal | Promise<Reply | Refusal>;
 
 export interface Model {
   readonly url: string;
@@ -30,7 +37,13 @@ export async function startModel(next: NextReply): Promise<Model> {
       const body = (await json(request)) as Readonly<Record<string, unknown>>;
       const conversation = protocol.read(body);
       if (conversation.hasTools) latest = conversation;
-      const events = protocol.write(conversation.hasTools ? await next(conversation.replies) : { text: 'fine' });
+      const reply = conversation.hasTools ? await next(conversation.replies, JSON.stringify(body)) : { text: 'fine' };
+      if ('status' in reply) {
+        const headers = { 'Content-Type': 'application/json', ...reply.headers };
+        response.writeHead(reply.status, headers).end(JSON.stringify(reply.body));
+        return;
+      }
+      const events = protocol.write(reply);
       if (body['stream'] === false || path.endsWith(':generateContent')) {
         response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(events[0]));
         return;

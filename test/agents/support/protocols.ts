@@ -22,6 +22,10 @@ type Body = Readonly<Record<string, unknown>>;
 type Event = object | string;
 type Item = Readonly<Record<string, unknown>>;
 
+/** The tokens of each request and of each reply. */
+const [IN, OUT] = [10_000, 1_000];
+export const TOKENS_PER_REPLY = IN + OUT;
+
 const items = (value: unknown): readonly Item[] => (Array.isArray(value) ? (value as Item[]) : []);
 const plain = (value: unknown): string => (typeof value === 'string' ? value : JSON.stringify(value));
 const isBy = (role: string) => (item: Item) => item['role'] === role;
@@ -43,7 +47,7 @@ const responses: Protocol = {
       'text' in reply
         ? { type: 'message', role: 'assistant', id: 'text', content: [{ type: 'output_text', text: reply.text }] }
         : { type: 'function_call', call_id: reply.id, name: reply.tool, arguments: JSON.stringify(reply.input) };
-    const usage = { input_tokens: 1, output_tokens: 1, total_tokens: 2 };
+    const usage = { input_tokens: IN, output_tokens: OUT, total_tokens: IN + OUT };
     return [
       { type: 'response.created', response },
       { type: 'response.output_item.done', item },
@@ -71,6 +75,7 @@ const completions: Protocol = {
       created: 1,
       model: 'scripted',
       choices: [{ index: 0, delta, finish_reason: reason }],
+      ...(reason !== null && { usage: { prompt_tokens: IN, completion_tokens: OUT, total_tokens: IN + OUT } }),
     });
     if ('text' in reply) return [chunk({ role: 'assistant', content: reply.text }, null), chunk({}, 'stop'), '[DONE]'];
     const called = { name: reply.tool, arguments: JSON.stringify(reply.input) };
@@ -98,7 +103,7 @@ const messages: Protocol = {
     const delta = isText
       ? { type: 'text_delta', text: reply.text }
       : { type: 'input_json_delta', partial_json: JSON.stringify(reply.input) };
-    const usage = { input_tokens: 1, output_tokens: 1 };
+    const usage = { input_tokens: IN, output_tokens: OUT };
     const message = { id: `message-${Date.now()}`, type: 'message', role: 'assistant', model: 'scripted', content: [] };
     return [
       { type: 'message_start', message: { ...message, stop_reason: null, stop_sequence: null, usage } },
@@ -127,7 +132,7 @@ const contents: Protocol = {
   write(reply) {
     const part = 'text' in reply ? reply : { functionCall: { id: reply.id, name: reply.tool, args: reply.input } };
     const candidate = { index: 0, content: { role: 'model', parts: [part] }, finishReason: 'STOP' };
-    const usageMetadata = { promptTokenCount: 1, candidatesTokenCount: 1, totalTokenCount: 2 };
+    const usageMetadata = { promptTokenCount: IN, candidatesTokenCount: OUT, totalTokenCount: IN + OUT };
     return [{ candidates: [candidate], usageMetadata }];
   },
 };

@@ -1,10 +1,12 @@
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setAwakeTimeout } from '../../awake.ts';
 import type { AgentUser } from '../agent-user.ts';
+import { listDescendants, PROGRAM_MARK, signalEach, startWatchdog } from './descendants.ts';
 import { endWindowsProcessTree } from './windows-process.ts';
 
 export interface ProcessExit {
@@ -34,6 +36,11 @@ export interface StartOptions {
   /** Default: the user of this process. */
   readonly user?: AgentUser | undefined;
   readonly killGraceMs: number;
+  /**
+   * Whether processes that leave the group are halted and ended with it, also if this process dies. Coding agents and
+   * the sandbox start each command in a session of its own.
+   */
+  readonly ownsDescendants?: boolean;
 }
 
 /** Starts a program in a new process group. When the program exits, the rest of the group is ended. */
@@ -48,7 +55,9 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   const folder = await validateFolder(options.cwd);
   if (folder !== undefined) return folder;
 
-  const child = spawn(program, args, { ...options.user, cwd: options.cwd, env: options.env, detached: true });
+  const mark = options.ownsDescendants === true ? randomUUID() : undefined;
+  const env = mark === undefined ? options.env : { ...options.env, [PROGRAM_MARK]: mark };
+  const child = spawn(program, args, { ...options.user, cwd: options.cwd, env, detached: true });
   const exited = new Promise<ProcessExit>((resolve) => {
     child.once('exit', (code, signal) => resolve({ code, signal }));
   });
@@ -61,11 +70,26 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   }
   const groupId = child.pid as number;
 
+  const dismissWatchdog = mark === undefined ? undefined : startWatchdog(groupId, mark);
+  const listOthers = (): number[] => (mark === undefined ? [] : listDescendants(mark));
+
   let ended: Promise<void> | undefined;
+  async function endAll(): Promise<void> {
+    if (process.platform === 'win32') return endWindowsProcessTree(groupId);
+    // Listed first, because a process without the mark is only found while its parent lives.
+    const others = listOthers();
+    await endProcessGroup(groupId, options.killGraceMs);
+    signalEach(others, 'SIGKILL');
+    const deadline = performance.now() + KILLED_MS;
+    for (let left = listOthers(); left.length > 0 && performance.now() < deadline; left = listOthers()) {
+      signalEach(left, 'SIGKILL');
+      await sleep(POLL_MS);
+    }
+    dismissWatchdog?.();
+  }
   async function endProgramProcesses(): Promise<void> {
     // Only once, because the group's id may be reused afterwards.
-    ended ??=
-      process.platform === 'win32' ? endWindowsProcessTree(groupId) : endProcessGroup(groupId, options.killGraceMs);
+    ended ??= endAll();
     await Promise.all([ended, exited]);
   }
   void exited.then(endProgramProcesses);
@@ -73,7 +97,10 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   // Without a listener, an agent that closes its input early would crash this process.
   child.stdin.on('error', () => undefined);
   const pauseOrContinueProcesses = (isHalted: boolean): void => {
-    if (ended === undefined) signalProcessGroup(groupId, isHalted ? 'SIGSTOP' : 'SIGCONT');
+    if (ended !== undefined) return;
+    const signal = isHalted ? 'SIGSTOP' : 'SIGCONT';
+    signalProcessGroup(groupId, signal);
+    signalEach(listOthers(), signal);
   };
   return {
     stdin: child.stdin,

@@ -10,6 +10,8 @@ type TurnFailure =
   | 'ended_without_done'
   | 'flooded'
   | 'timed_out'
+  | 'client_failed'
+  | 'unjudged_call'
   | 'handler_failed';
 
 /** Size of the log that is kept, in bytes. */

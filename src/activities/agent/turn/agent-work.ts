@@ -1,5 +1,6 @@
 import { Context } from '@temporalio/activity';
 import { createFailure } from '../../../failures.ts';
+import { MAX_INTERRUPTIONS } from '../../../policy/agent/program.ts';
 import { redactSecretsIn } from '../../../policy/secrets.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import { runWithHeartbeats } from '../../heartbeats.ts';
@@ -23,8 +24,6 @@ export interface AgentWork {
 
 // Cancellations arrive with heartbeats, and a revocation must stop a program quickly.
 const HEARTBEAT_MS = 1_000;
-// Limits restarts of programs that crash their machine.
-const MAX_INTERRUPTIONS = 3;
 
 /** Does an activity's work with heartbeats. Temporal retries without limit; interrupted attempts are counted here. */
 export async function runAgentActivityWithHeartbeats<T>(work: (work: AgentWork) => Promise<T>): Promise<T> {

@@ -8,14 +8,17 @@ import type { ViolationType } from '../../../policy/agent/violation.ts';
 import { createCommandContext, renderCommand } from '../../../policy/run/template.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import { createAwakeClock } from '../../awake.ts';
+import { provideMandate } from '../../own-package.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCommandAgent } from '../command/command.ts';
 import { findProcessRunningAsRoot } from '../command/root-process.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
+import type { TurnProcessOptions } from '../command/turn-process.ts';
 import type { TurnHandlers } from '../command/turn-reader.ts';
 import { selectAgentEnvironment } from '../agent-user.ts';
+import { confineTo, withSandbox } from '../sandbox.ts';
 
-interface AgentProgram extends TurnHandlers {
+export interface AgentProgram extends TurnHandlers {
   /** Workflow id of the stage's agent. */
   readonly id: string;
   readonly spec: AgentRunInput;
@@ -27,18 +30,56 @@ interface AgentProgram extends TurnHandlers {
   /** Returns whether the turn should end early, because an operator gave new instructions. */
   readonly shouldRestartForInstructions?: () => Promise<boolean>;
   /** Called when the agent violates a rule, and again at the next check if the call fails. */
-  readonly onViolation: (type: ViolationType, message: string, evidence: JsonObject) => Promise<void>;
+  readonly onViolation: (type: ViolationType, message: string, evidence: JsonObject) => Promise<unknown>;
 }
 
 // A revocation or global stop must reach the program within two seconds.
 const EVERY_MS = 500;
 
+/** Runs a program that speaks Mandate's protocol for one turn. */
+export function runAgentProgram(program: AgentProgram, deps: AgentDeps): Promise<AgentTurnOutcome> {
+  const { spec, agent, packet } = program;
+  const command = renderCommand(agent.command, createCommandContext(spec, spec.artifacts));
+  const cwd = spec.baseDirectory ?? process.cwd();
+  const launch = {
+    command,
+    cwd,
+    env: provideMandate(selectAgentEnvironment(deps.hostEnv, agent.environment), command, cwd),
+  };
+  const confinement = confineTo(packet.workspace, spec.artifacts, deps);
+  return withSandbox(spec.stage.agent, launch, confinement, (boxed) =>
+    superviseProgram(program, deps, ({ onHeard, ...supervision }) =>
+      runCommandAgent({
+        ...program,
+        ...boxed,
+        ...supervision,
+        async onEvent(event) {
+          onHeard();
+          // The next event is read only after this one is handled. That time does not count as silence.
+          return program.onEvent(event).finally(onHeard);
+        },
+      }),
+    ),
+  );
+}
+
+export interface Supervision extends Required<
+  Pick<TurnProcessOptions, 'signal' | 'turnMs' | 'onStarted' | 'onWaiting' | 'user'>
+> {
+  /** Reports a sign of life. */
+  readonly onHeard: () => void;
+}
+
 /**
- * Runs an agent's program for one turn. Ends it when the agent is revoked. Pauses it during a global stop, during a
+ * Watches the program that `run` starts. Ends it when the agent is revoked. Pauses it during a global stop, during a
  * pause of the agent or its run, and while its run has an open finding. This is faster than waiting for the workflow.
  * The program's location is stored for operators.
  */
-export async function runAgentProgram(program: AgentProgram, deps: AgentDeps): Promise<AgentTurnOutcome> {
+export async function superviseProgram(
+  program: AgentProgram,
+  deps: AgentDeps,
+  run: (supervision: Supervision) => Promise<AgentTurnOutcome>,
+): Promise<AgentTurnOutcome> {
   const { id, spec, agent, onViolation } = program;
   const { pauses, globalStops } = deps.store;
   const [ended, over] = [new AbortController(), new AbortController()];
@@ -53,7 +94,8 @@ export async function runAgentProgram(program: AgentProgram, deps: AgentDeps): P
     const { heartbeatSeconds = Infinity } = agent;
     if (!isIdle && awakeMs() - heardMs > heartbeatSeconds * 1_000) {
       const message = `Agent ${agent.id} sent no event for more than ${heartbeatSeconds} seconds. Send heartbeat events, or raise heartbeatSeconds.`;
-      return onViolation('HEARTBEAT_TIMEOUT', message, { heartbeatSeconds });
+      await onViolation('HEARTBEAT_TIMEOUT', message, { heartbeatSeconds });
+      return;
     }
     // If agents' programs have a separate user, none of their processes may run as root.
     const root = deps.user && (await findProcessRunningAsRoot(groupId));
@@ -83,11 +125,7 @@ export async function runAgentProgram(program: AgentProgram, deps: AgentDeps): P
     await ignoreUnavailableStore(() => globalStops.recordProgramState(id, undefined));
   };
 
-  const turn = runCommandAgent({
-    ...program,
-    command: renderCommand(agent.command, createCommandContext(spec, spec.artifacts)),
-    cwd: spec.baseDirectory ?? process.cwd(),
-    env: selectAgentEnvironment(deps.hostEnv, agent.environment),
+  const turn = run({
     user: deps.user,
     signal: AbortSignal.any([program.signal, ended.signal]),
     turnMs: agent.timeoutSeconds * 1_000,
@@ -101,11 +139,7 @@ export async function runAgentProgram(program: AgentProgram, deps: AgentDeps): P
       resetSilenceTimer();
       program.onWaiting?.(isWaiting);
     },
-    async onEvent(event) {
-      resetSilenceTimer();
-      // The next event is read only after this one is handled. That time does not count as silence.
-      return program.onEvent(event).finally(resetSilenceTimer);
-    },
+    onHeard: resetSilenceTimer,
   });
   const outcome = await turn.finally(() => over.abort());
   await watching;

@@ -10,6 +10,7 @@ import { markOutcomeReceived } from '../../../policy/agent/program.ts';
 import type { ProposalAnswer } from '../../../policy/agent/proposal.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { applyRequestedChanges, hasRounds, listRequestedChanges } from '../../../policy/agent/rounds.ts';
 import { newId } from '../../new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import type { TurnEvent } from '../command/turn-reader.ts';
@@ -31,7 +32,8 @@ interface TurnEventsOptions {
   readonly retryIfUnavailable: RetryIfUnavailable;
   /** Fires when the program has ended and reads no more answers. */
   readonly gone: AbortSignal;
-  readonly redirections: Redirections;
+  /** Missing if no program runs that could receive new instructions. */
+  readonly redirections?: Redirections;
   /** The id of the agent's new instructions, if an operator gave any. */
   readonly planId?: string;
 }
@@ -94,7 +96,7 @@ export class TurnEvents {
   }
 
   /** Changes the agent's record, and ends the turn if the change stops the agent. */
-  async updateAgentAndEnforceStop(change: (changing: AgentLifecycle) => void): Promise<void> {
+  async updateAgentAndEnforceStop(change: (changing: AgentLifecycle) => void): Promise<AgentRecord> {
     const { id, deps, retryIfUnavailable } = this.options;
     const after = await retryIfUnavailable(() =>
       deps.store.agents.update(id, (changing) => {
@@ -102,6 +104,7 @@ export class TurnEvents {
       }),
     );
     if (!isAgentWorking(after)) this.stopTurn();
+    return after;
   }
 
   /** Records that the agent received an answer: the outcome of its proposal, and new instructions. */
@@ -130,10 +133,20 @@ export class TurnEvents {
     await retryIfUnavailable(() => deps.store.ledger.append([fact]));
   }
 
+  /** Ends the turn and starts a new round if all who rejected a draft have requested changes. */
+  private async returnWork(draftId: string): Promise<void> {
+    const { id, agent, deps } = this.options;
+    const approval = (await deps.store.requests.get(draftId))?.state.question?.approval;
+    const changes = approval && listRequestedChanges(approval);
+    if (changes === undefined) return;
+    const after = await deps.store.agents.update(id, (changing) => applyRequestedChanges(changing, draftId, changes));
+    if (after.round !== agent.round) this.stopTurn();
+  }
+
   /** Adds new instructions to an answer. Agents that cannot restart receive them this way. */
   private async addNewPlans(decision: DecisionLine | undefined): Promise<DecisionLine | undefined> {
     if (decision === undefined) return undefined;
-    const clarifiedPlans = await this.options.redirections.takeNewPlans();
+    const clarifiedPlans = (await this.options.redirections?.takeNewPlans()) ?? [];
     return clarifiedPlans.length === 0 ? decision : { ...decision, clarifiedPlans };
   }
 
@@ -152,16 +165,21 @@ export class TurnEvents {
         deriveDraftId(id, proposalId, secret ?? newId()),
         deps,
       );
-    const first = await submitProposalWithId(proposal.id);
-    const isNameTaken = first.outcome === 'refused' && first.isNameTaken === true;
-    // Programs number their proposals from 1 in each turn, and propose different actions after new instructions.
-    const answer = isNameTaken && planId !== undefined ? await submitProposalWithId(`${proposal.id}@${planId}`) : first;
+    // Programs number their proposals from 1 in each turn, and propose different actions after new instructions and in
+    // each round. Earlier rounds come first, so that an action that is proposed again keeps its outcome.
+    const rounds = Array.from({ length: (agent.round ?? 1) - 1 }, (_, index) => `round-${index + 2}`);
+    let answer = await submitProposalWithId(proposal.id);
+    for (const suffix of [...rounds, ...(planId === undefined ? [] : [planId])]) {
+      if (answer.outcome !== 'refused' || answer.isNameTaken !== true) break;
+      answer = await submitProposalWithId(`${proposal.id}@${suffix}`);
+    }
     if (answer.outcome === 'accepted') {
       this.drafts.set(proposal.id, answer.draftId);
       const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
       if (decision?.outcome === 'expired' && (await wouldTimeoutCancelRun([answer.draftId], store))) {
         await this.updateAgentAndEnforceStop((changing) => changing.markAsFailing(NOBODY_DECIDED));
       }
+      if (decision?.outcome === 'rejected' && hasRounds(agent)) await this.returnWork(answer.draftId);
       return decision;
     }
     const { reason, revoked = false, endsTurn = false, correction } = answer;

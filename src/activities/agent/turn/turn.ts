@@ -5,7 +5,8 @@ import type { AgentPacket, DecisionLine } from '../../../contract/agent/protocol
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import type { Tier } from '../../../contract/run/pipeline.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
-import { markProgramEnded, NOT_STARTED, markProgramStarted } from '../../../policy/agent/program.ts';
+import { markKilled, markProgramEnded, NOT_STARTED, markProgramStarted } from '../../../policy/agent/program.ts';
+import { askAboutBudget, findSpentBudget } from '../../../policy/agent/budget.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { pickLowerTier } from '../../../policy/agent/tier.ts';
@@ -16,6 +17,7 @@ import type { AgentDeps } from '../agent-deps.ts';
 import { createWorkspaceIfMissing } from '../agent-user.ts';
 import { digestProtectedPaths } from '../baseline.ts';
 import { injectDueFault } from '../chaos.ts';
+import { runCodingTurn } from '../coding/turn.ts';
 import { describeTurnFailure, wasKilledFromOutside } from '../command/turn-outcome.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
 import type { Refusal, TurnEvent } from '../command/turn-reader.ts';
@@ -35,7 +37,7 @@ import type { RetryIfUnavailable } from './turn-events.ts';
 export interface TurnInput extends PriorQuestion {
   readonly phase: Turn['phase'];
   /** Used to derive the ids of the agent's drafts. Missing in workflows that started before this field existed. */
-  readonly secret?: string;
+  readonly secret?: string | undefined;
 }
 
 /** Runs one turn of an agent: starts its program, stores its outputs and judges its proposals. */
@@ -52,6 +54,7 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
   const agent = isAgentWorking(begun) ? await injectDueFault(id, begun, begun.phase, store, work.signal) : begun;
   // The agent has ended, or an earlier attempt completed the turn and only its result was lost.
   if (!isAgentWorking(agent) || agent.phase !== phase || agent.hasWorked) return agent;
+  if (findSpentBudget(agent) !== undefined) return retryIfUnavailable(() => store.agents.update(id, askAboutBudget));
   const redirections = new Redirections(agent, store, head?.position);
   const { outcome, plan, error } = await runTurnProgram(
     id,
@@ -74,8 +77,11 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
       const { waitsFor } = changing.agent.program ?? NOT_STARTED;
       changing.agent = markProgramEnded(changing.agent);
       changing.applyBaselineViolations(baseline);
-      if (isRedirected) return;
+      // A reviewer has returned the work during this turn.
+      if (isRedirected || changing.agent.round !== agent.round) return;
+      const repeated = wasKilledFromOutside(outcome) ? markKilled(changing.agent) : undefined;
       if (outcome.status === 'done') changing.applyPlanFinishWorkOrFail(phase, plan);
+      else if (repeated !== undefined) changing.agent = repeated;
       else if (error !== undefined && wasKilledFromOutside(outcome) && waitsFor.length > 0)
         changing.endTurnAfterProgramDeath(waitsFor, error);
       else if (error !== undefined) changing.markAsFailing(error);
@@ -126,9 +132,15 @@ async function runTurnProgram(
         changing.agent = markProgramStarted(changing.agent);
       }),
     );
-    return runAgentProgram({ ...program, onLog }, deps).finally(() => gone.abort());
+    const turn =
+      agentSpec.adapter === 'command'
+        ? runAgentProgram({ ...program, onLog }, deps)
+        : runCodingTurn({ ...program, onLog }, agent, events, deps);
+    return turn.finally(() => gone.abort());
   });
   if (work.signal.aborted) throw createInterruptionError(work.signal, agentSpec);
+  if (outcome.status === 'done' && outcome.summary)
+    await events.recordFact('agent.event', { event: 'message', message: outcome.summary });
   if (outcome.status !== 'failed') return { outcome, plan: events.plan };
   const error = redactSecrets(describeTurnFailure(outcome, agent.phase, events.lastError));
   await events.recordFact('agent.event', { event: 'failed', failure: outcome.failure, message: error });
@@ -148,7 +160,7 @@ function createInterruptionError(
 
 /** Creates the packet for a turn. New instructions replace the stage's objective. */
 function createAgentPacket(
-  { spec, phase, deferred }: AgentRecord,
+  { spec, phase, deferred, kills = 0, round, feedback }: AgentRecord,
   clarified: readonly ClarifiedPlan[],
   own: ClarifiedPlan | undefined,
   workspace: string,
@@ -168,9 +180,13 @@ function createAgentPacket(
     workspace,
     tier: pickLowerTier(trusted, agent.tier),
     actions: actions.map(({ kind, approval }) => ({ kind, needsApproval: approval !== 'none' })),
-    turn: { attempt: Context.current().info.attempt, ...omitUndefined({ deferred: deferred?.at(-1)?.reason }) },
+    turn: {
+      attempt: Context.current().info.attempt + kills,
+      ...omitUndefined({ deferred: deferred?.at(-1)?.reason, round }),
+    },
     inputs,
     artifacts,
+    ...omitUndefined({ feedback }),
     ...(clarified.length > 0 && { clarifiedPlans: [...clarified] }),
   };
 }

@@ -45,6 +45,9 @@ describeOnSqlite('a turn of an agent', (fresh) => {
       lockSeconds: 300,
       workspaces: folder,
       hostEnv: process.env,
+      dataFolder: '',
+      loadRules: undefined as never,
+      ask: undefined as never,
     };
     const work = { signal: new AbortController().signal, hasWaited: false, setWaiting: () => undefined };
 

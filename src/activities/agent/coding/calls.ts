@@ -1,0 +1,148 @@
+import path from 'node:path';
+import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { decideCall, explainDenial } from '../../../judge/hook/decide.ts';
+import type { Decision } from '../../../judge/hook/decide.ts';
+import { readHookCall } from '../../../judge/hook/message.ts';
+import type { HookCall } from '../../../judge/hook/message.ts';
+import { createLocalContext, toPosixPath } from '../../../judge/local-context.ts';
+import { judgeCall } from '../../../judge/rule-set.ts';
+import type { RuleSet } from '../../../judge/rule-set.ts';
+import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
+import { addUsage, askAboutBudget } from '../../../policy/agent/budget.ts';
+import { overseerOrRequester } from '../../../policy/agent/next.ts';
+import { isAgentWorking } from '../../../policy/agent/record.ts';
+import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
+import type { AgentDeps } from '../agent-deps.ts';
+import { askAboutCall } from '../calls/ask-people.ts';
+import { createCallTitle } from '../calls/describe-call.ts';
+import type { TurnEvents } from '../turn/turn-events.ts';
+import { HOOK_SECONDS } from './client.ts';
+import { CLIENTS } from './clients.ts';
+import { foldersOf } from './clone.ts';
+
+interface CallOptions {
+  readonly adapter: CodingAdapter;
+  readonly agent: AgentRecord;
+  readonly coding: CodingState;
+  readonly events: Pick<TurnEvents, 'updateAgentAndEnforceStop'>;
+  readonly deps: AgentDeps;
+}
+
+const ONLY_MANDATE =
+  'Mandate pushes the commit and opens the pull request after the review; leave your work in this folder';
+const DELIVERY: RuleSet = {
+  isShadow: false,
+  waitSeconds: 0,
+  lines: ['git push', 'gh pr create'].map((text) => ({ verdict: 'deny', kind: 'run', text })),
+};
+const READ_ONLY = 'nothing may change before the plan is accepted; finish with your plan as the last message';
+// Denials by these rules are violations too: the second one revokes the agent.
+const FORBIDDEN = ['change-guardrails', 'leak-secrets'];
+const STOPPED = 'Mandate has stopped this turn, so the call did not run. You will be told when to continue.';
+
+/** Judges and records the calls of one turn. */
+export class Calls {
+  /** How many calls were let through. */
+  allowed = 0;
+  /** Called when calls start or stop to wait for people. */
+  onWaiting: (isWaiting: boolean) => void = () => undefined;
+  private waiting = 0;
+  private readonly options: CallOptions;
+  private readonly rules: RuleSet;
+
+  constructor(options: CallOptions) {
+    this.options = options;
+    // Trying rules out is for people who watch their agent.
+    this.rules = { ...(JSON.parse(options.coding.rules) as RuleSet), isShadow: false };
+  }
+
+  /** Returns why a call is refused, or undefined if it may run. */
+  async answer(message: string, gone: AbortSignal): Promise<string | undefined> {
+    const call = readHookCall(this.options.adapter, message);
+    const { decision, refusal } = this.decide(call);
+    const after = await this.options.events.updateAgentAndEnforceStop((changing) => {
+      if (isAgentWorking(changing.agent) && !askAboutBudget(changing)) recordCall(changing, call, decision);
+    });
+    if (refusal !== undefined) return refusal;
+    if (!isAgentWorking(after)) return STOPPED;
+    const rejection = decision.verdict === 'ask' ? await this.askPeople(call, decision, gone) : undefined;
+    if (rejection === undefined) this.allowed += 1;
+    return rejection;
+  }
+
+  private decide(call: HookCall): { readonly decision: Decision; readonly refusal?: string } {
+    const { adapter, agent, coding } = this.options;
+    const deny = (rule: string, because: string): ReturnType<Calls['decide']> => ({
+      decision: { verdict: 'deny', rule, because },
+      refusal: `Denied: ${because}.`,
+    });
+    // The clone holds only the agent's own work, and git must not run what the agent has configured there.
+    const context = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree) };
+    const decision = decideCall(call, context, this.rules);
+    const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
+    if (!isForbidden && judgeCall(call, context, DELIVERY).verdict === 'deny') return deny('deliver', ONLY_MANDATE);
+    if (decision.verdict === 'deny') return { decision, refusal: explainDenial(decision, call) };
+    const isReading = decision.verdict === 'allow' && CLIENTS[adapter].planTools.test(call.tool);
+    return agent.phase === 'PLAN' && !isReading ? deny('plan', READ_ONLY) : { decision };
+  }
+
+  private async askPeople(call: HookCall, decision: Decision, gone: AbortSignal): Promise<string | undefined> {
+    const { agent, events, deps } = this.options;
+    const { runId: run, stage, requester } = agent.spec;
+    const named = this.rules.approvers?.map((id) => ({ id }));
+    const {
+      title: _title,
+      approvers,
+      ...settings
+    } = named === undefined
+      ? overseerOrRequester(agent.spec)
+      : { approvers: named, rule: { requesterMayDecide: true } };
+    const repository = path.basename(foldersOf(agent.spec, deps).checkout);
+    const terms = {
+      approvers,
+      waitSeconds: HOOK_SECONDS - 60,
+      request: {
+        ...settings,
+        onTimeout: 'reject' as const,
+        requester,
+        run,
+        stage: stage.name,
+        actingAgent: stage.agent.id,
+        context: { repository },
+      },
+      onWaiting: async (requestId: string) =>
+        void (await events.updateAgentAndEnforceStop((changing) => addRequest(changing, requestId))),
+    };
+    if ((this.waiting += 1) === 1) this.onWaiting(true);
+    try {
+      const answer = await askAboutCall(call, decision, terms, deps, gone);
+      if (answer.verdict !== 'allow') return answer.reason;
+      // The agent may have been revoked while the call waited.
+      return isAgentWorking(await events.updateAgentAndEnforceStop(() => undefined)) ? undefined : STOPPED;
+    } finally {
+      if ((this.waiting -= 1) === 0) this.onWaiting(false);
+    }
+  }
+}
+
+function recordCall(changing: AgentLifecycle, call: HookCall, { verdict, rule, because }: Decision): void {
+  const { phase } = changing.agent;
+  const title = createCallTitle(call);
+  addUsage(changing, { calls: 1 });
+  const why = verdict === 'allow' ? {} : { rule, because };
+  changing.addFact('agent.event', { phase, event: 'call', tool: call.tool, title, verdict, ...why });
+  // An agent cannot know which of its client's tools count as reading.
+  if (verdict !== 'deny' || rule === 'plan') return;
+  if (FORBIDDEN.includes(rule)) {
+    const message = `Agent ${changing.agent.spec.stage.agent.id} tried a call that rule ${rule} denies: ${title}`;
+    changing.applyViolation('FORBIDDEN_ACTION', message, { rule, call: title });
+  }
+  changing.applyReportedError('CallDenied', `${title} (rule ${rule})`, []);
+}
+
+function addRequest(changing: AgentLifecycle, requestId: string): void {
+  const { coding } = changing.agent;
+  if (coding === undefined) return;
+  const callRequests = [...new Set([...(coding.callRequests ?? []), requestId])];
+  changing.agent = { ...changing.agent, coding: { ...coding, callRequests } };
+}

@@ -1,0 +1,133 @@
+import { mkdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import { z } from 'zod';
+import { quoteForShell } from '../../../../policy/plain-text.ts';
+import { HOOK_SECONDS } from '../client.ts';
+import type { Client, ClientEvent, ClientTurn, Env, Problem } from '../client.ts';
+import { listCodexHooks } from './codex-hooks.ts';
+import { mirrorFolder, userFolder } from './user-files.ts';
+
+const Line = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('thread.started'), thread_id: z.string() }),
+  z.object({
+    type: z.literal('item.completed'),
+    item: z.object({
+      type: z.string(),
+      text: z.string().optional(),
+      status: z.string().optional(),
+      exit_code: z.number().nullish(),
+    }),
+  }),
+  z.object({
+    type: z.literal('turn.completed'),
+    usage: z.object({ input_tokens: z.number(), cached_input_tokens: z.number().catch(0), output_tokens: z.number() }),
+  }),
+  z.object({ type: z.literal('turn.failed'), error: z.object({ message: z.string() }) }),
+]);
+
+const CALLS = ['command_execution', 'file_change', 'mcp_tool_call'];
+
+const folderOf = (env: Env): string => userFolder(env, 'CODEX_HOME', '.codex');
+
+export const codex: Client = {
+  name: 'Codex',
+  program: 'codex',
+  package: '@openai/codex',
+  loginCommand: 'codex login',
+  reportsUsd: false,
+  variables: ['OPENAI_*', 'CODEX_HOME', 'CODEX_API_KEY'],
+  hosts: ['api.openai.com', 'auth.openai.com', 'chatgpt.com'],
+  // Codex reads files with its shell, which a sandbox keeps read-only.
+  planTools: /^(?:Bash|view_image|update_plan)$/,
+  listSettings: (env) => [path.join(folderOf(env), 'config.toml')],
+
+  async hasLogin(env, succeeds) {
+    const settings = await readFile(path.join(folderOf(env), 'config.toml'), 'utf8').catch(() => '');
+    const hasOwnProvider =
+      /^\s*model_provider\s*=/m.test(settings) && !/requires_openai_auth\s*=\s*true/.test(settings);
+    return Boolean(env['CODEX_API_KEY']) || hasOwnProvider || succeeds(['login', 'status']);
+  },
+
+  async start(turn) {
+    const { env, home, session, isPlan, isSandboxed } = turn;
+    const mirror = path.join(home, 'codex');
+    await mirrorFolder(folderOf(env), mirror, {
+      link: /^(?:auth\.json|AGENTS.*\.md|rules|\.env)$/,
+      copy: /config\.toml$/,
+    });
+    // Its own sandbox does not start inside another.
+    const mode = isSandboxed ? 'danger-full-access' : isPlan ? 'read-only' : 'workspace-write';
+    const settings = [
+      ...(await trustHook(turn)),
+      'approval_policy="never"',
+      'web_search="disabled"',
+      `sandbox_mode="${mode}"`,
+    ];
+    return {
+      args: ['exec', ...(session === undefined ? [] : ['resume', session]), '--json', ...asOptions(settings), '-'],
+      env: { CODEX_HOME: mirror },
+      write: [mirror, path.join(folderOf(env), 'auth.json')],
+    };
+  },
+
+  createReader:
+    () =>
+    (given): ClientEvent[] => {
+      const { data: line } = Line.safeParse(given);
+      switch (line?.type) {
+        case undefined:
+          return [];
+        case 'thread.started':
+          return [{ type: 'session', id: line.thread_id }];
+        case 'item.completed': {
+          const { type, text = '', status, exit_code: exitCode } = line.item;
+          if (type === 'agent_message') return [{ type: 'message', text }];
+          return CALLS.includes(type) && (status === 'completed' || (exitCode ?? 0) > 0) ? [{ type: 'executed' }] : [];
+        }
+        case 'turn.completed': {
+          const { input_tokens: input, cached_input_tokens: cached, output_tokens: output } = line.usage;
+          return [{ type: 'usage', used: { tokens: input - cached + output }, isTotal: true }, { type: 'finished' }];
+        }
+        case 'turn.failed':
+          return [{ type: 'failed', problem: readProblem(line.error.message) }];
+      }
+    },
+
+  explainExit: (_code, log) => (/no rollout found|thread.* not found/i.test(log) ? 'lost session' : undefined),
+};
+
+function asOptions(settings: readonly string[]): string[] {
+  return settings.flatMap((setting) => ['-c', setting]);
+}
+
+/** Returns the settings that add the hook and trust only this hook. Codex skips other hooks without a word. */
+async function trustHook({ command, env, home, hookScript }: ClientTurn): Promise<string[]> {
+  const hook = `sh ${quoteForShell(hookScript)}`;
+  const entry = `{type="command",command=${JSON.stringify(hook)},timeout=${HOOK_SECONDS},onFailure="block"}`;
+  const settings = [`hooks.PreToolUse=[{matcher=".*",hooks=[${entry}]}]`, 'features.hooks=true'];
+  // This process is not sandboxed, so it reads nothing that the agent can write.
+  const folder = path.join(home, 'codex-trust');
+  await mkdir(folder, { recursive: true });
+  const quiet = asOptions([...settings, 'features.plugins=false', 'analytics.enabled=false']);
+  const hooks = await listCodexHooks([...command, 'app-server', ...quiet], folder, { ...env, CODEX_HOME: folder });
+  const { key, currentHash } = hooks?.find((each) => each.command === hook) ?? {};
+  if (key === undefined || currentHash === undefined)
+    throw new Error(
+      'Codex does not accept the hook that judges its calls. Update Codex: npm install --global @openai/codex',
+    );
+  return [...settings, `hooks.state={${JSON.stringify(key)}={trusted_hash=${JSON.stringify(currentHash)}}}`];
+}
+
+function readProblem(message: string): Problem {
+  if (/\b401\b|log (?:out and sign )?in again|sign in again/i.test(message)) return { message, cause: 'login' };
+  if (!/usage limit|\b429\b/i.test(message)) return { message };
+  return { message, cause: 'usage limit', untilMs: readLocalTime(message, new Date()) };
+}
+
+/** Reads "try again at 3:45 PM", or "at Jan 2nd, 2027 3:45 PM", in the time zone of this machine. */
+export function readLocalTime(message: string, now: Date): number | undefined {
+  const [, day, time] = /try again at (?:(\w+ \d+\w\w, \d{4}) )?(\d+:\d\d [AP]M)/i.exec(message) ?? [];
+  const ms = Date.parse(`${day?.replace(/(?<=\d)[a-z]{2},/, ',') ?? now.toDateString()} ${time}`);
+  // The time has no seconds.
+  return time === undefined || Number.isNaN(ms) ? undefined : ms + 60_000;
+}

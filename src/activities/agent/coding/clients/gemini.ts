@@ -1,0 +1,136 @@
+import path from 'node:path';
+import { z } from 'zod';
+import { quoteForShell } from '../../../../policy/plain-text.ts';
+import { HOOK_SECONDS } from '../client.ts';
+import type { Client, ClientEvent, Env, Problem } from '../client.ts';
+import { mirrorFolder, readSettings, replaceFile, userFolder } from './user-files.ts';
+
+const Line = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('init'), session_id: z.string() }),
+  z.object({ type: z.literal('message'), role: z.literal('assistant'), content: z.string() }),
+  z.object({ type: z.literal('tool_use') }),
+  z.object({ type: z.literal('tool_result'), status: z.literal('success') }),
+  z.object({
+    type: z.literal('result'),
+    status: z.string(),
+    error: z.object({ message: z.string() }).optional(),
+    stats: z.object({ input_tokens: z.number(), cached: z.number().catch(0), output_tokens: z.number() }).optional(),
+  }),
+]);
+
+const Settings = z
+  .looseObject({
+    hooksConfig: z
+      .looseObject({ enabled: z.boolean().optional(), disabled: z.array(z.string()).optional() })
+      .optional(),
+    security: z.looseObject({ auth: z.looseObject({ selectedType: z.string().optional() }).optional() }).optional(),
+  })
+  .catch({});
+
+const HOOK_NAME = 'mandate-run';
+const LOGIN_VARIABLES = ['GEMINI_API_KEY', 'GOOGLE_GENAI_USE_VERTEXAI', 'GOOGLE_GENAI_USE_GCA'];
+
+// The last two are the HTTP statuses 401 and 429, modulo 256.
+const EXIT_CODES = new Map<number | null, Problem['cause']>([
+  [41, 'login'],
+  [42, 'lost session'],
+  [145, 'login'],
+  [173, 'usage limit'],
+]);
+
+const folderOf = (env: Env): string => path.join(userFolder(env, 'GEMINI_CLI_HOME'), '.gemini');
+const readFrom = async (folder: string): Promise<z.infer<typeof Settings>> =>
+  Settings.parse(await readSettings(path.join(folder, 'settings.json')));
+
+export const gemini: Client = {
+  name: 'Gemini CLI',
+  program: 'gemini',
+  package: '@google/gemini-cli',
+  loginCommand: 'gemini',
+  reportsUsd: false,
+  variables: ['GEMINI_*', 'GOOGLE_API_KEY', 'GOOGLE_CLOUD_*', 'GOOGLE_GENAI_*', 'GOOGLE_GEMINI_*', 'GOOGLE_VERTEX_*'],
+  hosts: [
+    'generativelanguage.googleapis.com',
+    'cloudcode-pa.googleapis.com',
+    'oauth2.googleapis.com',
+    'www.googleapis.com',
+    'aiplatform.googleapis.com',
+  ],
+  planTools:
+    /^(?:read_file|read_many_files|list_directory|glob|grep_search|search_file_content|write_todos|update_topic)$/,
+  listSettings: (env) => [path.join(folderOf(env), '.env')],
+
+  async hasLogin(env) {
+    if (LOGIN_VARIABLES.some((name) => env[name])) return true;
+    return (await readFrom(folderOf(env))).security?.auth?.selectedType !== undefined;
+  },
+
+  async refuseProject(tree) {
+    const { enabled, disabled = [] } = (await readFrom(path.join(tree, '.gemini'))).hooksConfig ?? {};
+    if (enabled !== false && !disabled.includes(HOOK_NAME)) return undefined;
+    return 'The file .gemini/settings.json turns hooks off, so Mandate could not judge the calls of Gemini CLI. Remove hooksConfig from the file, or choose another agent.';
+  },
+
+  async start({ env, home, hookScript, session, isPlan }) {
+    const own = folderOf(env);
+    const mirror = path.join(home, '.gemini');
+    await mirrorFolder(own, mirror, {
+      link: /^(?:\.env|oauth_creds\.json|google_accounts\.json|GEMINI\.md|policies)$/,
+    });
+    const hook = {
+      name: HOOK_NAME,
+      type: 'command',
+      command: `sh ${quoteForShell(hookScript)}`,
+      timeout: HOOK_SECONDS * 1_000,
+    };
+    const hooks = { hooksConfig: { enabled: true }, hooks: { BeforeTool: [{ matcher: '.*', hooks: [hook] }] } };
+    await replaceFile(
+      path.join(mirror, 'settings.json'),
+      JSON.stringify({ ...(await readFrom(own)), ...hooks, mcpServers: {} }),
+    );
+    return {
+      args: [
+        ...['--output-format', 'stream-json', '--approval-mode', isPlan ? 'default' : 'yolo'],
+        ...(session === undefined ? [] : ['--resume', session]),
+      ],
+      // Its own sandbox is a container, in which the hook would not reach Mandate.
+      env: { GEMINI_CLI_HOME: home, GEMINI_CLI_TRUST_WORKSPACE: 'true', GEMINI_SANDBOX: 'false' },
+      write: [mirror, path.join(own, 'oauth_creds.json')],
+      read: [path.join(own, '.env')],
+    };
+  },
+
+  createReader() {
+    // Messages arrive in pieces.
+    let text = '';
+    const flush = (): ClientEvent[] => {
+      const events: ClientEvent[] = text === '' ? [] : [{ type: 'message', text }];
+      text = '';
+      return events;
+    };
+    return (given): ClientEvent[] => {
+      const { data: line } = Line.safeParse(given);
+      switch (line?.type) {
+        case undefined:
+          return [];
+        case 'init':
+          return [{ type: 'session', id: line.session_id }];
+        case 'message':
+          text += line.content;
+          return [];
+        case 'tool_use':
+          return flush();
+        case 'tool_result':
+          return [{ type: 'executed' }];
+        case 'result': {
+          const { input_tokens: input = 0, cached = 0, output_tokens: output = 0 } = line.stats ?? {};
+          const problem = { message: line.error?.message ?? line.status };
+          const end: ClientEvent = line.status === 'success' ? { type: 'finished' } : { type: 'failed', problem };
+          return [...flush(), { type: 'usage', used: { tokens: input - cached + output } }, end];
+        }
+      }
+    };
+  },
+
+  explainExit: (code) => EXIT_CODES.get(code),
+};

@@ -1,0 +1,167 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import path from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { z } from 'zod';
+import { causeOfStatus } from '../client.ts';
+import type { Client, ClientEvent, Env } from '../client.ts';
+import { mirrorFolder, userFolder } from './user-files.ts';
+
+const Line = z.discriminatedUnion('type', [
+  z.object({ type: z.literal('step_start'), sessionID: z.string() }),
+  z.object({ type: z.literal('text'), part: z.object({ text: z.string() }) }),
+  z.object({ type: z.literal('tool_use'), part: z.object({ state: z.object({ status: z.literal('completed') }) }) }),
+  z.object({
+    type: z.literal('step_finish'),
+    part: z.object({
+      reason: z.string().optional(),
+      cost: z.number(),
+      tokens: z.object({ input: z.number(), output: z.number(), reasoning: z.number().catch(0) }),
+    }),
+  }),
+  z.object({
+    type: z.literal('error'),
+    error: z.object({
+      name: z.string(),
+      data: z.object({ message: z.string().optional(), statusCode: z.number().optional() }).optional(),
+    }),
+  }),
+  // From the plugin: opencode prints nothing while it waits for a provider.
+  z.object({ type: z.literal('retry'), message: z.string(), next: z.number() }),
+]);
+
+// A shorter wait is left to opencode.
+const LONG_WAIT_MS = 120_000;
+const SETTINGS = ['opencode.json', 'opencode.jsonc', 'config.json'];
+
+const configOf = (env: Env): string => path.join(userFolder(env, 'XDG_CONFIG_HOME', '.config'), 'opencode');
+const dataOf = (env: Env): string => path.join(userFolder(env, 'XDG_DATA_HOME', '.local', 'share'), 'opencode');
+const stateOf = (env: Env): string => path.join(userFolder(env, 'XDG_STATE_HOME', '.local', 'state'), 'opencode');
+
+export const opencode: Client = {
+  name: 'opencode',
+  program: 'opencode',
+  package: 'opencode-ai',
+  loginCommand: 'opencode auth login',
+  reportsUsd: true,
+  variables: [
+    'OPENCODE_API_KEY',
+    'OPENCODE_DISABLE_*',
+    'XDG_CONFIG_HOME',
+    'XDG_DATA_HOME',
+    'XDG_STATE_HOME',
+    'ANTHROPIC_API_KEY',
+    'OPENAI_API_KEY',
+    'OPENROUTER_API_KEY',
+    'GEMINI_API_KEY',
+  ],
+  hosts: [
+    'opencode.ai',
+    '*.opencode.ai',
+    'models.dev',
+    'api.anthropic.com',
+    'api.openai.com',
+    'auth.openai.com',
+    'chatgpt.com',
+    'generativelanguage.googleapis.com',
+    'openrouter.ai',
+    'api.githubcopilot.com',
+  ],
+  // Its own agent `plan` would run shell commands that write.
+  planTools: /^(?:read|list|glob|grep|todowrite|todoread|lsp|skill)$/,
+  listSettings: (env) => SETTINGS.map((name) => path.join(configOf(env), name)),
+  // It has models that need no login.
+  hasLogin: () => Promise.resolve(true),
+
+  async start({ env, tree, home, hookScript, session, isPlan }) {
+    const [config = '', data = '', state = ''] = ['config', 'data', 'state'].map((name) => path.join(home, name));
+    const mirrors = [config, data, state].map((folder) => path.join(folder, 'opencode'));
+    await mirrorFolder(configOf(env), path.join(config, 'opencode'), {
+      link: /^(?:AGENTS\.md|agents?|skills?)$/,
+      copy: /^(?:opencode|config)\.jsonc?$/,
+    });
+    await mirrorFolder(dataOf(env), path.join(data, 'opencode'), { link: /^auth\.json$/ });
+    await mirrorFolder(stateOf(env), path.join(state, 'opencode'), { link: /^$/, copy: /^model\.json$/ });
+    const plugin = path.join(home, 'mandate.js');
+    await mkdir(home, { recursive: true });
+    await writeFile(plugin, createPlugin(hookScript));
+    return {
+      args: [
+        'run',
+        '--format',
+        'json',
+        '--agent',
+        isPlan ? 'plan' : 'build',
+        ...(session === undefined ? [] : ['--session', session]),
+      ],
+      env: {
+        PWD: tree,
+        XDG_CONFIG_HOME: config,
+        XDG_DATA_HOME: data,
+        XDG_STATE_HOME: state,
+        OPENCODE_CONFIG_CONTENT: JSON.stringify({
+          plugin: [pathToFileURL(plugin).href],
+          autoupdate: false,
+          share: 'disabled',
+        }),
+      },
+      write: [...mirrors, path.join(dataOf(env), 'auth.json')],
+      read: [plugin],
+    };
+  },
+
+  createReader:
+    () =>
+    (given): ClientEvent[] => {
+      const { data: line } = Line.safeParse(given);
+      switch (line?.type) {
+        case undefined:
+          return [];
+        case 'step_start':
+          return [{ type: 'session', id: line.sessionID }];
+        case 'text':
+          return [{ type: 'message', text: line.part.text }];
+        case 'tool_use':
+          return [{ type: 'executed' }];
+        case 'step_finish': {
+          const { reason, cost: usd, tokens } = line.part;
+          const usage = {
+            type: 'usage',
+            used: { usd, tokens: tokens.input + tokens.output + tokens.reasoning },
+          } as const;
+          return reason === 'tool-calls' ? [usage] : [usage, { type: 'finished' }];
+        }
+        case 'error': {
+          const { name, data: { message = name, statusCode } = {} } = line.error;
+          const cause = name === 'ProviderAuthError' ? 'login' : causeOfStatus(statusCode);
+          return [{ type: 'failed', problem: { message, cause } }];
+        }
+        case 'retry': {
+          const problem = { message: line.message, cause: 'usage limit', untilMs: line.next } as const;
+          return line.next - Date.now() > LONG_WAIT_MS ? [{ type: 'failed', problem, isWaiting: true }] : [];
+        }
+      }
+    },
+
+  explainExit: (_code, log) => (/session not found/i.test(log) ? 'lost session' : undefined),
+};
+
+/** opencode has no hook commands, so a plugin runs the script. */
+function createPlugin(hookScript: string): string {
+  return `import { execFile } from 'node:child_process';
+
+export const MandateRun = async ({ directory }) => ({
+  'tool.execute.before': ({ tool, sessionID }, { args }) =>
+    new Promise((resolve, reject) => {
+      const hook = execFile('sh', [${JSON.stringify(hookScript)}], (error, answer) => {
+        if (error) reject(new Error('Mandate could not judge this call.'));
+        else if (answer === '') resolve();
+        else reject(new Error(JSON.parse(answer).hookSpecificOutput.permissionDecisionReason));
+      });
+      hook.stdin.end(JSON.stringify({ session_id: sessionID, cwd: directory, tool_name: tool, tool_input: args }));
+    }),
+  event: async ({ event }) => {
+    if (event.properties?.status?.type === 'retry') process.stdout.write(JSON.stringify(event.properties.status) + '\\n');
+  },
+});
+`;
+}

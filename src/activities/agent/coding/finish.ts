@@ -1,0 +1,119 @@
+import { z } from 'zod';
+import type { StoredArtifact } from '../../../contract/agent/agent.ts';
+import { Change, CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
+import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { isAgentWorking } from '../../../policy/agent/record.ts';
+import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { applyVerification } from '../../../policy/agent/rounds.ts';
+import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
+import { checkOut } from '../../git/clone.ts';
+import { GitError } from '../../git/git.ts';
+import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
+import type { AgentDeps } from '../agent-deps.ts';
+import { listLatestStageArtifacts, saveOutputManifest } from '../package.ts';
+import type { AgentWork } from '../turn/agent-work.ts';
+import { TurnEvents } from '../turn/turn-events.ts';
+import { foldersOf, runChecksIn } from './clone.ts';
+import { deliver } from './deliver.ts';
+
+interface Stored {
+  readonly change: Change;
+  readonly bundle: StoredArtifact;
+  readonly diff: StoredArtifact;
+}
+
+/**
+ * Runs VERIFY and PACKAGE for a coding agent. VERIFY checks a clean checkout of the stored commit, and then proposes its
+ * push, whose request is the review. A failed check or requested changes return the work to EXECUTE.
+ */
+export async function finishChange(
+  id: string,
+  worked: AgentRecord,
+  secret: string | undefined,
+  deps: AgentDeps,
+  work: AgentWork,
+): Promise<AgentRecord> {
+  const { agents } = deps.store;
+  const { spec } = worked;
+  const stored = await readChange(worked, deps);
+  const agent = worked.isVerified ? worked : await verify(id, stored, deps, work.signal);
+  if (!isAgentWorking(agent) || !agent.isVerified) return agent;
+  const isDelivered = spec.stage.actions.some(({ kind }) => kind === 'git_push');
+  const { push, note } = isDelivered ? await awaitDelivery(id, agent, stored, secret, deps, work) : {};
+  const made = await saveOutputManifest(spec, deps);
+  return agents.update(id, (changing) => {
+    if (changing.agent.round !== agent.round || !isAgentWorking(changing.agent)) return;
+    if (push !== undefined && push.outcome !== 'completed')
+      return changing.markAsFailing(
+        `Nothing was pushed. ${ensureEndPunctuation(push.reason ?? `The push is ${push.outcome}`)}`,
+      );
+    changing.agent = { ...changing.agent, ...omitUndefined({ note }) };
+    changing.enterPackageAndApplyResult(made);
+  });
+}
+
+async function readChange({ spec }: AgentRecord, deps: AgentDeps): Promise<Stored> {
+  const outputs = await deps.store.outputs.list({ run: spec.runId, stage: spec.stage.name });
+  const latest = outputs.findLast(({ name }) => name === CHANGE_OUTPUTS.change);
+  const { content: change } = z.object({ content: Change }).parse(latest?.content);
+  const artifacts = await listLatestStageArtifacts(spec, deps);
+  const [bundle, diff] = [CHANGE_OUTPUTS.bundle, CHANGE_OUTPUTS.diff].map((wanted) =>
+    artifacts.find(({ name }) => name === wanted),
+  );
+  if (bundle === undefined || diff === undefined)
+    throw new Error(`The commit of stage ${spec.stage.name} is not stored.`);
+  return { change, bundle, diff };
+}
+
+async function verify(
+  id: string,
+  { change, bundle }: Stored,
+  deps: AgentDeps,
+  signal: AbortSignal,
+): Promise<AgentRecord> {
+  const { agents } = deps.store;
+  const { spec } = await agents.update(id, (changing) => changing.enterPhase('VERIFY'));
+  const { gitFolder, clean } = foldersOf(spec, deps);
+  const hasChecks = spec.stage.verify.length > 0;
+  try {
+    const stored = { gitFolder, bundleFile: bundle.path, commit: change.commit, into: clean };
+    if (hasChecks) await checkOut(stored, { env: deps.hostEnv, signal });
+  } catch (error) {
+    if (!(error instanceof GitError) || signal.aborted) throw error;
+    return agents.update(id, (changing) => changing.markAsFailing(`VERIFY failed: ${error.message}`));
+  }
+  const results = hasChecks ? await runChecksIn(clean, 'VERIFY', spec, deps, signal) : [];
+  return agents.update(id, (changing) => {
+    applyVerification(changing, results);
+    if (results.every(({ passed }) => passed)) changing.agent = { ...changing.agent, isVerified: true };
+  });
+}
+
+async function awaitDelivery(
+  id: string,
+  agent: AgentRecord,
+  stored: Stored,
+  secret: string | undefined,
+  deps: AgentDeps,
+  { signal, setWaiting }: AgentWork,
+): Promise<NonNullable<Awaited<ReturnType<typeof deliver>>>> {
+  const { spec, round = 1 } = agent;
+  const events = new TurnEvents({
+    id,
+    agent,
+    secret,
+    workspace: foldersOf(spec, deps).workspace,
+    deps,
+    retryIfUnavailable: (step) => retryWhileUnavailable(() => !signal.aborted, step),
+    gone: signal,
+  });
+  setWaiting(true);
+  const delivery = await deliver({ spec, round, ...stored }, async (proposal) => {
+    const decision = await events.handleEvent(proposal);
+    if (decision !== undefined) await events.recordOutcomeReceivedByAgent(decision);
+    return decision;
+  });
+  if (delivery === undefined) throw signal.reason;
+  setWaiting(false);
+  return delivery;
+}

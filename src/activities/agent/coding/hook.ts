@@ -1,0 +1,85 @@
+import { AsyncLocalStorage } from 'node:async_hooks';
+import { randomUUID } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { createServer } from 'node:http';
+import type { IncomingMessage } from 'node:http';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { formatRefusalAnswer, NO_OBJECTION } from '../../../judge/hook/message.ts';
+import { quoteForShell } from '../../../policy/plain-text.ts';
+
+/** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
+export type AnswerCall = (message: string, gone: AbortSignal) => Promise<string | undefined>;
+
+export interface Hook {
+  readonly socket: string;
+  /** Refuses further calls, and resolves when the calls in progress are recorded. */
+  close(): Promise<void>;
+}
+
+const MAX_MESSAGE_BYTES = 32 * 2 ** 20;
+const FAILURE = 'Mandate could not judge this call, so it did not run.';
+
+/** Answers the hook of one turn on a Unix socket, and writes the script that asks there. */
+export async function startHook(adapter: CodingAdapter, script: string, answerCall: AnswerCall): Promise<Hook> {
+  // The workspace's path may be too long for a socket.
+  const folder = await realpath(await mkdtemp(path.join(tmpdir(), 'mandate-hook-')));
+  const socket = path.join(folder, 'socket');
+  // Keeps the agents of other runs from making calls in this one's name.
+  const secret = `/${randomUUID()}`;
+  const inActivity = AsyncLocalStorage.snapshot();
+  const inProgress = new Set<Promise<void>>();
+  const server = createServer((request, response) => {
+    if (request.url !== secret) return void response.writeHead(403).end();
+    const gone = new AbortController();
+    response.once('close', () => gone.abort());
+    const answered = inActivity(async () => answerCall(await readBody(request), gone.signal))
+      .catch((error: unknown) => `${FAILURE} ${String(error)}`)
+      .then((refusal) => {
+        response.end(`mandate ${refusal === undefined ? NO_OBJECTION : formatRefusalAnswer(adapter, refusal)}`);
+        inProgress.delete(answered);
+      });
+    inProgress.add(answered);
+  });
+  await once(server.listen(socket), 'listening');
+  await writeFile(script, createScript(adapter, socket, secret), { mode: 0o600 });
+  return {
+    socket,
+    async close() {
+      server.close();
+      server.closeAllConnections();
+      await Promise.all(inProgress);
+      await rm(folder, { recursive: true, force: true });
+    },
+  };
+}
+
+async function readBody(request: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let bytes = 0;
+  for await (const chunk of request as AsyncIterable<Buffer>) {
+    bytes += chunk.length;
+    if (bytes > MAX_MESSAGE_BYTES) throw new Error(`The call has more than ${MAX_MESSAGE_BYTES} bytes.`);
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
+}
+
+const ASK_WITH_NODE = `const [, socketPath, path] = process.argv;
+process.stdin.pipe(require('http').request({ socketPath, path, method: 'POST', agent: false }, (answer) => answer.pipe(process.stdout)));`;
+
+/** Some clients run a call if its hook fails, so the script always prints an answer. curl starts faster than Node. */
+function createScript(adapter: CodingAdapter, socket: string, secret: string): string {
+  return `if command -v curl >/dev/null; then
+  answer=$(curl --disable --silent --noproxy '*' --header Expect: --unix-socket ${quoteForShell(socket)} --data-binary @- http://localhost${secret})
+else
+  answer=$(${quoteForShell(process.execPath)} -e ${quoteForShell(ASK_WITH_NODE)} ${quoteForShell(socket)} ${secret} 2>/dev/null)
+fi
+case $answer in
+  "mandate "*) printf %s "\${answer#mandate }" ;;
+  *) printf %s ${quoteForShell(formatRefusalAnswer(adapter, FAILURE))} ;;
+esac
+`;
+}

@@ -1,0 +1,142 @@
+import { mkdir, readFile } from 'node:fs/promises';
+import path from 'node:path';
+import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { errorMessage } from '../../../contract/text.ts';
+import { limitOf, usageOf } from '../../../policy/agent/budget.ts';
+import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
+import { redactEscapeAndTruncate } from '../../../policy/plain-text.ts';
+import { createCommandContext, renderCommand } from '../../../policy/run/template.ts';
+import type { AgentDeps } from '../agent-deps.ts';
+import { waitForExit } from '../command/process.ts';
+import type { ProcessExit } from '../command/process.ts';
+import { createTurnFailure } from '../command/turn-outcome.ts';
+import type { AgentTurnOutcome, Failure } from '../command/turn-outcome.ts';
+import { runTurnProcess } from '../command/turn-process.ts';
+import { isSandboxed, listHosts, withSandbox } from '../sandbox.ts';
+import type { Confinement, Launch } from '../sandbox.ts';
+import { superviseProgram } from '../turn/run-agent-program.ts';
+import type { AgentProgram } from '../turn/run-agent-program.ts';
+import type { TurnEvents } from '../turn/turn-events.ts';
+import { Calls } from './calls.ts';
+import type { Client, Env } from './client.ts';
+import { CLIENTS, selectVariables } from './clients.ts';
+import { confineToClone, foldersOf } from './clone.ts';
+import { startHook } from './hook.ts';
+import { createPrompt } from './prompt.ts';
+import { Transcript } from './transcript.ts';
+
+export interface CodingTurn {
+  readonly adapter: CodingAdapter;
+  readonly program: AgentProgram;
+  readonly agent: AgentRecord;
+  readonly coding: CodingState;
+  readonly events: TurnEvents;
+  readonly deps: AgentDeps;
+}
+
+const EXIT_MS = 10_000;
+
+/** Runs a client with one prompt, and answers its hook meanwhile. */
+export async function runClient(
+  turn: CodingTurn,
+): Promise<{ readonly outcome: AgentTurnOutcome; readonly transcript: Transcript }> {
+  const { adapter, program, agent, events, deps } = turn;
+  const client = CLIENTS[adapter];
+  const calls = new Calls(turn);
+  const transcript = new Transcript(client, events, calls);
+  const { home } = foldersOf(agent.spec, deps);
+  await mkdir(home, { recursive: true });
+  const hookScript = path.join(home, 'hook.sh');
+  const hook = await startHook(adapter, hookScript, (message, gone) => calls.answer(message, gone));
+  try {
+    const prepared = await prepareLaunch(turn, hookScript, hook.socket).catch(errorMessage);
+    if (typeof prepared === 'string')
+      return { outcome: { ...createTurnFailure('client_failed', prepared), stderrTail: '' }, transcript };
+    const outcome = await withSandbox(agent.spec.stage.agent, prepared.launch, prepared.confinement, (launch) =>
+      superviseProgram(program, deps, ({ onHeard, ...supervision }) =>
+        runTurnProcess(program.agent.id, { ...program, ...launch, ...supervision }, async (control) => {
+          calls.onWaiting = control.setWaiting;
+          control.program.stdin.end(createPrompt(program.packet, agent));
+          await transcript.read(control, onHeard);
+          const exit = await waitForExit(control.program, EXIT_MS);
+          return diagnose(client, transcript, exit) ?? { status: 'done' };
+        }),
+      ),
+    );
+    return { outcome, transcript };
+  } finally {
+    await hook.close();
+  }
+}
+
+async function prepareLaunch(
+  { adapter, agent, coding, deps }: CodingTurn,
+  hookScript: string,
+  socket: string,
+): Promise<{ readonly launch: Launch; readonly confinement: Confinement }> {
+  const { spec, phase } = agent;
+  const client = CLIENTS[adapter];
+  const { tree, home } = foldersOf(spec, deps);
+  // The agent may have written these settings in an earlier turn.
+  const refusal = await client.refuseProject?.(tree);
+  if (refusal !== undefined) throw new Error(refusal);
+  const given = renderCommand(spec.stage.agent.command, createCommandContext(spec, spec.artifacts));
+  const command = given.length > 0 ? given : [client.program];
+  const env = selectVariables(deps.hostEnv, [...client.variables, ...spec.stage.agent.environment]);
+  const maxUsd = limitOf(agent, 'maxUsd');
+  const isPlan = phase === 'PLAN';
+  const start = await client.start({
+    command,
+    env,
+    tree,
+    home,
+    hookScript,
+    session: coding.session?.id,
+    isPlan,
+    isSandboxed: isSandboxed(spec.stage.agent),
+    usd: maxUsd === undefined ? undefined : maxUsd - (usageOf(agent).usd ?? 0),
+  });
+  const confinement = confineToClone(tree, spec, deps);
+  return {
+    launch: {
+      command: [...command, ...start.args],
+      cwd: tree,
+      // The hooks of `mandate init` stand aside while this socket exists.
+      env: { ...env, ...start.env, MANDATE_RUN_SOCKET: socket },
+      ownsDescendants: true,
+    },
+    confinement: {
+      ...confinement,
+      write: isPlan ? start.write : [tree, ...start.write],
+      read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? [])],
+      hosts: [...client.hosts, ...(await listModelHosts(client, env))],
+    },
+  };
+}
+
+/** Returns the hosts that the user has configured for models, in variables and settings. */
+async function listModelHosts(client: Client, env: Env): Promise<string[]> {
+  const files = await Promise.all(client.listSettings(env).map((file) => readFile(file, 'utf8').catch(() => '')));
+  const text = [...files, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)].join('\n');
+  return listHosts([...text.matchAll(/base_?url["']?\s*[=:]\s*["']?(https?:[^\s"']+)/gi)].map(([, url]) => url));
+}
+
+function diagnose({ name }: Client, transcript: Transcript, exit: ProcessExit | undefined): Failure | undefined {
+  const { problem, isFinished, stray } = transcript;
+  if (exit?.signal)
+    return createTurnFailure('killed_by_signal', `${name} was killed by ${exit.signal}.`, { signal: exit.signal });
+  const exitCode = exit?.code ?? 0;
+  if (problem !== undefined)
+    return createTurnFailure(
+      'client_failed',
+      `${name} reported an error: ${redactEscapeAndTruncate(problem.message, 500)}`,
+      { exitCode },
+    );
+  if (exitCode !== 0) return createTurnFailure('exited', `${name} exited with code ${exitCode}.`, { exitCode });
+  if (isFinished) return undefined;
+  const printed = stray === undefined ? '' : ` Its output is not JSON: ${redactEscapeAndTruncate(stray, 200)}.`;
+  return createTurnFailure(
+    'ended_without_done',
+    `${name} ended without a result.${printed} Check that the program is the client itself, in a tested version (docs/adapters.md).`,
+  );
+}

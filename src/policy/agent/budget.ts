@@ -1,0 +1,77 @@
+import { maxRoundsOf } from '../../contract/agent/rounds.ts';
+import type { Usage } from '../../contract/agent/usage.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { AgentLifecycle } from './agent-lifecycle.ts';
+import type { AgentRecord, BudgetName, PendingQuestion } from './record.ts';
+
+export type BudgetQuestion = Extract<PendingQuestion, { about: 'budget' }>;
+
+const NOTHING_USED: Usage = { tokens: 0, calls: 0 };
+
+export function usageOf({ usage = NOTHING_USED }: AgentRecord): Usage {
+  return usage;
+}
+
+/** Returns a limit of the stage, as people have raised it, or undefined if there is none. */
+export function limitOf(agent: AgentRecord, budget: BudgetName): number | undefined {
+  return agent.raisedLimits?.[budget] ?? declaredLimit(agent, budget);
+}
+
+function declaredLimit({ spec }: AgentRecord, budget: BudgetName): number | undefined {
+  const { agent } = spec.stage;
+  return budget === 'maxRounds' ? maxRoundsOf(agent) : agent.budget[budget];
+}
+
+/** Returns the question about the first budget that allows no further work. An approval grants as much again. */
+export function findSpentBudget(agent: AgentRecord): BudgetQuestion | undefined {
+  const { usd = 0, tokens, calls } = usageOf(agent);
+  const spent = [
+    ['maxRounds', (agent.round ?? 1) - 1],
+    ['maxUsd', usd],
+    ['maxTokens', tokens],
+    ['maxCalls', calls],
+  ] as const;
+  for (const [budget, used] of spent) {
+    const limit = limitOf(agent, budget);
+    if (limit === undefined || used < limit) continue;
+    const newLimit = Math.max(limit, roundUsd(used)) + (declaredLimit(agent, budget) ?? limit);
+    return { about: 'budget', budget, used: roundUsd(used), limit, newLimit: roundUsd(newLimit) };
+  }
+  return undefined;
+}
+
+/** Asks people to raise a budget that is used up. Returns whether one is. */
+export function askAboutBudget(changing: AgentLifecycle): boolean {
+  const question = findSpentBudget(changing.agent);
+  if (question !== undefined) changing.ask(question);
+  return question !== undefined;
+}
+
+/** Adds to the usage of the stage. */
+export function addUsage(changing: AgentLifecycle, more: Partial<Usage>): void {
+  const before = usageOf(changing.agent);
+  const usd = more.usd === undefined ? before.usd : (before.usd ?? 0) + more.usd;
+  const usage = {
+    ...omitUndefined({ usd }),
+    tokens: before.tokens + (more.tokens ?? 0),
+    calls: before.calls + (more.calls ?? 0),
+  };
+  changing.agent = { ...changing.agent, usage };
+}
+
+/** Writes the usage of the stage into the ledger. */
+export function recordUsage(changing: AgentLifecycle): void {
+  changing.addFact('agent.event', { phase: changing.agent.phase, event: 'usage', ...usageOf(changing.agent) });
+}
+
+const UNITS = { maxRounds: 'rounds', maxTokens: 'tokens', maxCalls: 'calls' } as const;
+
+/** Returns an amount with its unit: `$5.00` or `3 rounds`. */
+export function formatAmount(budget: BudgetName, amount: number): string {
+  if (budget === 'maxUsd') return `$${amount.toFixed(2)}`;
+  return `${amount.toLocaleString('en-US')} ${amount === 1 ? UNITS[budget].slice(0, -1) : UNITS[budget]}`;
+}
+
+function roundUsd(amount: number): number {
+  return Math.ceil(Number((amount * 100).toFixed(6))) / 100;
+}
