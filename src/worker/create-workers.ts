@@ -51,7 +51,6 @@ import { createActionChecker } from './check-action.ts';
 import { createNeededExecutorOutageRecorder } from './executor-watch.ts';
 import { startExecutorHeartbeat } from './executor-heartbeat.ts';
 import { stopEverythingIfDatabaseRestored, stopEverythingOnLedgerLoss } from './fence.ts';
-import { followGithubRuns } from './follow-github-runs.ts';
 import { runInBackground, createRoleWorker } from './role-worker.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { startEndingOrphanedWork } from './orphan-sweep.ts';
