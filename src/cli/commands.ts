@@ -10,6 +10,7 @@ type AddCommands = (program: Command) => void;
 // In the order of the help. Loaded separately, because many libraries are needed only by some commands.
 const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Promise<AddCommands>>>>> = {
   Run: {
+    do: async () => (await import('./do/do.ts')).addDoCommand,
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
     init: async () => (await import('./agent/init.ts')).addInitCommand,
     new: async () => (await import('./new.ts')).addCreatePipelineCommand,

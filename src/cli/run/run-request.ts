@@ -182,14 +182,14 @@ function expandHomeInDefaults(source: unknown, { inputs }: Pipeline): unknown {
 }
 
 /** The setting that each kind needs. */
-const NEEDED: Partial<Record<string, { readonly setting: string; isMissing(config: Config): boolean }>> = {
-  github_comment: { setting: 'MANDATE_GITHUB_TOKEN', isMissing: ({ github }) => github.token === undefined },
-  social_post: {
-    setting: 'MANDATE_SOCIAL_ACCOUNTS',
-    isMissing: ({ socialAccounts }) => socialAccounts.length === 0,
-  },
-  webhook: { setting: 'MANDATE_WEBHOOK_URLS', isMissing: ({ webhookUrls }) => webhookUrls.length === 0 },
-};
+const NEEDED = new Map<string, { readonly setting: string; isMissing(config: Config): boolean }>([
+  ['github_comment', { setting: 'MANDATE_GITHUB_TOKEN', isMissing: ({ github }) => github.token === undefined }],
+  [
+    'social_post',
+    { setting: 'MANDATE_SOCIAL_ACCOUNTS', isMissing: ({ socialAccounts }) => socialAccounts.length === 0 },
+  ],
+  ['webhook', { setting: 'MANDATE_WEBHOOK_URLS', isMissing: ({ webhookUrls }) => webhookUrls.length === 0 }],
+]);
 
 /** Returns problems of actions that no executor here could execute. */
 function findMissingLocalExecutorSettings(pipeline: Pipeline): Fault[] {
@@ -197,7 +197,7 @@ function findMissingLocalExecutorSettings(pipeline: Pipeline): Fault[] {
   if (config === undefined) return [];
   return listAllStages(pipeline, 1).flatMap(({ path: place, stage }) =>
     (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind }, index) => {
-      const needed = NEEDED[kind];
+      const needed = NEEDED.get(kind);
       if (!needed?.isMissing(config)) return [];
       const message = `${kind} cannot be executed, because ${needed.setting} is not set. Set ${needed.setting}, or remove the action rule for ${kind}`;
       return [createFault(['pipeline', ...toPipelineSegments(place), 'actions', index, 'kind'], message)];
@@ -211,7 +211,7 @@ async function findServerLacks(pipeline: Pipeline): Promise<Fault[]> {
   if (server === undefined) return [];
   return listAllStages(pipeline, 1).flatMap(({ path: place, stage }) => {
     if (stage.kind !== 'agent') return [];
-    const settings = stage.actions.flatMap(({ kind }) => NEEDED[kind]?.setting ?? []);
+    const settings = stage.actions.flatMap(({ kind }) => NEEDED.get(kind)?.setting ?? []);
     const names = [...stage.agent.environment.filter((name) => !name.includes('{{')), ...settings];
     const missing = listMissingVariables(server, names).join(', ');
     if (missing === '') return [];

@@ -14,7 +14,7 @@ import {
   requireExistingTemporalDatabase,
 } from '../access/session.ts';
 import { FollowedRun } from './follow.ts';
-import { reportText } from './report-text.ts';
+import { resultText, summaryText } from './report-text.ts';
 
 interface OutputOptions {
   /** Author of decisions at the prompt. Undefined if the command does not ask. */
@@ -29,6 +29,8 @@ interface NewRun extends OutputOptions {
   /** Adds lines of the pipeline file to problems that workers find. */
   readonly explain?: (error: unknown) => unknown;
   readonly runId: string;
+  /** The first line of a task, which is followed briefly because the user did not write its pipeline. */
+  readonly headline?: string;
 }
 
 /** An existing run; `true` means the only unfinished one. */
@@ -44,7 +46,8 @@ export async function startIfNewAndFollow(config: Config, order: RunCommand): Pr
   const { decider, json } = order;
   if ('resume' in order && isNoServerConfigured(process.env)) requireExistingTemporalDatabase(config);
   const session = await connectToApiOrTemporalStartedIfNeeded(config, printToStderr);
-  const followed = new FollowedRun({ config, session, decider, json });
+  const isBrief = 'headline' in order;
+  const followed = new FollowedRun({ config, session, decider, json, isBrief });
   try {
     const runId =
       'resume' in order
@@ -52,7 +55,7 @@ export async function startIfNewAndFollow(config: Config, order: RunCommand): Pr
         : await startRunAndPrint(session.mandate, order);
     const report = await followed.followAndSendDecisions(runId);
     if (report === undefined) return;
-    printAnswer(json, { type: 'report', ...report }, () => reportText(report));
+    printAnswer(json, { type: 'report', ...report }, () => (isBrief ? resultText : summaryText)(report));
     process.exitCode = getExitCode(report);
   } finally {
     await followed.closeAndStopEmbeddedServer();
@@ -66,6 +69,7 @@ export async function startRunWithoutFollowing(config: Config, order: NewRun): P
   try {
     const started = await startRun(session.mandate, order);
     await requireRunNotRefused(session.mandate, started.runId);
+    if (order.headline !== undefined) printToStderr(order.headline);
     printAnswer(order.json, started, () => `${started.runId}\nFollow the run with: mandate follow ${started.runId}`);
   } finally {
     await session.close();
@@ -103,10 +107,12 @@ async function startRun(
 }
 
 async function startRunAndPrint(mandate: Mandate, order: NewRun): Promise<string> {
-  const { request, runId, who, json } = order;
+  const { request, runId, who, json, headline } = order;
   const { workflowId } = await startRun(mandate, order);
   const what = 'of' in request ? `${request.of} from ${request.from}` : request.pipeline.name;
-  printToStderr(`Run ${escapeControls(runId)} of ${escapeControls(what)} started by ${escapeControls(who)}.`);
+  printToStderr(
+    headline ?? `Run ${escapeControls(runId)} of ${escapeControls(what)} started by ${escapeControls(who)}.`,
+  );
   if (json) process.stdout.write(`${toEscapedJson({ type: 'started', runId, workflowId })}\n`);
   return runId;
 }

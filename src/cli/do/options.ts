@@ -1,0 +1,119 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { CLIENTS } from '../../activities/agent/coding/clients.ts';
+import { findProgram } from '../../activities/agent/find-program.ts';
+import { expandHome } from '../../config/home.ts';
+import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
+import { CodingAdapter } from '../../contract/run/pipeline.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { CommandError, usageError } from '../errors.ts';
+import { toSlug } from './task-pipeline.ts';
+import type { Task, TaskBudget } from './task-pipeline.ts';
+
+export interface DoOptions {
+  readonly check: readonly string[];
+  readonly checkTimeout: string;
+  readonly setup?: string;
+  readonly agent?: CodingAdapter;
+  readonly program?: string;
+  readonly base?: string;
+  readonly budget?: string;
+  readonly plan: boolean;
+  readonly sandbox: boolean;
+  readonly printPipeline?: boolean;
+  readonly as?: string;
+  readonly detach?: boolean;
+  readonly json?: boolean;
+}
+
+export const DEFAULT_USD = 5;
+export const DEFAULT_TOKENS = '5M';
+const MAX_USD = 1_000_000;
+const MAX_LENGTH = 10_000;
+
+/** Returns the text of an argument or option without surrounding blanks. Throws if it is empty or too long. */
+export function requireText(text: string, field: 'task' | 'check' | 'setup' | 'base'): string {
+  const name = field === 'task' ? 'The task' : `--${field}`;
+  const trimmed = text.trim();
+  if (trimmed === '') {
+    throw usageError(`${name} is empty.`, {
+      field,
+      hint:
+        field === 'task'
+          ? 'Say what the agent should do: mandate do "fix the flaky cart test"'
+          : `Give ${name} a value, or leave it out.`,
+    });
+  }
+  if (trimmed.length <= MAX_LENGTH) return trimmed;
+  throw usageError(`${name} has ${trimmed.length} characters; at most ${MAX_LENGTH} are allowed.`, {
+    field,
+    hint: 'Push the text as a file of the repository, and refer to that file.',
+  });
+}
+
+export function parseCheckSeconds(text: string): number {
+  const seconds = parseDurationToSeconds(text) ?? 0;
+  if (seconds > 0) return seconds;
+  throw usageError(`--check-timeout ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}.`, {
+    field: 'check-timeout',
+    given: text,
+  });
+}
+
+/** Returns the agent of `--agent` and `--program`, or else the first installed client. */
+export async function chooseAgent(
+  wanted: CodingAdapter | undefined,
+  program: string | undefined,
+): Promise<Task['agent']> {
+  if (program !== undefined) {
+    const id = toSlug(path.parse(program).name, 'agent');
+    return { id, adapter: wanted ?? 'claude', command: toCommand(program) };
+  }
+  if (wanted !== undefined) return { id: wanted, adapter: wanted };
+  for (const adapter of CodingAdapter.options) if (await isInstalled(adapter)) return { id: adapter, adapter };
+  const programs = Object.values(CLIENTS).map((client) => client.program);
+  throw new CommandError('NoClient', `No coding agent is installed. The PATH has none of: ${programs.join(', ')}.`, {
+    hint: `Install one and log in, for example: npm install --global ${CLIENTS.claude.package} && ${CLIENTS.claude.loginCommand}`,
+  });
+}
+
+/** Returns the name for people. A program in place of a client is not that client. */
+export function nameAgent({ id, adapter, command }: Task['agent']): string {
+  return command === undefined ? CLIENTS[adapter].name : id;
+}
+
+function toCommand(program: string): string[] {
+  const file = path.resolve(expandHome(program));
+  if (!existsSync(file)) {
+    throw usageError(`--program ${quoteInvalidValue(program)} does not exist. Correct the path.`, {
+      field: 'program',
+      given: program,
+    });
+  }
+  return /\.[cm]?js$/.test(file) ? [process.execPath, file] : [file];
+}
+
+export async function isInstalled(adapter: CodingAdapter, searchPath = process.env['PATH'] ?? ''): Promise<boolean> {
+  return (await findProgram(CLIENTS[adapter].program, '/', searchPath)).isExecutable;
+}
+
+/** Reads `--budget`: dollars such as `2.50`, or tokens such as `500k` and `2M`. */
+export function parseBudget(text: string | undefined, adapter: CodingAdapter): TaskBudget {
+  const { name, reportsUsd } = CLIENTS[adapter];
+  const given = text ?? (reportsUsd ? String(DEFAULT_USD) : DEFAULT_TOKENS);
+  const refuse = (why: string): CommandError =>
+    usageError(`--budget ${quoteInvalidValue(given)} is invalid: ${why}.`, { field: 'budget', given });
+  const [, count, unit] = /^(\d{1,6}(?:\.\d{1,3})?)([km])$/i.exec(given) ?? [];
+  const maxTokens = Math.round(Number(count) * (unit?.toLowerCase() === 'k' ? 1e3 : 1e6));
+  if (maxTokens > 0) return { maxTokens };
+  if (!reportsUsd) throw refuse(`${name} reports no prices, so use tokens, such as 500k or 2M`);
+  const maxUsd = Number(/^\$?(\d*\.?\d+)$/.exec(given)?.[1]);
+  if (maxUsd > 0 && maxUsd <= MAX_USD) return { maxUsd };
+  throw refuse('use dollars above zero, such as 2.50, or tokens, such as 500k or 2M');
+}
+
+export function formatBudget(budget: TaskBudget): string {
+  if ('maxTokens' in budget) return `${budget.maxTokens.toLocaleString('en')} tokens`;
+  const { maxUsd } = budget;
+  return `$${maxUsd.toLocaleString('en', { minimumFractionDigits: Number.isInteger(maxUsd) ? 0 : 2 })}`;
+}

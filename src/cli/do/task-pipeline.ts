@@ -1,0 +1,106 @@
+import type { z } from 'zod';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { CodingAdapter, Pipeline } from '../../contract/run/pipeline.ts';
+import { truncate } from '../../contract/truncate.ts';
+
+export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: number };
+
+/** A task for a coding agent. No text in it is a template. */
+export interface Task {
+  readonly objective: string;
+  readonly agent: { readonly id: string; readonly adapter: CodingAdapter; readonly command?: readonly string[] };
+  readonly folder: string;
+  readonly remote: string;
+  readonly base: string;
+  /** Shell commands. */
+  readonly setup: string | undefined;
+  readonly checks: readonly string[];
+  readonly checkSeconds: number;
+  readonly budget: TaskBudget;
+  readonly hasPlan: boolean;
+  readonly isSandboxed: boolean;
+}
+
+const DAY_SECONDS = 86_400;
+// People leave, also over a weekend.
+const DECISION_SECONDS = 7 * DAY_SECONDS;
+const PUSH_SECONDS = 600;
+const BRACES = '{{variables.braces}}';
+const FILLERS = new Set(['a', 'an', 'the', 'fix', 'please', 'of', 'in', 'to', 'for', 'and']);
+const NAME_WORDS = 3;
+const NAME_LENGTH = 40;
+
+/** Returns a short name for a text, which is valid in branches and pipelines. */
+export function toSlug(text: string, fallback: string): string {
+  const words =
+    text
+      .normalize('NFKD')
+      .replaceAll(/\p{M}/gu, '')
+      .toLowerCase()
+      .match(/[a-z\d]+/g) ?? [];
+  const kept = words.filter((word) => !FILLERS.has(word)).slice(0, NAME_WORDS);
+  return truncate(kept.join('-'), NAME_LENGTH).replace(/-$/, '') || fallback;
+}
+
+/** Returns the pipeline of a task, whose requester decides about it. `branch` is a template. */
+export function createTaskPipeline(task: Task, branch: string): z.input<typeof Pipeline> {
+  const { agent, setup, checks } = task;
+  const approval = {
+    approvers: [{ id: '{{run.requester}}' }],
+    rule: { requesterMayDecide: true },
+    timeoutSeconds: DECISION_SECONDS,
+  };
+  const stage = {
+    kind: 'agent' as const,
+    name: 'task',
+    agent: {
+      id: agent.id,
+      adapter: agent.adapter,
+      ...omitUndefined({ command: agent.command?.map(escapeTemplate) }),
+      objective: escapeTemplate(task.objective),
+      sandbox: task.isSandboxed,
+      budget: { ...task.budget, overseer: approval },
+    },
+    repository: {
+      path: escapeTemplate(task.folder),
+      remote: escapeTemplate(task.remote),
+      base: escapeTemplate(task.base),
+      ...omitUndefined({ setup: setup === undefined ? undefined : toShellCommand(setup) }),
+      branch,
+    },
+    ...(task.hasPlan && { plan: { agent: true as const, approval } }),
+    verify: nameChecks(checks).map(([name, text]) => ({
+      name,
+      command: toShellCommand(text),
+      timeoutSeconds: task.checkSeconds,
+    })),
+    // The approval of the push also covers the pull request.
+    actions: [
+      { kind: 'git_push', approval, ttlSeconds: DECISION_SECONDS + DAY_SECONDS, timeoutSeconds: PUSH_SECONDS },
+      { kind: 'github_pull_request', approval: 'none' as const },
+    ],
+  };
+  return {
+    name: toSlug(task.objective, 'task'),
+    ...(JSON.stringify(stage).includes(BRACES) && { variables: { braces: { cel: "'{' + '{'" } } }),
+    stages: [stage],
+  };
+}
+
+/** Templates have no escape character, but inserted values are not filled in again. */
+function escapeTemplate(text: string): string {
+  return text.replaceAll('{{', BRACES);
+}
+
+function toShellCommand(text: string): string[] {
+  return ['sh', '-c', escapeTemplate(text)];
+}
+
+function nameChecks(checks: readonly string[]): (readonly [name: string, text: string])[] {
+  const names = checks.map((text) => toSlug(text, 'check'));
+  // Slugs have no dots, so a numbered name is never taken.
+  return checks.map((text, index) => {
+    const name = names[index] ?? '';
+    return [names.indexOf(name) === index ? name : `${name}.${index + 1}`, text];
+  });
+}
