@@ -13,6 +13,7 @@ import { measureMemory } from './measure-memory.ts';
 import { measurePage } from './measure-page.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
+import { measureTask } from './measure-task.ts';
 import { measureThroughput } from './measure-throughput.ts';
 import { measureTransactions } from './measure-transactions.ts';
 import { formatReport, toJson } from './print.ts';
@@ -56,7 +57,7 @@ const { values: options } = parseArgs({
     only: { type: 'string' },
   },
 });
-const PARTS = ['action', 'inbox', 'start-up', 'revocation', 'page', 'hooks'];
+const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks'];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
@@ -72,6 +73,7 @@ try {
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
     ...(isWanted('start-up') ? await measureStarts(environment, size) : []),
+    ...(isWanted('task') ? await measureTask(environment, size.startUps) : []),
   ];
   const scaled = isWanted('inbox') ? await measureInbox(environment, size.inbox, progress) : [];
   if (options.json) console.log(toJson(machine, figures, scaled));

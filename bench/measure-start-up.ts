@@ -11,7 +11,7 @@ import type { Figure } from './figure.ts';
 import { median } from './statistics.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 
-const PROGRAM = fileURLToPath(new URL('../bin/mandate.js', import.meta.url));
+export const PROGRAM = fileURLToPath(new URL('../bin/mandate.js', import.meta.url));
 const BUILT = fileURLToPath(new URL('../dist/cli/help.json', import.meta.url));
 const PIPELINE = fileURLToPath(new URL('./start-up.yaml', import.meta.url));
 
@@ -87,7 +87,7 @@ async function timeMandate(dataFolder: string): Promise<StartUp> {
 }
 
 /** A user's on a fresh machine, which has the server's program in its cache already. */
-function environment(dataFolder: string): NodeJS.ProcessEnv {
+export function environment(dataFolder: string): NodeJS.ProcessEnv {
   const own = Object.entries(process.env).filter(
     ([name]) =>
       !/^(MANDATE_|TEMPORAL_|DATABASE_URL)/.test(name) || name === 'MANDATE_CACHE' || name === 'TEMPORAL_CLI_PATH',

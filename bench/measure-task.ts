@@ -1,0 +1,57 @@
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync } from 'node:fs';
+import path from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+import { createShop, SCRIPTED_AGENT } from '../test/support/shop.ts';
+import type { BenchEnvironment } from './bench-environment.ts';
+import type { Figure } from './figure.ts';
+import { environment, PROGRAM } from './measure-start-up.ts';
+import { repeatMeasurement } from './repeat-measurement.ts';
+import { median } from './statistics.ts';
+
+const TASK = ['do', 'fix the cart', '--program', SCRIPTED_AGENT, '--json'];
+
+/** `mandate do`, until the sandboxed agent makes its first call. It includes the clone, which has three files. */
+export async function measureTask({ folder }: BenchEnvironment, repeats: number): Promise<Figure[]> {
+  const taken = await repeatMeasurement(repeats, async (turn) => {
+    const root = path.join(folder, `task-${turn}`);
+    mkdirSync(root);
+    const shell = { cwd: createShop(root).checkout, env: environment(path.join(root, 'data')) };
+    try {
+      return { first: await timeTask(shell), later: await timeTask(shell) };
+    } finally {
+      await promisify(execFile)(process.execPath, [PROGRAM, 'dev', '--stop'], shell);
+    }
+  });
+  const figure = (name: string, which: 'first' | 'later'): Figure => ({
+    name: `mandate do to the agent's first call, ${name}`,
+    unit: 'ms',
+    bare: undefined,
+    mandate: median(taken.map((each) => each[which])),
+    note: 'with a scripted agent',
+  });
+  return [
+    { ...figure('Mandate is running', 'later'), goal: { valueAtMost: 3_000 } },
+    figure('with the first start of Mandate', 'first'),
+  ];
+}
+
+/** Follows the task until its plan waits, so that it does not slow down the next one. */
+async function timeTask(shell: { cwd: string; env: NodeJS.ProcessEnv }): Promise<number> {
+  const began = Date.now();
+  const child = spawn(process.execPath, [PROGRAM, ...TASK], { ...shell, stdio: ['ignore', 'pipe', 'pipe'] });
+  const ended = once(child, 'exit');
+  let said = '';
+  child.stderr.on('data', (part: Buffer) => (said += part.toString()));
+  let calledAt: string | undefined;
+  for await (const line of createInterface(child.stdout)) {
+    const { type, time, body } = JSON.parse(line) as { type: string; time?: string; body?: { event?: string } };
+    if (type === 'agent.event' && body?.event === 'call') calledAt ??= time;
+    if (type === 'approval.requested') child.kill();
+  }
+  await ended;
+  if (calledAt === undefined) throw new Error(`The agent of mandate do made no call. It wrote:\n${said}`);
+  return Date.parse(calledAt) - began;
+}
