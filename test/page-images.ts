@@ -19,6 +19,7 @@ import { createOneTimeSignInToken } from '../src/server/sign-in/session.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { openMandate } from './support/open-mandate.ts';
 import { fillPage } from './support/page-example.ts';
+import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
   readonly name: string;
@@ -36,6 +37,7 @@ const LOOKS: readonly Look[] = [
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
   ['inbox', { name: '', viewport: { width: 1200, height: 640 } }, 'inbox.png'],
   ['comment', { name: '', viewport: { width: 1200, height: 860 } }, 'request.png'],
+  ['review', { name: '', viewport: { width: 1200, height: 1000 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1200, height: 800 }, colorScheme: 'dark' }, 'run.png'],
   ['request', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
 ];
@@ -79,7 +81,11 @@ const server = await startPageServer(
 );
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
 try {
-  const screens = { ...(await fillPage(world)), ...(await makeAgentCalls()) };
+  const screens: Record<string, string> = {
+    ...(await fillPage(world)),
+    ...(await makeAgentCalls()),
+    review: await askForReview(),
+  };
   if (into === undefined) {
     for (const [screen, look, file] of SHOWN) await take(browser, look, { [file]: screens[screen] ?? '/' }, images);
   } else {
@@ -120,6 +126,16 @@ async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
     .then((rows) => rows.filter(({ kind }) => kind === AGENT_CALL_KIND));
   const session = '/sessions/claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10';
   return { call: `/requests/${request?.requestId ?? ''}`, sessions: '/sessions', session };
+}
+
+/** Asks for the review of a recorded change, and returns the path of its request. */
+async function askForReview(): Promise<string> {
+  const stage = await new RecordedStage(store, world.config.dataFolder).start();
+  await stage.work();
+  const { request } = await stage.change(CART_DIFF);
+  const { requestId } = await createMandate(client).ask(request);
+  await stage.record('proposal.accepted', { draftId: requestId });
+  return `/requests/${requestId}`;
 }
 
 async function take(

@@ -17,8 +17,8 @@ describe('the text of a request', () => {
       /^run +r1$/,
       /^requester +gus$/,
       /^kind +webhook$/,
-      /^target +\{$/,
-      /^payload +\{$/,
+      /^target +url: https:\S+$/,
+      /^payload +note: hello$/,
       /^digest +sha256:a{64}$/,
       /^risk +The whole team reads it$/,
       /^reversible +no: the action cannot be undone$/,
@@ -28,7 +28,6 @@ describe('the text of a request', () => {
     ]) {
       expect(rowsOf(text)).toContainEqual(expect.stringMatching(row));
     }
-    expect(text).toContain('"note": "hello"');
     expect(text).not.toMatch(/^(WARNING|context|reason)/m);
   });
 
@@ -73,10 +72,10 @@ describe('the text of a request', () => {
   });
 
   it('shows the commands that print its files', () => {
-    const payload = { artifacts: [{ name: 'change.patch', digest: 'sha256:1', size: 1 }] };
+    const payload = { artifacts: [{ name: 'change.patch', digest: `sha256:${'1'.repeat(64)}`, size: 1 }] };
     const text = formatRequest(anItem({ action: { kind: 'gate', target: {}, payload } }));
 
-    expect(text).toMatch(/^files +change\.patch: mandate artifact sha256:1$/m);
+    expect(text).toMatch(/^files +change\.patch: mandate artifact sha256:1{64}$/m);
     expect(formatRequest(anItem())).not.toMatch(/^files/m);
   });
 

@@ -51,6 +51,10 @@ export function addRejectCommand(program: Command): void {
         'reason',
       ),
     )
+    .hook('preAction', (command) => {
+      const { reason, changes } = command.opts<DecideOptions>();
+      if ((reason ?? changes) === undefined) command.error("error: required option '--reason <text>' not specified");
+    })
     .addHelpText(
       'after',
       `\nExamples:\n  mandate reject 3Vw9hX2bLkqTzYc0dE5fGa --reason "the notes are wrong"\n  mandate reject 3Vw9hX2bLkqTzYc0dE5fGa --changes "add a test for refunds"\n\n${NOTES}`,
@@ -127,8 +131,7 @@ function readRejectionReason({ reason, changes }: DecideOptions): string {
     throw usageError('--changes is blank. Say what the agent should change.', { field: 'changes' });
   if (changes !== undefined) return `${REQUEST_CHANGES} ${changes.trim()}`;
   if (reason !== undefined && reason.trim() !== '') return reason;
-  const fault = reason === undefined ? 'missing' : 'blank';
-  throw usageError(`--reason is ${fault}. Give a reason for the rejection.`, { field: 'reason' });
+  throw usageError('--reason is blank. Give a reason for the rejection.', { field: 'reason' });
 }
 
 function requireRounds(item: InboxItem): void {

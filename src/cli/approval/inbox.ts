@@ -10,7 +10,7 @@ import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
 import { readAndWarnIfStopped } from '../access/reader.ts';
-import { formatLocalAndRelativeTime } from '../times.ts';
+import { formatDuration, formatLocalAndRelativeTime } from '../times.ts';
 import { getAsOrLoginName } from '../access/current-user.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
@@ -61,7 +61,7 @@ export function addInboxCommand(program: Command): void {
 }
 
 /** Returns the owner of MANDATE_TOKEN according to the database, or the login name without a token. */
-async function resolveCurrentPerson(): Promise<string> {
+export async function resolveCurrentPerson(): Promise<string> {
   const config = readConfig(process.env);
   if (config.token === undefined) return getAsOrLoginName(undefined);
   const api = getApiAccessRequiringToken(config);
@@ -104,9 +104,15 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
 }
 
 function inboxRowCells(row: InboxRow): string[] {
-  const { requestId, priority, title, runId = '', deadline, overdue } = row;
+  const { requestId, priority, title, repository = '', runId = repository, deadline, waitsUntil, overdue } = row;
+  if (waitsUntil !== undefined)
+    return [requestId, priority, title, runId, missingVotesText(row), `WAITING NOW, ${formatTimeLeft(waitsUntil)}`];
   const due = deadline === '' ? '' : formatLocalAndRelativeTime(deadline);
   return [requestId, priority, title, runId, missingVotesText(row), `${due}${overdue ? ' OVERDUE' : ''}`];
+}
+
+export function formatTimeLeft(waitsUntil: string): string {
+  return `${formatDuration(Math.max(0, Date.parse(waitsUntil) - Date.now()))} left`;
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {

@@ -20,12 +20,12 @@ interface PromptOptions {
   readonly place: PlaceInRun;
 }
 
-/** Formats a request with the answers that the user can type. Only plans and pushes without warnings are brief. */
+/** Formats a request with the answers that the user can type. Only plans and pushes have a brief form. */
 export function promptText(view: RequestView, { isBrief, link, place }: PromptOptions): string {
   const { item } = view;
   const layout = { ...LAYOUT, link };
   const { concern, found, nonDelegable } = item.context;
-  if (isBrief && (concern ?? found ?? nonDelegable) === undefined) {
+  if (isBrief && nonDelegable === undefined) {
     const choices = colors.bold(
       `[${listChoices(view)
         .map(({ word }) => word)
@@ -34,7 +34,11 @@ export function promptText(view: RequestView, { isBrief, link, place }: PromptOp
     const plan = readEditablePlan(item)?.trim();
     if (plan?.includes('\n') === true) return `Plan:\n${quoteLines(plan)}\n${choices}`;
     if (plan !== undefined) return `Plan: ${escapeControls(plan)}   ${choices}`;
-    if (item.kind === 'git_push') return `${reviewText(view, layout)}\n\n${pushQuestion(item)}   ${choices}`;
+    const warnings = [concern, found].flatMap((each) =>
+      typeof each === 'string' ? [colors.yellow(escapeControls(each))] : [],
+    );
+    if (item.kind === 'git_push')
+      return [reviewText(view, layout), '', ...warnings, `${pushQuestion(item)}   ${choices}`].join('\n');
   }
   return [
     `\n${colors.bold('A decision is needed')}`,

@@ -53,42 +53,32 @@ function tableText({ title, head, rows }: ReportTable): string {
   return `${colors.dim(title)}\n${formatTable(head, rows, '')}`;
 }
 
+/** Lists errors, then actions, then the notes of agents. Links are last. */
 function resultLines(report: RunReport): string[] {
   const { stages, effects } = report;
-  const innermost = stages.filter(
-    ({ path }) => !stages.some((each) => each.error !== undefined && isInsideStage(each.path, path)),
+  const failed = stages.filter(({ error }) => error !== undefined);
+  const errors = failed
+    .filter(({ path }) => !failed.some((each) => isInsideStage(each.path, path)))
+    .map(({ name, error }) => `${name}: ${error}`);
+  const notes = stages.flatMap(({ name, kind, note }) =>
+    kind !== 'agent' || note === undefined ? [] : [stages.length === 1 ? note : `${name}: ${note}`],
   );
-  const notes = innermost.flatMap(({ name, kind, note, error = kind === 'agent' ? note : undefined }) =>
-    error === undefined ? [] : [`${name}: ${error}`],
-  );
-  const undone = effects.filter(
-    ({ status, error }) => status !== 'completed' && readChangesInError(error) === undefined,
-  );
-  const done = effects.filter(({ status }) => status === 'completed');
-  return [...notes, ...failedStageLogsHint(report), ...undone.map(undoneText), ...doneLines(done)].map(escapeControls);
+  // The note of a coding agent names its branch and its pull request.
+  const isInNote = (effect: EffectRecord): boolean => {
+    const result = readReceipt(effect, 'branch') ?? readReceipt(effect, 'url');
+    return result !== undefined && notes.some((note) => note.includes(result));
+  };
+  const told = effects.filter((effect) => readChangesInError(effect.error) === undefined && !isInNote(effect));
+  const hasLink = (line: string): number => Number(/https?:\/\//.test(line));
+  const results = [...told.map(effectText), ...notes].sort((a, b) => hasLink(a) - hasLink(b));
+  return [...errors, ...failedStageLogsHint(report), ...results].map(escapeControls);
 }
 
-function undoneText({ kind, status, error }: EffectRecord): string {
-  return `${kind}: ${status}${error === undefined || repeatsDecision(error) ? '' : ` (${error})`}`;
-}
-
-/** Describes executed actions. Those with a link are last, and a pull request shares the line of its push. */
-function doneLines(effects: readonly EffectRecord[]): string[] {
-  const [push, pull] = ['git_push', 'github_pull_request'].map((kind) =>
-    effects.findLast((each) => each.kind === kind),
-  );
-  const others = effects.filter((effect) => effect !== push && effect !== pull);
-  const pushed = push && `Pushed ${readReceipt(push, 'branch') ?? 'the commit'}.`;
-  const [pushUrl, pullUrl] = [readReceipt(push, 'url'), readReceipt(pull, 'url')];
-  const link = pullUrl === undefined ? pushUrl && `Open a pull request: ${pushUrl}` : `Pull request: ${pullUrl}`;
-  return [
-    ...others.filter((effect) => readReceipt(effect, 'url') === undefined).map(({ kind }) => `${kind}: completed`),
-    ...others.flatMap((effect) => {
-      const url = readReceipt(effect, 'url');
-      return url === undefined ? [] : [`${effect.kind}: completed at ${url}`];
-    }),
-    [pushed, link].filter(Boolean).join(' '),
-  ].filter((line) => line !== '');
+function effectText(effect: EffectRecord): string {
+  const { kind, status, error } = effect;
+  const why = error === undefined || repeatsDecision(error) ? '' : ` (${error})`;
+  const url = readReceipt(effect, 'url');
+  return `${kind}: ${status}${why}${url === undefined ? '' : ` at ${url}`}`;
 }
 
 function readReceipt(effect: EffectRecord | undefined, field: string): string | undefined {

@@ -70,6 +70,11 @@ export class InputLines {
     return index === -1 ? undefined : this.waiting.splice(index, 1)[0];
   }
 
+  /** The piped lines that no request has used. */
+  get unused(): readonly string[] {
+    return this.isTypedAtTerminal ? [] : this.waiting.filter((line) => line.trim() !== '');
+  }
+
   /** Removes the prompt and discards typed text, which cannot answer a later question. */
   stopPromptingAndDiscardTyped(): void {
     if (!this.asking) return;

@@ -9,6 +9,7 @@ import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
 import type { RequestView } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
+import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
 import { applyEvent, NOT_STARTED } from './live-run.ts';
@@ -46,6 +47,8 @@ export class Watcher {
   private readonly proposed = new Map<string, string | null>();
   /** Requests that are shown. At a terminal, one at a time. */
   private readonly shown = new Map<string, RequestView>();
+  /** Requests for which a missing piped line was reported. */
+  private readonly unanswered = new Set<string>();
   private run: LiveRun = NOT_STARTED;
   private position = 0;
   private workerMissed = false;
@@ -73,7 +76,7 @@ export class Watcher {
         next ??= events.next();
         const come = await Promise.race([next, arrival]);
         if (typeof come === 'object') {
-          if (come.done === true) return;
+          if (come.done === true) return this.reportUnused(lines.unused, 'The run has ended.');
           next = undefined;
           await this.applyAndReportEvent(mandate, come.value);
         }
@@ -217,7 +220,25 @@ export class Watcher {
         this.open.delete(requestId);
         this.stopPromptingForRequest(requestId);
       } else if (lines.isTypedAtTerminal) return;
+      else this.reportStrayLines(view.item);
     }
+  }
+
+  /** Names the piped lines that no coming stage will use, once for each request that has no line. */
+  private reportStrayLines({ requestId, stage = requestId }: InboxItem): void {
+    const coming = this.run.stages.filter(({ status }) => status === 'pending' || status === 'running');
+    const strays = this.options.lines.unused.filter((line) => {
+      const named = parseStageOrRequestId(line);
+      return named !== undefined && !this.open.has(named) && !coming.some(({ name }) => name === named);
+    });
+    if (strays.length === 0 || this.unanswered.has(requestId)) return;
+    this.unanswered.add(requestId);
+    this.reportUnused(strays, `No piped line is for stage ${escapeControls(stage)}.`);
+  }
+
+  private reportUnused(unused: readonly string[], why: string): void {
+    if (unused.length === 0) return;
+    this.options.screen.printLine(`${why} Not used: ${abbreviateNameList(unused.map(quoteInvalidValue))}`);
   }
 
   /** Ignores piped lines for stages that the run does not have, because they would never be used. */
@@ -314,7 +335,7 @@ export class Watcher {
 }
 
 /** An id that Mandate made. Its request may not have been read yet. */
-const REQUEST_ID = /^[\w-]{22}$/;
+const REQUEST_ID = /^[\w-]{24}$/;
 
 /** Outcomes after which the user can try again. */
 const CORRECTABLE_OUTCOMES: ReadonlySet<DecisionOutcome['outcome']> = new Set(['DigestMismatch', 'Frozen', 'Invalid']);

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { AGENT_CALL_KIND } from '../agent/agent-call.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 import { InboxItem } from './request.ts';
 
@@ -18,6 +19,10 @@ export const InboxRow = InboxItem.omit({
    * The first thing that speaks against it: a finding about the agent's claims, or that approval alone is not enough.
    */
   warning: z.string().exactOptional(),
+  /** The name of the repository, for a call of a coding agent. */
+  repository: z.string().exactOptional(),
+  /** Set while a coding agent waits for the decision. After this time, it continues with other work. */
+  waitsUntil: z.string().exactOptional(),
 });
 export type InboxRow = Readonly<z.infer<typeof InboxRow>>;
 
@@ -26,7 +31,7 @@ const MAX_REASON = 200;
 
 export function toInboxRow(item: InboxItem): InboxRow {
   const { action: _action, context, digests: _digests, level: _level, review: _review, ...row } = item;
-  const { summary, agent } = context;
+  const { summary, agent, repository } = context;
   const warning = findWarning(context);
   const votes = row.votes.map((vote) => ({ ...vote, ...omitUndefined({ reason: vote.reason?.slice(0, MAX_REASON) }) }));
   return {
@@ -34,6 +39,7 @@ export function toInboxRow(item: InboxItem): InboxRow {
     votes,
     ...(typeof summary === 'string' && { summary }),
     ...(typeof agent === 'string' && { agent }),
+    ...(item.kind === AGENT_CALL_KIND && typeof repository === 'string' && { repository }),
     ...(warning !== undefined && { warning }),
   };
 }

@@ -1,11 +1,11 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { formatReversibility } from '../../contract/dispatch/kinds.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import type { Artifact } from '../../contract/run/run.ts';
+import type { Json } from '../../contract/json.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../plain-text.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { Needs } from './quorum.ts';
+import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
 import { readCodingAgentCall } from './agent-call-request.ts';
 import type { CodingAgentCallRequest } from './agent-call-request.ts';
@@ -96,7 +96,7 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['kind', escapeControls(action.kind)],
     ['target', valuesText(action.target)],
     ['payload', valuesText(action.payload)],
-    ['files', artifactCommandsText(action.payload)],
+    ['files', artifactCommandsText(action)],
     ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
   ];
 }
@@ -122,14 +122,8 @@ export function titleText(title: string, proposer: string | undefined): string {
 }
 
 /** Returns commands that show the files in a payload, found by their digests. */
-function artifactCommandsText(payload: Json): string | undefined {
-  const { artifacts = [], artifact: name, digest } = payload as JsonObject;
-  const files = [...(Array.isArray(artifacts) ? artifacts : []), { name, digest }] as readonly Partial<Artifact>[];
-  const lines = files.flatMap(({ name: its, digest: of }) =>
-    typeof its === 'string' && typeof of === 'string'
-      ? [`${escapeControls(its)}: mandate artifact ${escapeControls(of)}`]
-      : [],
-  );
+function artifactCommandsText(action: InboxItem['action']): string | undefined {
+  const lines = listNamedFiles(action).map(({ name, digest }) => `${escapeControls(name)}: mandate artifact ${digest}`);
   return lines.length === 0 ? undefined : lines.join('\n');
 }
 

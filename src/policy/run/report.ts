@@ -92,6 +92,10 @@ export function buildReport(entries: readonly LedgerEntry[]): RunReport {
           decisions: [...(approvals.get(body.requestId)?.decisions ?? []), decision],
         });
       }
+      case 'approval.vote_removed':
+        return updateExistingEntry(approvals, body.requestId, {
+          decisions: (approvals.get(body.requestId)?.decisions ?? []).filter(({ by }) => by !== body.by),
+        });
       case 'approval.edited':
         // Earlier votes were about a different action.
         return updateExistingEntry(approvals, body.requestId, {

@@ -43,6 +43,6 @@ export function PayloadChanges({ before, after, by }: { before: Action; after: A
 }
 
 function formatPayloadField({ payload }: Action, name: string): string {
-  const value = payload[name];
+  const value = Object.hasOwn(payload, name) ? payload[name] : undefined;
   return typeof value === 'string' ? value : value === undefined ? '' : JSON.stringify(value, null, 2);
 }

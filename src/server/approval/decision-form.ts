@@ -94,7 +94,7 @@ function parseFormEdits(form: Form, { editable, action }: InboxItem): Record<str
   for (const name of editable) {
     const typed = form[`edit.${name}`];
     if (typeof typed !== 'string') continue;
-    const value = action.payload[name];
+    const value = Object.hasOwn(action.payload, name) ? action.payload[name] : undefined;
     const text = normalizeLineBreaks(typed);
     if (text === normalizeLineBreaks(formatFieldValue(value))) continue;
     if (typeof value === 'string') {

@@ -30,6 +30,8 @@ const tell = (...more: string[]): string[] => [
   ...more,
 ];
 
+const requestIn = (stderr: string): string => /^request +(\S+)$/m.exec(stderr)?.[1] ?? 'none';
+
 async function recordNewerEndedRuns(count: number): Promise<void> {
   const store = await openStore({ file: join(cli.folder, 'mandate.db') });
   const approval = { title: 'Go?', approvers: [{ id: 'ben' }] };
@@ -54,21 +56,31 @@ describe('mandate run', () => {
       /Run piped of notify started by gus/,
       /tell \(agent teller\) started/,
       /kind +webhook/,
-      /"count": 2/,
-      /"urgent": true/,
+      /count: 2/,
+      /urgent: true/,
       /digest +sha256:/,
       /may decide +gus; needed: 1 more/,
       /then the request is rejected/,
-      /approve by gus: accepted/,
     ]) {
       expect(stderr).toMatch(shown);
     }
-    expect(stderr).toContain(`"folder": "${join(process.cwd(), 'docs')}"`);
+    expect(stderr).toContain(`folder: ${join(process.cwd(), 'docs')}`);
+    expect(stderr.match(/approved? by gus.*|: approved$/gm)).toEqual(['approved by gus: I read it']);
     expect(stdout).toMatch(/^Run piped of notify completed/);
-    expect(stdout).toContain(`at ${receiver.url}/ok`);
-    expect(stdout).toMatch(/Hash of the run's last ledger entry: sha256:[0-9a-f]{64}/);
-    const draft = /^([\w-]+) +webhook: /m.exec(stdout)?.[1] ?? '';
-    expect(receiver.count(draft)).toBe(1);
+    expect(stdout.split('\n').at(-1)).toBe(`webhook: completed at ${receiver.url}/ok`);
+    expect(stdout).not.toMatch(/sha256|draft|\dT\d/);
+    expect(receiver.count(requestIn(stderr))).toBe(1);
+    expect((await cli.run(['report', 'piped'])).stdout).toMatch(
+      /Hash of the run's last ledger entry: sha256:[0-9a-f]{64}/,
+    );
+  });
+
+  it('prints why a run failed, and no line of the log', async () => {
+    const { exitCode, stdout, stderr } = await cli.run(['run', cli.file('failing.yaml'), '--as', 'gus']);
+
+    expect(exitCode).toBe(1);
+    expect(stdout).toMatch(/^work: .*exit code 7/m);
+    expect(stderr).not.toContain('"level"');
   });
 
   it('confirms Ctrl-C with an embedded server, and continues with --resume', async () => {
@@ -143,7 +155,7 @@ describe('mandate run with a running server', () => {
   it('escapes control characters of other authors', async () => {
     const { stderr } = await cli.run(tell(), { input: 'approve\n' });
 
-    expect(stderr).toContain('"note": "hello\\u001b[2J\\u202e"');
+    expect(stderr).toContain('note: "hello\\u001b[2J\\u202e"');
     expect(stderr).not.toMatch(/(?!\n)\p{C}/u);
   });
 
@@ -151,8 +163,9 @@ describe('mandate run with a running server', () => {
     const { exitCode, stdout, stderr } = await cli.run(tell(), { input: 'reject because it is Friday\n' });
 
     expect({ exitCode, stderr }).toMatchObject({ exitCode: 3 });
-    expect(stdout).toMatch(/webhook: rejected \(Rejected by gus: it is Friday\)/);
-    expect(receiver.count(/^([\w-]+) +webhook: /m.exec(stdout)?.[1] ?? '')).toBe(0);
+    expect(stderr).toContain('rejected by gus: it is Friday');
+    expect(stdout).toMatch(/^webhook: rejected$/m);
+    expect(receiver.count(requestIn(stderr))).toBe(0);
   });
 
   it('accepts only exact decisions, and explains others', async () => {
@@ -182,6 +195,16 @@ describe('mandate run with a running server', () => {
     run.type('publish: approve');
 
     expect(await run.ended()).toMatchObject({ exitCode: 0 });
+  });
+
+  it('names a piped line for an entry that a list does not have', async () => {
+    const run = cli.start(['run', cli.file('regions.yaml'), '--as', 'gus']);
+    run.type('deploy[7]: approve');
+    await run.sees(/No piped line is for stage deploy\[\d\]\. Not used: "deploy\[7\]: approve"/);
+    run.type('deploy[0]: approve');
+    run.type('deploy[1]: approve');
+
+    expect((await run.ended()).stderr).toContain('The run has ended. Not used: "deploy[7]: approve"');
   });
 
   it('refuses a piped line without a stage if several requests can be open', async () => {
@@ -221,7 +244,7 @@ describe('mandate run with a running server', () => {
     const requests = await cli.json<{ requestId: string; title: string }[]>(['inbox', '--run', 'elsewhere']);
     const deletion = requests.find(({ title }) => title.startsWith('Delete'));
     await cli.run(['approve', deletion?.requestId ?? '', '--as', 'gus']);
-    await run.sees(/"Delete the old release" no longer needs your decision \(now approved\)/);
+    await run.sees(/"Delete the old release": approved by gus/);
     run.type('publish: approve');
 
     expect(await run.ended()).toMatchObject({ exitCode: 0 });
@@ -240,7 +263,7 @@ describe('mandate run with a running server', () => {
     ]);
     await run.sees(/waits for (gus|ana): [^]*waits for (gus|ana): /);
     run.type('publish: approve');
-    await run.sees(/"Publish the new release": approve by gus: accepted/);
+    await run.sees(/"Publish the new release": approved by gus/);
     const [left] = await cli.json<{ requestId: string }[]>(['inbox', '--run', 'shared']);
     await cli.run(['approve', left?.requestId ?? '', '--as', 'ana']);
 
@@ -253,10 +276,10 @@ describe('mandate run with a running server', () => {
   });
 
   it('waits for the deadline if standard input is closed', async () => {
-    const { exitCode, stdout } = await cli.run(['run', cli.file('short-gate.yaml'), '--as', 'gus']);
+    const { exitCode, stderr } = await cli.run(['run', cli.file('short-gate.yaml'), '--as', 'gus']);
 
     expect(exitCode).toBe(3);
-    expect(stdout).toMatch(/expired \(reject\)/);
+    expect(stderr).toMatch(/expired\. .* onTimeout applies: reject/);
   });
 
   it('prints only JSON Lines with --json, and the report last', async () => {

@@ -118,7 +118,7 @@ describe('with mandate dev in another terminal', () => {
 
     expect(text.stdout).toMatch(/^Run detached of notify completed/);
     expect(json).toMatchObject({ runId: 'detached', status: 'completed', effects: [{ result: 'executed' }] });
-    expect(markdown.stdout).toMatch(/^# Run `detached`: completed\n[^]*## Effects\n\n\| draft \|/);
+    expect(markdown.stdout).toMatch(/^# Run `detached`: completed\n[^]*## Effects\n\n\| action \|/);
   });
 
   it('shows a decision from another terminal', async () => {

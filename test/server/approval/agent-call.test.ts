@@ -129,7 +129,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
 
     expect(page).toContain(
-      '<span>--- a/x.sql</span><span>+++ b/x.sql</span><span>@@ -1,2 +1,2 @@</span><span>kept</span><del>-- old</del><ins>new</ins></code>',
+      '<span data-line="1">kept</span><del data-line="2">-- old</del><ins data-line="2">new</ins></code>',
     );
   });
 });

@@ -1,0 +1,65 @@
+import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { createMandate } from '../../../src/client.ts';
+import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
+import type { PageInBrowser } from '../../support/page-browser.ts';
+import { findPageFaults } from '../../support/page-faults.ts';
+import { CART_DIFF, RecordedStage } from '../../support/review.ts';
+
+const LONG_FOLDER = 'packages/storefront/src/features/checkout/payment-methods';
+const MANY_FILES = Array.from({ length: 100 }, (_, index) =>
+  CART_DIFF.replaceAll(/(?<=[ab]\/)(?=src|test)/g, `${LONG_FOLDER}/${index}/`).replace('100;', 'x'.repeat(300)),
+).join('');
+
+describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
+  let world: PageInBrowser;
+  beforeAll(async () => {
+    world = await startPageInBrowser(['ana']);
+  });
+  afterAll(() => world?.stop());
+
+  async function askForReview(diff: string): Promise<string> {
+    const { store, config, client } = world.mandate;
+    const stage = await new RecordedStage(store, config.dataFolder).start();
+    await world.restart({ artifacts: stage.artifacts });
+    await stage.work();
+    const mandate = createMandate(client);
+    const { requestId } = await mandate.ask((await stage.change(diff, false)).request);
+    await mandate.request(requestId);
+    await stage.record('proposal.accepted', { draftId: requestId });
+    return requestId;
+  }
+
+  it('fits 200 files into the width of a phone, with the decision in reach', async () => {
+    const id = await askForReview(MANY_FILES);
+    const page = await world.signIn('ana', PHONE);
+    await page.goto(`${world.url}/requests/${id}`);
+    await page.locator('summary.file-row').nth(100).click();
+
+    expect(await page.locator('.file-row').count()).toBe(200);
+    expect(await page.locator('.diff ins:visible').count()).toBe(1);
+    expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
+    const { x = -1, y = -1, width = 0 } = (await page.getByRole('button', { name: /^Approve/ }).boundingBox()) ?? {};
+    expect([x > 0 && x + width < 390, y > 0 && y < 844]).toEqual([true, true]);
+  });
+
+  it.each([
+    ['a dark phone', PHONE],
+    ['a light desk', DESK],
+  ])('has no accessibility faults on %s, and requests changes', async (_, look) => {
+    const id = await askForReview(CART_DIFF);
+    const page = await world.signIn('ana', look);
+    await page.goto(`${world.url}/requests/${id}`);
+    expect(await findPageFaults(page)).toEqual([]);
+
+    await page.getByRole('button', { name: 'Request changes…' }).click();
+    expect(await findPageFaults(page)).toEqual([]);
+    await page.getByLabel('What should the agent change?').fill('Test refunds');
+    await page.getByRole('button', { name: 'Send to the agent' }).click();
+    await page.getByText('You requested changes to').waitFor();
+
+    expect(await createMandate(world.mandate.client).request(id)).toMatchObject({
+      status: 'rejected',
+      votes: [{ reason: 'Request changes: Test refunds' }],
+    });
+  });
+});
