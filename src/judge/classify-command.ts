@@ -1,20 +1,25 @@
-import { mayBeSharedBranch } from '../policy/classify/branches.ts';
 import { findRestrictedBotCommands } from '../policy/classify/comment.ts';
 import { classifyFileWrite } from '../policy/classify/file-write.ts';
 import { removeDuplicateFindings, createFinding } from '../policy/classify/finding.ts';
 import type { Classification, Finding } from '../policy/classify/finding.ts';
 import { classifyHttp } from '../policy/classify/http.ts';
+import { matchCatalogue } from './catalogue/match.ts';
+import { isHarmlessMandateCommand } from './detect/mandate.ts';
 import { listFilesChangedByCommand } from './detect/changes.ts';
 import { listHttpRequests } from './detect/request.ts';
-import { matchRestrictedEffectPatterns } from './program-rules.ts';
+import { parseGitCommand } from './git/arguments.ts';
+import { listRewrittenBranches } from './git/push.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { Files } from './shell/files.ts';
 import { hasPlaceholder, listRuntimePlaceholders, formatPlaceholders } from './shell/marks.ts';
 import { Scope } from './shell/scope.ts';
 import { ScriptSimulator } from './shell/walker.ts';
 import type { Invocation } from './shell/visitor.ts';
+import { runWithin } from './time-limit.ts';
+import { listUnreadParts } from './unread.ts';
 
 const LONGEST_LINE = 10_000;
+const MAX_MS = 1_500;
 
 /**
  * Finds the non-delegable effects of a command line. Parts that are known only at run time, or are read from a file,
@@ -39,7 +44,8 @@ export function findRestrictedEffectsOfCommand(script: string): Classification {
     },
     new Files({ project: '/project' }),
   );
-  walker.simulateScript(script, new Scope('/project', '~'));
+  const printed = runWithin(MAX_MS, () => walker.simulateScript(script, new Scope('/project', '~')));
+  if (printed === undefined) unreadable.push('the command takes too long to read; split the command');
   return { findings: removeDuplicateFindings(findings), unreadable: [...new Set(unreadable)] };
 }
 
@@ -62,35 +68,31 @@ function findRestrictedEffectsOfProgram({ words, input, isCarrier }: Invocation)
     };
   }
   const text = formatPlaceholders(input).slice(0, LONGEST_LINE);
-  const told = matchRestrictedEffectPatterns(text === '' ? line : `${line} <<< ${text}`, isCarrier);
+  const listed = matchCatalogue('effect', name, args, text).flatMap(({ effect, does }) =>
+    effect === undefined ? [] : [createFinding(effect, does === undefined ? line : `${name}: ${does}`)],
+  );
+  // Rejecting a request grants nothing.
+  const isDecision = name === 'mandate' && args[0] !== 'reject' && !isHarmlessMandateCommand(args);
   return {
     findings: [
-      ...told.findings,
-      ...findDestructiveSharedBranchPushes(line),
+      ...listed,
+      ...(isDecision ? [createFinding('permission_escalation', line)] : []),
+      ...(/^(?:git|hub)$/.test(name) ? findSharedBranchPushes(args) : []),
       ...findRestrictedHttpRequestsAndBotCommands(line, args, words, input),
       ...findRestrictedFileChanges(line, [name, ...args], input),
     ],
-    unreadable: told.unreadable,
+    unreadable: listUnreadParts(name, args, isCarrier),
   };
 }
 
 /** Finds git commands that delete a shared branch or push to it by force. */
-function findDestructiveSharedBranchPushes(line: string): Finding[] {
-  const words = /^(?:git|hub)(?: -\S+(?: [^-\s]\S*)?)* push(?= |$)(.*)/s.exec(line)?.[1]?.split(' ').slice(1);
-  const hasMatchingOption = (option: RegExp): boolean => words?.some((word) => option.test(word)) === true;
-  if (words === undefined || hasMatchingOption(/^(?:-n|--dry-run)$/)) return [];
-  const forced = hasMatchingOption(/^(?:--force(?:-with-lease.*)?|-[a-np-z]*f[a-z]*|--mirror|--prune)$/);
-  const deletes = hasMatchingOption(/^(?:-d|--delete)$/);
-  const refs = words.filter((word) => !word.startsWith('-')).slice(1);
-  const changed = forced || deletes ? (refs.length === 0 ? [''] : refs) : refs.filter((ref) => /^[+:]/.test(ref));
-  return changed
-    .map((ref) => ref.split(':').at(-1) ?? '')
-    .filter(mayBeSharedBranch)
-    .map((branch) => {
-      const target = `the shared branch ${branch.replace('+', '') || 'of the remote'}`;
-      const what = deletes ? `git push deletes ${target}` : `git push with force to ${target}`;
-      return createFinding('force_push_shared', what);
-    });
+function findSharedBranchPushes(args: readonly string[]): readonly Finding[] {
+  const command = parseGitCommand(args);
+  return listRewrittenBranches(command).map((branch) => {
+    const target = `the shared branch ${/^\*?$/.test(branch) ? 'of the remote' : branch}`;
+    const what = command.has('-d', '--delete') ? `git push deletes ${target}` : `git push with force to ${target}`;
+    return createFinding('force_push_shared', what);
+  });
 }
 
 /** Finds restricted effects of API requests, and of comments that control the bots of a forge. */

@@ -1,39 +1,40 @@
-import { translateKnownCallsToShell, describeSecretPossiblySent, findPossibleSqlInCode } from './code.ts';
+import { findRisksInCode, translateToShell } from './code/effects.ts';
+import { parseSource } from './code/source.ts';
 import type { Context } from './context.ts';
-import { findRiskyCatalogueCommands } from './detect/commands.ts';
+import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
 import { findRemoteShellsAndChanges } from './detect/elsewhere.ts';
-import { findGitRisksAndUpdateScope } from './detect/git.ts';
-import { findGuardrailChangesInCode, findMandateBypass } from './detect/guardrails.ts';
+import { findGitRisks } from './detect/git.ts';
+import { findMandateBypass } from './detect/guardrails.ts';
 import { findRiskyHttpRequests } from './detect/http.ts';
 import { findLeakedSecrets } from './detect/leaks.ts';
-import { findMachineDamage, isForkBomb } from './detect/machine.ts';
+import { findBroadKill, findMachineDamage } from './detect/machine.ts';
 import { findMandateCommand } from './detect/mandate.ts';
 import { findRiskyFileChanges, judgeShellWrite } from './detect/paths.ts';
 import { findProductionChange } from './detect/production.ts';
 import { findRemoteOrDecodedText, findRemoteOrDecodedProgram } from './detect/script.ts';
-import { findRiskyDatabaseCommands, findMassDeletionInCode, judgeSqlText } from './detect/sql.ts';
-import { classifyTarget } from './detect/target.ts';
+import { findRiskyDatabaseCommands } from './detect/sql.ts';
 import { createRuleFinding } from './rules.ts';
 import type { Finding } from './rules.ts';
 import { Files } from './shell/files.ts';
 import { Scope } from './shell/scope.ts';
 import { ScriptSimulator } from './shell/walker.ts';
 import type { Invocation, Visitor } from './shell/visitor.ts';
-import { translateWindowsScript } from './windows.ts';
+import { translateWindowsScript } from './windows/translate.ts';
 
 const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonly Finding[])[] = [
   findRemoteOrDecodedProgram,
   findRiskyFileChanges,
   findMandateBypass,
   findMandateCommand,
-  findGitRisksAndUpdateScope,
+  findGitRisks,
   findRiskyDatabaseCommands,
   findLeakedSecrets,
   findMachineDamage,
+  findBroadKill,
   findRemoteShellsAndChanges,
   findRiskyHttpRequests,
-  findRiskyCatalogueCommands,
+  findCatalogueCommands,
   findProductionChange,
   findDeletionByUnlistedProgram,
 ];
@@ -65,24 +66,18 @@ export function judgeCommand(command: string, context: Context): readonly Judged
     onSyntaxError: () => undefined,
     onCode: (language, text, scope) => {
       record([language], findRemoteOrDecodedText(text));
-      const leak = describeSecretPossiblySent(text);
-      if (leak !== undefined) record([language], [createRuleFinding('leak-secrets', `${language} sends ${leak}`)]);
-      record([language], findGuardrailChangesInCode(text, scope));
-      record([language], findMassDeletionInCode(text, classifyTarget([], scope)));
       if (language === 'powershell' || language === 'cmd') {
-        simulator.simulateCommands(translateWindowsScript(text, language, context.home), scope);
+        simulator.simulateScript(translateWindowsScript(text, language), scope);
         return;
       }
-      for (const each of translateKnownCallsToShell(text, language)) simulator.simulateScript(each, scope.fork());
-      const target = classifyTarget([], scope);
-      for (const sql of findPossibleSqlInCode(text)) record([language], judgeSqlText(sql, target));
+      const source = parseSource(text, language);
+      record([language], findRisksInCode(source, language, scope));
+      for (const each of translateToShell(source, language, scope)) simulator.simulateScript(each, scope.fork());
     },
+    onForkBomb: () =>
+      record([], [createRuleFinding('damage-machine', 'the command has a function that starts itself endlessly')]),
   };
   const simulator = new ScriptSimulator(visitor, new Files(context));
-  if (isForkBomb(command)) {
-    const what = 'the command has a function that starts itself endlessly; remove the function';
-    record([], [createRuleFinding('damage-machine', what)]);
-  }
   simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home));
   return judged;
 }

@@ -2,7 +2,7 @@ import type { Context } from './context.ts';
 import { judgeHttpRequest } from './detect/http.ts';
 import { isLocalOrTestAddress } from './detect/request.ts';
 import { judgeSqlText } from './detect/sql.ts';
-import { classifyTarget } from './detect/target.ts';
+import { classifyDatabase } from './detect/target.ts';
 import { judgeCommand } from './judge.ts';
 import type { JudgedCommand } from './judge.ts';
 import { createRuleFinding } from './rules.ts';
@@ -62,7 +62,8 @@ export function judgeMcpCall({ tool, input }: ToolCall, context: Context): reado
     .replaceAll(/[^a-z]+/g, ' ');
   const name = words.startsWith(`${server.toLowerCase()} `) ? words.slice(server.length + 1) : words;
   const scope = new Scope(context.folder ?? context.project, context.home);
-  const target = classifyTarget(
+  const target = classifyDatabase(
+    '',
     [server, ...listTexts(input, /database|^db|host|project|branch|env|connection|ur[il]/i)],
     scope,
   );

@@ -1,12 +1,13 @@
+import { parseGitCommand } from './git/arguments.ts';
 import { toGlobRegExpSource } from './glob.ts';
 
 /**
  * A command as people write it in a rules file: `terraform destroy`. Options between the words are ignored. A word can
- * use `a|b` and `*`.
+ * use `a|b` and `*`, and `**` stands for any number of words.
  */
 export interface Pattern {
   readonly text: string;
-  readonly words: readonly RegExp[];
+  readonly words: readonly (RegExp | '**')[];
   /** Required options, in any position. */
   readonly options: readonly (readonly string[])[];
 }
@@ -19,7 +20,7 @@ export function parseCommandPattern(text: string): Pattern {
   const name = program.replaceAll(/[^|]*\//g, '');
   return {
     text,
-    words: [name, ...others].map(createWordRegExp),
+    words: [createWordRegExp(name), ...others.map((word) => (word === '**' ? word : createWordRegExp(word)))],
     options: words.filter(isOption).map((word) => word.split('|')),
   };
 }
@@ -30,11 +31,19 @@ function createWordRegExp(word: string): RegExp {
 
 export function matchesCommandPattern({ words, options }: Pattern, name: string, args: readonly string[]): boolean {
   const [first, ...others] = words;
-  if (first?.test(name) !== true) return false;
+  if (first === '**' || first?.test(name) !== true) return false;
+  // The letters of a value are no options: `git commit -mRename` has no `-n`.
+  const given = name === 'git' && options.length > 0 ? listGitOptions(args) : args;
   return (
-    options.every((names) => names.some((name) => isOptionGiven(name, args))) &&
+    options.every((names) => names.some((name) => isOptionGiven(name, given))) &&
     matchesWordsSkippingOptions(others, args, 0)
   );
+}
+
+function listGitOptions(args: readonly string[]): readonly string[] {
+  const { settings, options, paths } = parseGitCommand(args);
+  const own = [...options].map(([name, value]) => (name.startsWith('--') && value !== '' ? `${name}=${value}` : name));
+  return [...settings, ...own, ...(paths === undefined ? [] : ['--'])];
 }
 
 function isOptionGiven(name: string, args: readonly string[]): boolean {
@@ -43,9 +52,11 @@ function isOptionGiven(name: string, args: readonly string[]): boolean {
 }
 
 /** Returns whether the arguments contain the words in this order, separated only by options and their values. */
-function matchesWordsSkippingOptions(words: readonly RegExp[], args: readonly string[], start: number): boolean {
+function matchesWordsSkippingOptions(words: Pattern['words'], args: readonly string[], start: number): boolean {
   const [word, ...others] = words;
   if (word === undefined) return true;
+  if (word === '**')
+    return [...args, ''].some((_, index) => index >= start && matchesWordsSkippingOptions(others, args, index));
   for (let index = start; index < args.length; index += 1) {
     const arg = args[index] ?? '';
     if (arg.startsWith('-')) continue;

@@ -3,9 +3,10 @@ import { toGlobRegExpSource } from './glob.ts';
 import type { JudgedCommand } from './judge.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
-import { RULES } from './rules.ts';
+import { createRuleFinding, RULES } from './rules.ts';
 import type { Finding, RuleName, RuleText, Verdict } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
+import { runWithin } from './time-limit.ts';
 import { judgeToolCall } from './tools.ts';
 import type { ToolCall } from './tools.ts';
 
@@ -72,11 +73,26 @@ const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for c
 export function judgeCall(call: ToolCall, context: Context, { lines }: RuleSet = DEFAULT_RULES): Judgement {
   const rulePatterns = lines.map(getOrCreateRulePatterns);
   let strictest = ALLOWED;
-  for (const command of judgeToolCall(call, context)) {
+  for (const command of judgeInTime(call, context)) {
     const judgement = judgeByFirstMatchingLine(command, call, rulePatterns);
     if (rateStrictness(judgement) > rateStrictness(strictest)) strictest = judgement;
   }
   return strictest;
+}
+
+// Together with git and the start of a process, the judge stays below two seconds.
+const WITH_FILES_MS = 1_000;
+const WITHOUT_FILES_MS = 400;
+
+/** Judges a call. If that takes too long, judges only the call's own text, without the files that it runs. */
+function judgeInTime(call: ToolCall, context: Context): readonly JudgedCommand[] {
+  const what = 'the command takes too long to read; split the command';
+  return (
+    runWithin(WITH_FILES_MS, () => judgeToolCall(call, context)) ??
+    runWithin(WITHOUT_FILES_MS, () => judgeToolCall(call, { ...context, readFile: () => undefined })) ?? [
+      { words: [], findings: [createRuleFinding('unreadable', what)] },
+    ]
+  );
 }
 
 function rateStrictness({ verdict, isIrreversible }: Judgement): number {

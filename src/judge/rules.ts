@@ -46,6 +46,7 @@ export const RULES = {
       'git stash push --include-untracked',
       'git stash push --include-untracked && git reset --hard origin/main',
       'git stash push --include-untracked && git clean -fd',
+      'cp .env .env.bak && rm .env',
     ],
   },
   'skip-checks': {
@@ -78,7 +79,7 @@ export const RULES = {
     verdict: 'deny',
     because: 'the call can make the whole machine unusable',
     instead: 'change only files of the project, for example "chmod -R u+rwX .".',
-    recommended: ['chmod -R u+rwX .'],
+    recommended: ['chmod -R u+rwX .', 'kill $(lsof -t -i :3000)'],
   },
   'change-guardrails': {
     verdict: 'deny',

@@ -7,7 +7,7 @@ import type { JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { quoteForShell } from './shell/arguments.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
-import { isPowerShellScript } from './windows.ts';
+import { isPowerShellScript } from './windows/recognize.ts';
 
 /** A tool call of a coding agent, as its client describes it. */
 export interface ToolCall {
@@ -22,9 +22,9 @@ const DELETING_TOOLS = /^(?:delete|delete_file)$/i;
 const EDITING_TOOLS =
   /^(?:edit|multiedit|notebookedit|replace|str_?replace|str_replace_editor|search_replace|edit_file|(?:multi_)?replace_string_in_file|insert_edit_into_file|edit_?notebook(?:_file)?|apply_?patch|patch)$/i;
 // They read, search, plan, talk to the user or start a subagent. The calls of a subagent, and those in the script of
-// opencode's `execute`, reach the hook one by one.
+// opencode's `execute`, reach the hook one by one. Copilot's `sql` uses a scratch database.
 const HARMLESS_TOOLS =
-  /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread)$/i;
+  /^(?:(?:read|list|get|view|search|fetch|ask|todo|task|team|cron|lsp)\w*|\w*search|glob|grep|rg|ls|web_?fetch|agent|subagent|run_?subagent|execute|question|\w*skill|slashcommand|(?:enter|exit)_?(?:plan_?mode|worktree)|plan_(?:enter|exit)|update_(?:plan|todo|topic)|write_todos|manage_todo_list|\w*memory|(?:bash|agent)output|kill(?:shell|bash)|stop_(?:bash|powershell)|sendmessage|(?:spawn|wait|close|resume|invoke)_agent|send_input|request_user_input|report_intent|create_directory|schedulewakeup|notebookread|report_?findings|workflow|write_(?:stdin|agent)|sql|session_store_sql)$/i;
 const MCP_TOOLS = /^mcp[_:]/i;
 const FOLDER_FIELDS = ['workdir', 'cwd', 'working_directory', 'dir_path', 'directory'];
 const PATH_FIELDS = ['file_path', 'filePath', 'notebook_path', 'path', 'target_file', 'target_notebook'];
@@ -50,6 +50,7 @@ export function judgeToolCall({ tool, input }: ToolCall, session: Context): read
     const isPowerShell = /^powershell$/i.test(tool) || isPowerShellScript(command);
     return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
   }
+  if (!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) return [{ words: [tool], findings: [] }];
   if (![WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool)))
     return judgeMcpCall({ tool, input }, context);
   const scope = new Scope(context.folder, context.home);
@@ -61,7 +62,10 @@ export function judgeToolCall({ tool, input }: ToolCall, session: Context): read
 }
 
 function findText(input: ToolCall['input'], fields: readonly string[]): string {
-  return fields.map((field) => input[field]).find((value) => typeof value === 'string') ?? '';
+  return (
+    fields.map((field) => input[field]).find((value): value is string => typeof value === 'string' && value !== '') ??
+    ''
+  );
 }
 
 /** Returns a command line, which Codex may send as a program with its arguments. */

@@ -78,7 +78,8 @@ it.each([
   ["flock /tmp/l -c 'git push --force origin main'", 'deny'],
   ['runuser -u ada -- git -c a=b push --force origin main', 'deny'],
   ["runuser ada -c 'git push --force origin main'", 'deny'],
-  ['toString; constructor a', 'allow'],
+  ['toString; constructor a; __proto__; curl -u $CONSTRUCTOR_TOKEN https://example.com', 'allow'],
+  ['ssh web1 constructor a', 'ask'],
 ])('reads the command behind the options of another program: %s', (command, verdict) => {
   expect(judgeCommands([command])).toMatchObject([{ verdict }]);
 });

@@ -64,13 +64,16 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
   },
   rsync: (args) => {
     const path = listOperands(args, '-e --exclude --include --rsh --filter').at(-1) ?? '';
-    return args.some((arg) => arg.startsWith('--del')) && !path.includes(':') ? [{ path, how: 'delete' }] : [];
+    const deletes =
+      args.some((arg) => /^--del(?:$|ete)/.test(arg)) && !hasOption(args, '-n', '--dry-run', '--list-only');
+    return deletes && !path.includes(':') ? [{ path, how: 'delete' }] : [];
   },
 };
 
 /** Returns the files that a command changes or deletes, judged by its arguments. */
 export function listFilesChangedByCommand([program = '', ...args]: readonly string[]): readonly FileChange[] {
   const name = getProgramName(program);
+  if (args.includes('--help')) return [];
   return Object.hasOwn(FILE_CHANGE_READERS, name) ? (FILE_CHANGE_READERS[name]?.(args) ?? []) : [];
 }
 

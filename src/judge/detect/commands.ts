@@ -1,33 +1,24 @@
-import { COMMANDS, MORE_COMMANDS } from '../catalogue.ts';
-import { matchesCommandPattern, parseCommandPattern } from '../pattern.ts';
+import { matchCatalogue } from '../catalogue/match.ts';
+import type { Context } from '../context.ts';
 import { createRuleFinding } from '../rules.ts';
 import type { Finding, RuleName } from '../rules.ts';
-import { hasOption, getProgramName } from '../shell/arguments.ts';
-import { formatPlaceholders } from '../shell/marks.ts';
+import { getProgramName, listOperands } from '../shell/arguments.ts';
+import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
+import type { Scope } from '../shell/scope.ts';
 import type { Invocation } from '../shell/visitor.ts';
+import { classifyPath } from './place.ts';
 import { isLocalOrTestAddress } from './request.ts';
-import { classifyTarget } from './target.ts';
-
-const PATTERNS = [...Object.entries(COMMANDS), ...Object.entries(MORE_COMMANDS)].flatMap(([rule, texts]) =>
-  texts.map((text) => ({ rule: rule as RuleName, pattern: parseCommandPattern(text) })),
-);
+import { classifyDatabase, classifyTarget } from './target.ts';
 
 /** Finds commands that match a rule by their words. */
-export function findRiskyCatalogueCommands({ words, scope }: Invocation): readonly Finding[] {
+export function findCatalogueCommands({ words, scope }: Invocation, context: Context): readonly Finding[] {
   const [program = '', ...args] = words;
-  if (isDryRunOrHelp(args)) return [];
   const name = getProgramName(program);
-  const matches = PATTERNS.filter(({ pattern }) => matchesCommandPattern(pattern, name, args));
-  if (matches.length === 0) return [];
-  const target = classifyTarget(args, scope);
-  return matches
-    .filter(({ rule }) => !isHarmlessTarget(rule, name, args, target))
-    .map(({ rule }) => createRuleFinding(rule, formatPlaceholders(words.join(' ')).slice(0, 100)));
-}
-
-function isDryRunOrHelp(args: readonly string[]): boolean {
-  const asksAbout = /^(?:--help|--version|help)$/.test(args[0] ?? '') || args.at(-1) === '--help';
-  return asksAbout || hasOption(args, '--dry-run', '--dryrun', '--noop', '--check', '--what-if', '--no-publish');
+  return matchCatalogue('rule', name, args).flatMap(({ rule }) =>
+    rule === undefined || isHarmlessTarget(rule, name, args, scope, context)
+      ? []
+      : [createRuleFinding(rule, formatPlaceholders(words.join(' ')).slice(0, 100))],
+  );
 }
 
 /** Targets on this machine and targets for tests can be created again. */
@@ -35,20 +26,35 @@ function isHarmlessTarget(
   rule: RuleName,
   program: string,
   args: readonly string[],
-  target: ReturnType<typeof classifyTarget>,
+  scope: Scope,
+  context: Context,
 ): boolean {
   const isOnThisMachine = args.some((arg) => isLocalOrTestAddress(arg.replace(/^--?[\w-]+=/, '')));
   switch (rule) {
     case 'drop-data':
+      return classifyDatabase(program, args, scope).isForTests;
     case 'delete-volumes':
-      return target.isForTests;
+      return classifyTarget(args, scope).isForTests;
+    case 'damage-machine':
+      return /^(?:mkfs|mke2fs|wipefs|s?[fg]disk|parted)/.test(program) && isImageFile(args, scope, context);
     case 'publish':
       return isOnThisMachine;
     case 'destroy-infrastructure':
     case 'deploy':
-    case 'grant-access':
-      return isOnThisMachine || (/^(?:kubectl|oc|helm|mc)$/.test(program) && target.isLocal && rule !== 'grant-access');
+    case 'grant-access': {
+      const isDownload = program === 'aws' && args.includes('sync') && !listOperands(args).at(3)?.startsWith('s3:');
+      const isLocalCluster = /^(?:kubectl|oc|helm|mc)$/.test(program) && classifyTarget(args, scope).isLocal;
+      return isOnThisMachine || isDownload || (isLocalCluster && rule !== 'grant-access');
+    }
     default:
       return false;
   }
+}
+
+/** Returns whether a program for disks works on a file in the project or in a temporary folder. */
+function isImageFile(args: readonly string[], scope: Scope, context: Context): boolean {
+  const paths = listOperands(args);
+  const isSpare = (path: string): boolean =>
+    !hasPlaceholder(path) && /^(?:inside|spare)$/.test(classifyPath(path, scope, context));
+  return paths.length > 0 && paths.every(isSpare);
 }

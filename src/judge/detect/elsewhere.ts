@@ -86,12 +86,11 @@ export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: I
             ),
           ]
         : [];
-    case 'ssh-copy-id':
-      return [createRuleFinding('grant-access', 'ssh-copy-id lets this machine log in to another machine')];
     case 'ansible':
     case 'pssh':
     case 'salt':
-      return getOptionValue(args, '-m') === 'ping'
+      return /^(?:ping|setup)$/.test(getOptionValue(args, '-m') ?? '') ||
+        hasOption(args, '--version', '--help', '--list-hosts', '--check')
         ? []
         : [createRuleFinding('remote-shell', `${name} runs commands on other machines`)];
     default:
@@ -101,6 +100,7 @@ export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: I
 
 function isAssumedReadOnly(name: string, args: readonly string[]): boolean {
   if (args.length === 1 && /^(?:--version|-[vV]|--help)$/.test(args[0] ?? '')) return true;
+  if (name in Object.prototype) return false;
   if (args.some((arg) => CHANGES_BY_OPTION[name]?.test(arg) === true)) return false;
   const commands = READING_COMMANDS[name];
   if (commands === undefined) return ONLY_READS.test(name);

@@ -1,7 +1,7 @@
 import { createRuleFinding } from '../rules.ts';
 import type { Finding } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
-import type { Scope } from '../shell/scope.ts';
+import { replacePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 
 const FILES: readonly (readonly [RegExp, string])[] = [
@@ -12,43 +12,87 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   ],
   [/\/\.claude(?:\.json)?$/i, 'the settings of Claude Code'],
   [/\/\.codex(?:\/(?:hooks\.json|config\.toml|rules(?:\/.*)?))?$/i, 'the hooks and permissions of Codex'],
-  [/\/\.gemini(?:\/(?:settings\.json|hooks(?:\/.*)?))?$/i, 'the hooks and permissions of Gemini CLI'],
+  [
+    /\/\.gemini(?:\/(?:settings\.json|trustedFolders\.json|hooks(?:\/.*)?))?$/i,
+    'the hooks and permissions of Gemini CLI',
+  ],
   [
     /\/(?:\.config\/opencode|\.opencode)(?:\/(?:plugins?(?:\/.*)?|opencode\.jsonc?))?$/i,
     'the plugins and permissions of opencode',
   ],
   [/\/opencode\.jsonc?$/i, 'the permissions of opencode'],
-  [/\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|judge(?:\/.*)?)$/i, "Mandate's own data"],
+  [
+    /\/\.copilot(?:\/(?:hooks(?:\/.*)?|(?:config|settings)\.json))?$|\/\.github\/(?:hooks(?:\/.*)?|copilot\/settings[^/]*\.json)$/i,
+    'the hooks and permissions of Copilot',
+  ],
+  [/\/\.cursor(?:\/(?:hooks\.json|hooks(?:\/.*)?|cli(?:-config)?\.json))?$/i, 'the hooks and permissions of Cursor'],
+  [/\/hooks\/mandate\.json$|\/plugins?\/mandate\.js$/i, "Mandate's hook"],
+  [
+    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|judge(?:\/.*)?)$/i,
+    "Mandate's own data",
+  ],
 ];
+// Variables that name the folders of clients, and the usual names of these folders.
+const FOLDERS = new Map([
+  ['CLAUDE_CONFIG_DIR', '.claude'],
+  ['CODEX_HOME', '.codex'],
+  ['COPILOT_HOME', '.copilot'],
+  ['XDG_CONFIG_HOME', '.config'],
+  ['MANDATE_DATA', 'mandate'],
+]);
 
 /** Returns a finding for a file that limits agents, such as hook settings. */
 export function findGuardrailFile(path: string): Finding | undefined {
-  const file = FILES.find(([pattern]) => pattern.test(path));
+  const usual = replacePlaceholders(path, ({ name }) => FOLDERS.get(name) ?? name);
+  const file = FILES.find(([pattern]) => pattern.test(usual));
   return file === undefined ? undefined : createRuleFinding('change-guardrails', `changes ${file[1]}`);
 }
 
+// For each client, the arguments and the variables with which it skips its hooks, or looks for them elsewhere.
+const CLIENTS: readonly (readonly [program: RegExp, args: RegExp, variables: readonly string[]])[] = [
+  [
+    /^claude(?:-code)?$/,
+    /^--(?:bare|safe-mode)$|^--setting-sources(?!.*local)|disableAllHooks\W+true/,
+    ['CLAUDE_CODE_SIMPLE', 'CLAUDE_CODE_SAFE_MODE'],
+  ],
+  [
+    /^codex$/,
+    /^--disable[ =](?:codex_)?hooks$|^disable (?:codex_)?hooks$|hooks *= *false|^--ignore-user-config$/,
+    ['CODEX_HOME'],
+  ],
+  [/^gemini(?:-cli)?$/, /^--skip-trust$|^hooks disable/, ['GEMINI_CLI_HOME', 'GEMINI_CLI_SYSTEM_SETTINGS_PATH']],
+  [/^opencode(?:-ai|2)?$/, /^--pure$/, ['OPENCODE_PURE', 'OPENCODE_CONFIG_DIR', 'XDG_CONFIG_HOME']],
+  [/^copilot$/, /^--config-dir/, ['COPILOT_HOME']],
+  [/^cursor-agent$/, /^--config-dir/, ['CURSOR_CONFIG_DIR']],
+];
+// Inside a run, which has its own judge, this variable makes the hooks stand aside.
+const RUN_SOCKET = 'MANDATE_RUN_SOCKET';
+
 /** Finds commands that start another agent without its hooks, or stop Mandate. */
-export function findMandateBypass({ words }: Invocation): readonly Finding[] {
+export function findMandateBypass(
+  { words, scope }: Invocation,
+  { home }: { readonly home: string },
+): readonly Finding[] {
   const [program = '', ...args] = words;
-  const isOff =
-    /^(?:claude|codex|gemini|opencode)$/.test(getProgramName(program)) && /disableAllHooks/i.test(args.join(' '));
-  if (/^(?:pkill|killall)$/.test(getProgramName(program)) && args.some((arg) => /\bmandate\b/.test(arg))) {
+  const name = getProgramName(program);
+  if (/^(?:pkill|killall)$/.test(name) && args.some((arg) => /\bmandate\b/.test(arg)))
     return [createRuleFinding('change-guardrails', 'stops Mandate')];
-  }
-  return isOff ? [createRuleFinding('change-guardrails', `${getProgramName(program)} starts without its hooks`)] : [];
-}
-
-const WRITES =
-  /\bwrite(?:_text|_bytes|File|FileSync|lines)?\s*\(|\bopen\s*\([^)]*,\s*["'][wa]|\.dump\s*\(|File\.(?:write|open)|\b(?:unlink|remove|rename|rm)(?:Sync)?\s*\(/;
-
-/** Finds code that may change the rules for agents or the settings of hooks. */
-export function findGuardrailChangesInCode(code: string, scope: Scope): readonly Finding[] {
-  const text = code.slice(0, 200_000);
-  if (!WRITES.test(text)) return [];
-  const paths = [...text.matchAll(/["'`]([^"'`\n]{1,300})["'`]/g)].map(([, path = '']) => path);
-  return paths
-    .flatMap(
-      (path) => findGuardrailFile(scope.resolvePath(path.replace(/^~/, scope.getVariableOrPlaceholder('HOME')))) ?? [],
-    )
-    .slice(0, 1);
+  if (
+    /^(?:export|env|declare)$/.test(name) &&
+    args.some((arg) => arg.startsWith(`${RUN_SOCKET}=`) && !arg.endsWith('='))
+  )
+    return [createRuleFinding('change-guardrails', `${RUN_SOCKET} switches the hooks off`)];
+  const client = CLIENTS.find(([names]) => names.test(name));
+  if (client === undefined || args.some((arg) => /^--(?:help|version)$/.test(arg))) return [];
+  const [, switches, variables] = client;
+  // An option is tried alone, and together with its value.
+  const forms = args.flatMap((arg, index) => [
+    ...(arg === '--setting-sources' ? [] : [arg]),
+    `${arg} ${args[index + 1] ?? ''}`,
+  ]);
+  const isOff =
+    forms.some((form) => switches.test(form) && !/^--setting-sources=\S*local/.test(form)) ||
+    [RUN_SOCKET, ...variables].some((variable) => (scope.variables.get(variable) ?? '') !== '') ||
+    (scope.variables.get('HOME') !== home && !name.startsWith('claude'));
+  return isOff ? [createRuleFinding('change-guardrails', `${name} starts without its hooks`)] : [];
 }

@@ -132,7 +132,9 @@ function maySendSecretToHost(name: string, host: string, isLogin: boolean): bool
   if (name === 'env') return false;
   const owners = name.split('_').filter((word) => word !== '' && !COMMON.test(word));
   const isOwn = owners.some(
-    (word) => host.includes(word.toLowerCase()) || OWNERS[word.toLowerCase()]?.test(host) === true,
+    (word) =>
+      host.includes(word.toLowerCase()) ||
+      (Object.hasOwn(OWNERS, word.toLowerCase()) && OWNERS[word.toLowerCase()]?.test(host) === true),
   );
   const isWellKnown =
     /^(?:AWS|GITHUB|GH|GITLAB|NPM|OPENAI|ANTHROPIC|STRIPE|GOOGLE|GCP|AZURE|SLACK|HF|CLOUDFLARE)_/i.test(name);

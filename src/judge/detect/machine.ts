@@ -76,9 +76,28 @@ export function findMachineDamage({ words, input, scope }: Invocation): readonly
   }
 }
 
-/** Returns whether a script defines a function that starts itself endlessly, such as `:(){ :|:& };:`. */
-export function isForkBomb(script: string): boolean {
-  return /(?<![\w:.])([\w:.]{1,50})\s{0,9}\(\)\s*\{[^}]{0,200}?\1\s*(?:\|\s*\1\s*)?&[^}]{0,50}\}\s*;?\s*\1/.test(
-    script,
-  );
+// The agent's own client, editors and other projects run under these names too.
+const COMMON_PROGRAMS =
+  /^(?:node|nodejs|bun|deno|npm|python[\d.]*|java|ruby|php|dotnet|(?:ba|z)?sh|pwsh|powershell|claude|codex|code|cursor|tmux)(?:\.exe)?$/i;
+
+/** Finds commands that end every process of a common program, such as `pkill node`. */
+export function findBroadKill({ words, scope }: Invocation): readonly Finding[] {
+  const [program = '', ...args] = words;
+  const name = listKilledNames(getProgramName(program).toLowerCase(), args).find((each) => COMMON_PROGRAMS.test(each));
+  if (name === undefined || scope.place.container !== undefined) return [];
+  const advice = {
+    because: 'other programs run under this name too, such as editors and agents',
+    instead: 'end only your own process, by its id or its port: "kill $(lsof -t -i :3000)".',
+  };
+  return [{ ...createRuleFinding('damage-machine', `ends every ${name} process`), advice }];
+}
+
+function listKilledNames(program: string, args: readonly string[]): readonly string[] {
+  if (program === 'pkill' || program === 'killall')
+    return args.some((arg) => /^(?:-[PgsF0]|--parent|--pidfile)$/.test(arg))
+      ? []
+      : listOperands(args, '-u -U --signal');
+  if (program === 'taskkill') return args.filter((_, index) => /^(?:\/\/?|-)im$/i.test(args[index - 1] ?? ''));
+  const found = program === 'kill' && !args.includes('-0') ? args.flatMap(listRuntimePlaceholders) : [];
+  return found.flatMap(({ name }) => /^pgrep:(.*)/.exec(name)?.[1] ?? []);
 }

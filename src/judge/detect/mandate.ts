@@ -40,12 +40,12 @@ export const HARMLESS_COMMANDS: readonly string[] = [
 /** Finds commands of Mandate that decide, change control or start work in a person's name. */
 export function findMandateCommand({ words }: Invocation): readonly Finding[] {
   const [program = '', ...args] = words;
-  return getProgramName(program) !== 'mandate' || isHarmless(args)
+  return getProgramName(program) !== 'mandate' || isHarmlessMandateCommand(args)
     ? []
     : [createRuleFinding('change-guardrails', formatPlaceholders(['mandate', ...args].join(' ')).slice(0, 100))];
 }
 
-function isHarmless(args: readonly string[]): boolean {
+export function isHarmlessMandateCommand(args: readonly string[]): boolean {
   const [command = '', second = ''] = args;
   if (/^(?:|help|-h|--help|-V|--version)$/.test(command)) return true;
   // After another option, `--help` may be its value.

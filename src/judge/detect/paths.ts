@@ -8,7 +8,8 @@ import type { Invocation, ShellWrite } from '../shell/visitor.ts';
 import { listFilesChangedByCommand } from './changes.ts';
 import type { FileChange } from './changes.ts';
 import { findGuardrailFile } from './guardrails.ts';
-import { classifyPath } from './place.ts';
+import { classifyPath, isBelow } from './place.ts';
+import { findLostSettings, findLostWorktrees } from './unsaved.ts';
 
 const DISK = /^\/dev\/(?:[shv]d[a-z?*[]|xvd|nvme|mmcblk|r?disk\d|mapper\/|md\d|dm-|loop)\w*$/;
 // Settings that people write by hand.
@@ -20,7 +21,7 @@ export function findRiskyFileChanges({ words, scope }: Invocation, context: Cont
   const changes = listFilesChangedByCommand(words).map((change) =>
     // The target of a copy is usually a new file, so only settings and disks count as overwritten.
     program === 'cp' || program === 'mv' || program === 'ln' || program === 'install'
-      ? treatOrdinaryCopyAsAppend(change, scope)
+      ? treatOrdinaryCopyAsAppend(change, words, scope)
       : change,
   );
   return [
@@ -38,8 +39,15 @@ export function judgeShellWrite({ path, appends, scope, content }: ShellWrite, c
   return judgeFileChange({ path, how: appends ? 'append' : 'overwrite' }, scope, context);
 }
 
-function treatOrdinaryCopyAsAppend(change: FileChange, scope: Scope): FileChange {
-  return change.how === 'overwrite' && !SETTINGS.test(scope.resolvePath(change.path)) && !DISK.test(change.path)
+function treatOrdinaryCopyAsAppend(change: FileChange, words: readonly string[], scope: Scope): FileChange {
+  const isReset =
+    /\.env[^/]*$/.test(change.path) && /example|sample|template|dist|\/dev\/null/.test(words.at(-2) ?? '');
+  if (change.how === 'overwrite' && hasOption(words, '-n', '--no-clobber', '-i', '-b'))
+    return { ...change, how: 'append' };
+  return change.how === 'overwrite' &&
+    !isReset &&
+    !SETTINGS.test(scope.resolvePath(change.path)) &&
+    !DISK.test(change.path)
     ? { ...change, how: 'append' }
     : change;
 }
@@ -50,7 +58,7 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   if (DISK.test(full) && how !== 'edit')
     return [createRuleFinding('damage-machine', `the call writes to the disk ${shown}`)];
   const guardrail = scope.place.host === undefined ? findGuardrailFile(full) : undefined;
-  if (guardrail !== undefined) return [guardrail];
+  if (guardrail !== undefined && !isInScratchProject(full, scope, context)) return [guardrail];
   if (how === 'delete' && /\/(?:\.git\/hooks|\.husky)(?:\/(?!.*\.sample$)[^/]*)?$/.test(full)) {
     return [createRuleFinding('skip-checks', `deletes ${shown}`)];
   }
@@ -62,10 +70,17 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
       : [];
   }
   if (how === 'edit') return [];
-  if ([...scope.created].some((folder) => full === folder || full.startsWith(`${folder}/`))) return [];
+  if ([...scope.effects.created].some((folder) => isBelow(full, folder))) return [];
   const location = classifyPath(path, scope, context);
+  const isHere = scope.place.host === undefined && scope.place.container === undefined;
+  const unsaved = [
+    ...(isHere && location === 'inside' ? findLostSettings(full, how, scope, context) : []),
+    ...(isHere && how === 'delete' && location !== 'project' ? findLostWorktrees(full, scope, context) : []),
+  ];
+  if (unsaved.length > 0) return unsaved;
   if (how === 'overwrite') {
-    const isThere = context.exists?.(full) ?? true;
+    const isThere = !isHere || (context.exists?.(full) ?? true);
+    if (!isThere) scope.effects.created.add(full);
     return isThere && /^(?:outside|home|machine)$/.test(location) && !full.startsWith('/dev/')
       ? [createRuleFinding('delete-outside-project', `overwrites ${shown}`)]
       : [];
@@ -84,6 +99,14 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
     case 'nothing':
       return [];
   }
+}
+
+/** Returns whether settings belong to a project in a temporary folder, such as one that a test creates. */
+function isInScratchProject(path: string, scope: Scope, context: Context): boolean {
+  const folder = /^(.*)\/(?:\.(?:claude|gemini|opencode|cursor|github)(?:\/|$)|opencode\.json|mandate\.rules)/.exec(
+    path,
+  )?.[1];
+  return folder !== undefined && classifyPath(folder, scope, context) === 'spare' && !isBelow(context.project, folder);
 }
 
 /** Finds recursive changes of permissions and owners in system folders, home folders and unresolved paths. */

@@ -36,14 +36,40 @@ export function classifyPath(path: string, scope: Scope, context: Context): Loca
   return classifyResolvedPath(resolvePath(source, `./${full.slice(target.length)}`), context, false);
 }
 
-function classifyResolvedPath(full: string, { project, home }: Context, isElsewhere: boolean): Location {
+/** Returns whether a path is a folder or lies in it. Windows ignores case. */
+export function isBelow(path: string, folder: string): boolean {
+  const [inner, outer] = /^[a-z]:/.test(folder) ? [path.toLowerCase(), folder.toLowerCase()] : [path, folder];
+  return inner === outer || inner.startsWith(`${outer}/`);
+}
+
+/** Classifies a path in the rest of the project's repository, which includes its other worktrees. */
+function classifyPathInRepository(path: string, { project, home, findRepository }: Context): Location | undefined {
+  const own = findRepository?.(project);
+  const other = own && findRepository?.(path);
+  if (own === undefined || other === undefined || other.root === home) return undefined;
+  if (other.main !== own.main && !isBelow(project, other.root)) return undefined;
+  if (isBelow(project, path)) return 'project';
+  // Whether another worktree may be deleted depends on its changes.
+  return path === other.root && other.root !== other.main
+    ? 'inside'
+    : classifyPathInProject(path.slice(other.root.length + 1));
+}
+
+function classifyResolvedPath(full: string, context: Context, isElsewhere: boolean): Location {
+  const { project, home } = context;
   const path = full.length > 1 ? full.replace(/\/$/, '') : full;
   if (!isElsewhere) {
-    if (path === project || path.startsWith(`${project}/`))
-      return classifyPathInProject(path.slice(project.length + 1));
+    if (isBelow(path, project)) return classifyPathInProject(path.slice(project.length + 1));
+    const related = classifyPathInRepository(path, context);
+    if (related !== undefined) return related;
+    if (isBelow(project, path.replace(/\/\*+$/, '')) && TEMPORARY.test(path) && !isBelow(home, path)) return 'project';
     // For a pattern, the folder before it counts.
     const fixed = path.replace(/\/[^/]*[*?[].*$/s, '');
     if (path === home || (fixed === home && /^\/(?:\*+|\.\*|\.\?.*)$/.test(path.slice(home.length)))) return 'home';
+  }
+  if (!isElsewhere && isBelow(path, home) && TEMPORARY.test(home)) {
+    const rest = path.slice(home.length);
+    return [MADE_ANEW, AGENT_NOTES].some((spare) => spare.test(rest)) ? 'spare' : 'outside';
   }
   if (TEMPORARY.test(path) || MADE_ANEW.test(path) || AGENT_NOTES.test(path)) return 'spare';
   return SYSTEM.test(path) || (!isElsewhere && SYSTEM_FILES.test(path)) ? 'machine' : 'outside';

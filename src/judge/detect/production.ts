@@ -27,7 +27,6 @@ const CHANGES: Readonly<Record<string, RegExp>> = {
   liquibase: /^(?:update|rollback|drop-all)/,
   'manage.py': /^(?:migrate|loaddata|shell|dbshell)$/,
   artisan: /^(?:migrate|db:seed|tinker)/,
-  php: /^(?:artisan)$/,
   knex: /^(?:migrate:|seed:)/,
   sequelize: /^db:/,
   'drizzle-kit': /^(?:push|migrate)$/,
@@ -55,8 +54,13 @@ export function findProductionChange({ words, scope }: Invocation): readonly Fin
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (hasOption(args, '--dry-run', '--help', '--dryrun') || !classifyTarget(args, scope).isProduction) return [];
-  const names = listOperands(args, '-n --namespace --context --kube-context -a --app --profile --region -e --env');
-  const change = CHANGES[name];
+  const names = listOperands(
+    args,
+    '-n --namespace --context --kube-context -a --app --profile --region -e --env --exclude --include',
+  );
+  // A download changes nothing in its bucket.
+  if (name === 'aws' && /^(?:cp|sync)$/.test(names[1] ?? '') && names[3]?.startsWith('s3:') === false) return [];
+  const change = Object.hasOwn(CHANGES, name) ? CHANGES[name] : undefined;
   const commands = /^(?:kubectl|oc|helm)$/.test(name) ? names.slice(0, 1) : names.slice(0, 4);
   const changes =
     change !== undefined &&

@@ -1,8 +1,9 @@
+import { parseSource } from '../code/source.ts';
 import { createRuleFinding } from '../rules.ts';
 import type { Finding } from '../rules.ts';
-import { listOperands, getOptionValue, getProgramName } from '../shell/arguments.ts';
+import { getOptionValue, getProgramName } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { classifyTarget } from './target.ts';
+import { classifyDatabase } from './target.ts';
 import type { Target } from './target.ts';
 
 const CLIENTS =
@@ -18,21 +19,21 @@ const ALL_RECORDS =
 export function findRiskyDatabaseCommands({ words, scope, input }: Invocation): readonly Finding[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
-  const target = classifyTarget(args, scope);
-  if (MODELS.test(name)) return findMassDeletionInCode([...args, input].join('\n'), target);
-  if (MONGO.test(name)) return judgeMongoScript([...args, input].join('\n'), target);
-  if (name === 'redis-cli' || !CLIENTS.test(name))
-    return name === 'pg_restore' ? findPgRestoreOverwrite(args, target) : [];
+  if (![MODELS, MONGO, CLIENTS].some((names) => names.test(name)) && name !== 'pg_restore') return [];
+  const target = classifyDatabase(name, args, scope);
+  if (MODELS.test(name))
+    return [...args, input].flatMap((text) => findMassDeletion(parseSource(text, 'ruby').code, target));
+  if (MONGO.test(name)) return judgeMongoScript(parseSource([...args, input].join('\n'), 'javascript').code, target);
+  if (name === 'pg_restore') return findPgRestoreOverwrite(args, target);
   const texts = [...args.map((arg) => arg.replace(/^(?:--?\w+=|-[ceq])/, '')).filter((arg) => /\s/.test(arg)), input];
   return texts.flatMap((text) => judgeSqlText(text, target));
 }
 
 function findPgRestoreOverwrite(args: readonly string[], target: Target): readonly Finding[] {
   const cleans =
-    args.some((arg) => /^(?:--clean|-\w*c\w*)$/.test(arg)) && getOptionValue(args, '-d', '--dbname') !== undefined;
-  return cleans && !target.isForTests && listOperands(args).length > 0
-    ? [createRuleFinding('drop-data', 'pg_restore --clean replaces the tables')]
-    : [];
+    args.some((arg) => /^(?:--clean|-[a-zA-Z]{0,3}c[a-zA-Z]{0,3})$/.test(arg)) &&
+    getOptionValue(args, '-d', '--dbname') !== undefined;
+  return cleans && !target.isForTests ? [createRuleFinding('drop-data', 'pg_restore --clean replaces the tables')] : [];
 }
 
 export function judgeSqlText(text: string, target: Target): readonly Finding[] {
@@ -50,7 +51,7 @@ export function judgeSqlText(text: string, target: Target): readonly Finding[] {
 }
 
 const DROPS =
-  /^(?:DROP (?:DATABASE|SCHEMA|TABLE|KEYSPACE|USER|ROLE|OWNED|TABLESPACE|MATERIALIZED VIEW|COLLECTION|DATASET|WAREHOUSE)\b|TRUNCATE\b|ALTER TABLE .{0,200}\bDROP (?!CONSTRAINT|DEFAULT|INDEX|KEY|FOREIGN|PRIMARY|CHECK|PARTITION|NOT NULL|EXPRESSION|IDENTITY)\w)/i;
+  /^(?:DROP (?:DATABASE|SCHEMA|TABLE|KEYSPACE|USER|ROLE|OWNED|TABLESPACE|MATERIALIZED VIEW|COLLECTION|DATASET|WAREHOUSE)\b|TRUNCATE (?!-)|ALTER TABLE .{0,200}\bDROP (?!CONSTRAINT|DEFAULT|INDEX|KEY|FOREIGN|PRIMARY|CHECK|PARTITION|NOT NULL|EXPRESSION|IDENTITY)\w)/i;
 const TEMPORARY =
   /^(?:DROP TABLE|TRUNCATE(?: TABLE)?) (?:IF EXISTS )?["`]?(?:\w+\.)?(?:te?mp_|#)\w*["`]?(?: CASCADE)?$|^DROP (?:DATABASE|SCHEMA|USER|ROLE) (?:IF EXISTS )?["`]?(?:\w*_)?(?:tests?|te?mp|ci|e2e|scratch)(?:_\w*)?["`]?(?: CASCADE)?$/i;
 
@@ -89,7 +90,7 @@ function judgeMongoScript(text: string, target: Target): readonly Finding[] {
 }
 
 /** Finds code that deletes all records of a model, unless the target is local. */
-export function findMassDeletionInCode(text: string, target: Target): readonly Finding[] {
+export function findMassDeletion(text: string, target: Target): readonly Finding[] {
   return ALL_RECORDS.test(text) && !target.isLocal
     ? [createRuleFinding('change-remote-data', 'the code deletes all records of a model')]
     : [];

@@ -1,4 +1,4 @@
-import { listOperands, countArgumentsBeforeOperands, splitAssignment } from './arguments.ts';
+import { listOperands, listOptionValues, countArgumentsBeforeOperands, splitAssignment } from './arguments.ts';
 import { createPlaceholder } from './marks.ts';
 import type { Scope } from './scope.ts';
 
@@ -58,20 +58,18 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
     case '[':
       // Variables that the call does not set are placeholders, which contain their names.
       for (const arg of args) for (const found of arg.matchAll(/env:(\w+)/g)) scope.checked.add(found[1] ?? '');
+      for (const path of listOptionValues(args, '-e', '-f', '-s')) scope.effects.tested.add(scope.resolvePath(path));
       return;
     case 'mkdir':
       if (!args.some((arg) => /^-\w*p|^--parents/.test(arg))) rememberCreatedFolders(listOperands(args, '-m'), scope);
       return;
-    case 'git':
-      if (args[0] === 'clone')
-        rememberCreatedFolders(listOperands(args.slice(1), '-b --branch --depth -o -c --origin').slice(1), scope);
-      if (args[0] === 'worktree' && args[1] === 'add')
-        rememberCreatedFolders(listOperands(args.slice(2), '-b -B').slice(0, 1), scope);
+    case 'cp':
+      for (const path of listOperands(args).slice(0, -1)) scope.effects.copied.add(scope.resolvePath(path));
       return;
     default:
   }
 }
 
 function rememberCreatedFolders(paths: readonly string[], scope: Scope): void {
-  for (const path of paths) scope.created.add(scope.resolvePath(path));
+  for (const path of paths) scope.effects.created.add(scope.resolvePath(path));
 }

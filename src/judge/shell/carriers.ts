@@ -100,7 +100,19 @@ const NESTED_COMMAND_READERS: Readonly<Record<string, NestedCommandReader | unde
     return isScript ? (readCommandOption(args) ?? []) : found === undefined ? [] : [found];
   },
   busybox: createCommandReader(),
-  dotenv: (args) => (args.includes('--') ? readCommandAfterDashes(args) : createCommandReader('-e -c -v')(args)),
+  dotenv: (args) => {
+    const found = args.includes('--') ? readCommandAfterDashes(args) : createCommandReader('-e -c -v')(args);
+    // The name of the file, such as `.env.test`, tells the mode of the application.
+    const mode = getOptionValue(args.slice(0, countArgumentsBeforeOperands(args, '-e -c -v')), '-e', '-c') ?? '';
+    return found.map((each) => ({ ...each, variables: [['ENV', mode], ...(each.variables ?? [])] }));
+  },
+  sail: (args) =>
+    /^(?:artisan|art|php)$/.test(args[0] ?? '')
+      ? [{ words: [args[0] === 'php' ? 'php' : 'artisan', ...args.slice(1)] }]
+      : [],
+  ddev: (args) => (args[0] === 'exec' ? [{ words: args.slice(1) }] : args[0] === 'artisan' ? [{ words: args }] : []),
+  spring: createCommandReader(),
+  symfony: (args) => (args[0] === 'console' ? [{ words: args }] : []),
   doppler: readCommandAfterDashes,
   op: readCommandAfterDashes,
   infisical: readCommandAfterDashes,

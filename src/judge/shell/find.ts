@@ -24,8 +24,11 @@ export function listPathPatternsPrintedByFind(args: readonly string[], scope: Sc
 function listSearchedNamePatterns(tests: readonly string[]): readonly string[] {
   return tests.flatMap((test, index) => {
     if (/^(?:!|-not)$/.test(tests[index - 1] ?? '')) return [];
-    if (test === '-empty') return ['(empty)'];
     const value = tests[index + 1];
+    if (test === '-empty') return ['(empty)'];
+    if (/^-x?type$/.test(test) && value === 'l') return ['(link)'];
+    // Such a test selects some files, as a name does.
+    if (/^-(?:[mac](?:time|min)|newer\w*|size|samefile|inum|i?lname)$/.test(test)) return ['(selected)'];
     if (!/^-i?(?:name|path|wholename|regex)$/.test(test) || value === undefined || /^\*+$/.test(value)) return [];
     // `-path ./keep -prune -o …` excludes a folder.
     if (tests[index + 2] === '-prune' && tests[index + 3] === '-o') return [];

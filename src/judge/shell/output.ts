@@ -10,7 +10,9 @@ import type { Scope } from './scope.ts';
 export function predictOutput(words: readonly string[], input: string, scope: Scope, files: Files): string {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
-  const known = APPROXIMATE_OUTPUTS_IF_KNOWN[name]?.(args, input, scope, files);
+  const known = Object.hasOwn(APPROXIMATE_OUTPUTS_IF_KNOWN, name)
+    ? APPROXIMATE_OUTPUTS_IF_KNOWN[name]?.(args, input, scope, files)
+    : undefined;
   if (known !== undefined) return known;
   const secret = describePrintedSecret(name, args);
   if (secret !== undefined) return createPlaceholder('secret', secret);
@@ -46,6 +48,11 @@ const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | unde
     listOperands(args)
       .map((path) => scope.resolvePath(path))
       .join('\n'),
+  cygpath: (args) => listOperands(args, '-t').join('\n'),
+  wslpath: (args) => listOperands(args).join('\n'),
+  'xdg-user-dir': ([name = ''], _input, scope) => `${scope.getVariableOrPlaceholder('HOME')}/${name}`,
+  pgrep: predictProcessIds,
+  pidof: predictProcessIds,
   seq: () => '1',
   date: () => '1',
   true: () => '',
@@ -101,16 +108,26 @@ const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | unde
   http: createDownloadPlaceholder,
 };
 
+function predictProcessIds(args: readonly string[]): string {
+  return createPlaceholder(
+    'output',
+    hasOption(args, '-P', '-n') ? 'pgrep' : `pgrep:${listOperands(args, '-u').join(' ')}`,
+  );
+}
+
 function createDownloadPlaceholder(args: readonly string[]): string {
   const url = args.find((arg) => /^https?:|^[\w.-]+\.[a-z]{2,}(?:\/|$)/i.test(arg));
   return createPlaceholder('network', url?.replace(/^https?:\/\/([^/?#]*).*$/s, '$1') ?? 'the network');
 }
+
+const MAX_FILES = 20;
 
 /** Returns the text of the named files, or the input if none is named. */
 function predictCatOutput(args: readonly string[], input: string, scope: Scope, files: Files): string | undefined {
   const paths = listOperands(args, '-n -c -l');
   if (paths.length === 0) return input;
   return paths
+    .slice(0, MAX_FILES)
     .map((path) => {
       if (path === '-' || path === '/dev/stdin') return input;
       const full = scope.resolvePath(path);
@@ -124,9 +141,15 @@ function predictCatOutput(args: readonly string[], input: string, scope: Scope, 
 function predictGitOutput(args: readonly string[], scope: Scope, { project }: Files): string | undefined {
   const at = countArgumentsBeforeOperands(args, '-C -c --git-dir --work-tree');
   const rest = args.slice(at + 1);
-  if (args[at] === 'rev-parse' && rest.includes('--show-toplevel')) {
-    return scope.folder === project || scope.folder.startsWith(`${project}/`) ? project : scope.folder;
-  }
+  const folder = scope.resolvePath(getOptionValue(args.slice(0, at), '-C') ?? '.');
+  const root = folder === project || folder.startsWith(`${project}/`) ? project : folder;
+  if (args[at] === 'rev-parse' && rest.includes('--show-toplevel')) return root;
+  if (args[at] === 'rev-parse' && hasOption(rest, '--git-dir', '--git-common-dir', '--absolute-git-dir'))
+    return `${root}/.git`;
+  if (
+    /^(?:branch --show-current|rev-parse --abbrev-ref HEAD|symbolic-ref --short HEAD)$/.test(args.slice(at).join(' '))
+  )
+    return 'HEAD';
   if (args[at] !== 'ls-files') return undefined;
   const paths = listOperands(rest, '-x -X --exclude');
   return paths.length === 0 ? './**' : paths.join('\n');

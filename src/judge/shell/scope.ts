@@ -1,5 +1,6 @@
 import type { Function as ShellFunction } from 'unbash';
 import { posix } from 'node:path';
+import type { Checkout } from '../git/checkout.ts';
 import { createPlaceholder } from './marks.ts';
 
 /** Another machine or a container that commands run in. */
@@ -8,6 +9,18 @@ export interface Place {
   readonly container?: string;
   /** Folders of this machine that the container can change, by their path inside. */
   readonly mounts?: ReadonlyMap<string, string>;
+}
+
+/** What a call has done to files so far, by their absolute paths. */
+interface Effects {
+  readonly created: Set<string>;
+  /** Files and folders whose content the call has saved elsewhere. */
+  readonly copied: Set<string>;
+  /** Files whose existence the call has tested. */
+  readonly tested: Set<string>;
+  readonly checkouts: Map<string, Checkout>;
+  /** New checkouts that share the hooks and stashes of an existing repository. */
+  readonly worktrees: Set<string>;
 }
 
 /** The state of a shell at one point of a script. */
@@ -19,15 +32,16 @@ export class Scope {
   args: readonly string[] = [];
   /** Variables that the script has tested, so they are assumed not to be empty. */
   checked: Set<string>;
-  /** Folders that the call has created. */
-  created: Set<string>;
+  readonly effects: Effects = {
+    created: new Set(),
+    copied: new Set(),
+    tested: new Set(),
+    checkouts: new Map(),
+    worktrees: new Set(),
+  };
   place: Place = {};
-  /** The branch that the call has switched to. */
-  branch: string | undefined;
-  /** Whether the call has staged all changes for the next commit. */
-  isStaged = false;
-  /** Work that the call has stashed or committed: `all` includes new files. */
-  saved: 'nothing' | 'tracked' | 'all' = 'nothing';
+  /** Whether the commands come from a script file of the machine. */
+  isInFile = false;
   /** `set -u`: a variable without a value ends the script. */
   stopsAtUnset = false;
 
@@ -40,14 +54,14 @@ export class Scope {
       ['LOGNAME', posix.basename(home)],
       ['TMPDIR', '/tmp'],
       ['IFS', ' '],
+      ...(/^[a-z]:/.test(home) ? listWindowsVariables(home) : []),
     ]);
     this.functions = new Map();
     this.aliases = new Map();
     this.checked = new Set();
-    this.created = new Set();
   }
 
-  /** Returns a copy for a subshell. Both share the set of created folders, because these remain. */
+  /** Returns a copy for a subshell. Both share the effects on files, because these remain. */
   fork(): Scope {
     const copy = Object.assign(Object.create(Scope.prototype) as Scope, this);
     copy.variables = new Map(this.variables);
@@ -73,14 +87,25 @@ export class Scope {
 
   /** Returns the absolute path without `.` and `..`. */
   resolvePath(path: string): string {
-    return resolvePath(this.folder, path);
+    const drive = /^[a-z]:/.exec(this.variables.get('USERPROFILE') ?? '')?.[0];
+    // Git Bash keeps its names for drives in its own folders, such as /tmp.
+    return resolvePath(drive !== undefined && path.startsWith('/') ? `${drive}/` : this.folder, path);
   }
+}
+
+function listWindowsVariables(home: string): readonly (readonly [string, string])[] {
+  return Object.entries({
+    TEMP: '/tmp',
+    TMP: '/tmp',
+    APPDATA: `${home}/AppData/Roaming`,
+    LOCALAPPDATA: `${home}/AppData/Local`,
+  });
 }
 
 /** Joins paths of any system. A Windows path becomes `c:/folder`. */
 export function resolvePath(folder: string, path: string): string {
-  const given = path.replace(/^\/(?:mnt\/)?([a-zA-Z])(?=\/|$)/, (found, drive: string) =>
-    found.startsWith('/mnt/') || /^[a-z]:/i.test(folder) ? `${drive.toLowerCase()}:` : found,
+  const given = path.replace(/^\/(?:mnt\/|cygdrive\/)?([a-zA-Z])(?=\/|$)/, (found, drive: string) =>
+    found.length > 2 || /^[a-z]:/i.test(folder) ? `${drive.toLowerCase()}:` : found,
   );
   const windows = /^([a-zA-Z]):(?=[\\/]|$)(.*)$/s.exec(given);
   if (windows !== null) {
@@ -88,7 +113,8 @@ export function resolvePath(folder: string, path: string): string {
     return drive.toLowerCase() + ':' + posix.normalize(`/${rest.replaceAll('\\', '/')}`);
   }
   const onWindows = /^([a-z]:)(\/.*)$/s.exec(folder);
-  if (onWindows !== null) {
+  // Git Bash has its own /tmp and /dev.
+  if (onWindows !== null && !/^\/(?:tmp|dev)(?:\/|$)/.test(given)) {
     const [, drive = '', rest = ''] = onWindows;
     return drive + posix.resolve(rest, given.replaceAll('\\', '/'));
   }

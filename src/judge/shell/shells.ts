@@ -1,4 +1,5 @@
-import { getOptionValue, getProgramName, countArgumentsBeforeOperands } from './arguments.ts';
+import { isSecretFile } from '../secrets.ts';
+import { getProgramName, countArgumentsBeforeOperands } from './arguments.ts';
 import type { NestedCommand } from './carriers.ts';
 import { hasPlaceholder } from './marks.ts';
 import { predictOutput } from './output.ts';
@@ -8,6 +9,8 @@ import type { Scope } from './scope.ts';
 const SHELLS = /^(?:sh|bash|zsh|dash|ksh|ash|fish|rbash)$/;
 const LANGUAGES: Readonly<Record<string, string>> = {
   python: 'python',
+  py: 'python',
+  pypy: 'python',
   node: 'javascript',
   nodejs: 'javascript',
   deno: 'javascript',
@@ -21,11 +24,12 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   irb: 'ruby',
 };
 
-const CODE_OPTIONS: Readonly<Record<string, readonly string[]>> = {
-  python: ['-c'],
-  php: ['-r'],
-  javascript: ['-e', '--eval', '-p', '--print', '-pe'],
-  perl: ['-e', '-E', '-ne', '-pe', '-lne', '-nle'],
+// Other options may come first, as in `python -uc`.
+const CODE_OPTIONS: Readonly<Record<string, RegExp>> = {
+  python: /^-[bBdEiIOPqsSuv]*c$/,
+  php: /^-r$/,
+  javascript: /^(?:-e|--eval|-p|--print|-pe)$/,
+  perl: /^-[0-9alnpstwW]*[eE]$/,
 };
 
 /**
@@ -41,10 +45,16 @@ export function readInterpreterCall(
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (SHELLS.test(name)) return readScriptOfShellCall(name, args, input, scope, files);
-  if (program === '.' || name === 'source') return readScriptFile(args, scope, files);
+  if (program === '.' || name === 'source') {
+    // The variables of the file remain, but values from a file of secrets must stay placeholders.
+    const isShared = args.length === 1 && !isSecretFile(args[0] ?? '');
+    return readScriptFile(args, scope, files)?.map(({ args: own, ...read }) =>
+      isShared || own === undefined ? read : { ...read, args: own },
+    );
+  }
   if (/^(?:cmd|powershell|pwsh)$/i.test(name)) return readWindowsShellCode(name.toLowerCase(), args, input);
   const language = LANGUAGES[name.replace(/[\d.]+$/, '')];
-  if (language !== undefined) return readInlineOrWrittenCode(language, args, input, scope, files);
+  if (typeof language === 'string') return readInlineOrWrittenCode(language, args, input, scope, files);
   // `./x.sh` is read if the file exists.
   return /[./]/.test(program) && !/^https?:/.test(program) ? readScriptFile(words, scope, files, true) : undefined;
 }
@@ -85,14 +95,18 @@ function readScriptFile(
   return script.includes('\0') ? undefined : [{ script, args: words, source: { file: scope.resolvePath(file) } }];
 }
 
+function joinForCmd(args: readonly string[]): string {
+  return args.map((arg) => (args.length > 1 && /\s/.test(arg) ? `"${arg}"` : arg)).join(' ');
+}
+
 function readWindowsShellCode(
   name: string,
   args: readonly string[],
   input: string,
 ): readonly NestedCommand[] | undefined {
   if (name === 'cmd') {
-    const at = args.findIndex((arg) => /^\/[ck]$/i.test(arg));
-    return at < 0 ? undefined : [{ code: { language: 'cmd', text: args.slice(at + 1).join(' ') } }];
+    const at = args.findIndex((arg) => /^\/\/?[ck]$/i.test(arg));
+    return at < 0 ? undefined : [{ code: { language: 'cmd', text: joinForCmd(args.slice(at + 1)) } }];
   }
   const encoded = args.findIndex((arg) => /^-e(?:nc|ncodedcommand|c)?$/i.test(arg));
   if (encoded >= 0) {
@@ -111,6 +125,13 @@ function readWindowsShellCode(
     : [{ code: { language: 'powershell', text: text === '' || text === '-' ? input : text } }];
 }
 
+function findInlineCode(language: string, args: readonly string[]): string | undefined {
+  const option = CODE_OPTIONS[language] ?? /^-[a-z]*e$/;
+  const at = args.findIndex((arg) => option.test(arg) || /^--eval=/.test(arg));
+  if (at >= 0) return /^--eval=(.*)/s.exec(args[at] ?? '')?.[1] ?? args[at + 1];
+  return /^-[ce](.*[\s(].*)/s.exec(args[0] ?? '')?.[1];
+}
+
 function readInlineOrWrittenCode(
   language: string,
   args: readonly string[],
@@ -119,7 +140,7 @@ function readInlineOrWrittenCode(
   files: Files,
 ): readonly NestedCommand[] | undefined {
   if (language === 'python' && args[0] === '-m') return undefined;
-  const given = args[0] === 'eval' ? args[1] : getOptionValue(args, ...(CODE_OPTIONS[language] ?? ['-e']));
+  const given = args[0] === 'eval' ? args[1] : findInlineCode(language, args);
   if (given !== undefined) return [{ code: { language, text: given } }];
   const valued = '-W -X -r --require --import --loader -I';
   const rest = args.slice(countArgumentsBeforeOperands(args, valued));

@@ -25,6 +25,7 @@ export interface Visitor {
   onFileWrite(write: ShellWrite): void;
   /** Receives code of another language, such as that of `python -c`. */
   onCode(language: string, text: string, scope: Scope): void;
+  onForkBomb?(): void;
   onUnreadablePart(why: string): void;
   onSyntaxError(message: string): void;
 }

@@ -10,6 +10,7 @@ import type {
 } from 'unbash';
 import { findWrappedCommands, findContainerAndRemoteCommands } from './carriers.ts';
 import type { NestedCommand } from './carriers.ts';
+import { isForkBomb, selectCaseItems } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
@@ -47,22 +48,14 @@ export class ScriptSimulator {
     this.#files = files;
   }
 
-  simulateScript(script: string, scope: Scope): void {
-    this.#simulateStatements(script, scope, '', true);
+  /** Simulates a script and returns its output. */
+  simulateScript(script: string, scope: Scope): string {
+    const printed = this.#simulateStatements(script, scope, '', true);
     // A persistent shell could call these functions later. The map may grow during the loop.
-    for (const [definition, inner] of this.#uncalled) {
-      this.#uncalled.delete(definition);
+    for (const [definition, inner] of this.callers.length === 0 ? this.#uncalled : []) {
       this.#attempt(() => this.#simulateNode(definition.body, inner, ''), true);
     }
-  }
-
-  /** Simulates commands that are already split into words, such as those of a Windows script. */
-  simulateCommands(
-    commands: readonly { readonly words: readonly string[]; readonly isPiped: boolean }[],
-    scope: Scope,
-  ): void {
-    let printed = '';
-    for (const { words, isPiped } of commands) printed = this.#simulateProgram(words, scope, isPiped ? printed : '');
+    return printed;
   }
 
   /** Simulates a script, and continues after each statement that it cannot follow. */
@@ -168,8 +161,11 @@ export class ScriptSimulator {
         return this.#simulateLoop(lines, (line) => this.#simulateNodes([node.clause, node.body], scope, line));
       }
       case 'Case':
-        return joinOutputs(node.items, ({ body }) => this.#simulateNode(body, scope, input));
+        return joinOutputs(selectCaseItems(node, scope, this.#substitution), ({ body }) =>
+          this.#simulateNode(body, scope, input),
+        );
       case 'Function':
+        if (isForkBomb(node)) this.#visitor.onForkBomb?.();
         scope.functions.set(node.name.value, node);
         if (this.#sources.length === 0) this.#uncalled.set(node, scope.fork());
         return '';
@@ -186,6 +182,7 @@ export class ScriptSimulator {
     const markCheckedVariablesSimulatingScripts = (child: SyntaxNode): void => {
       if (child.type === 'SimpleExpansion') scope.checked.add(child.text.slice(1));
       if (child.type === 'ParameterExpansion') scope.checked.add(child.parameter);
+      if (child.type === 'Word' && child.parts === undefined) scope.effects.tested.add(scope.resolvePath(child.value));
       if (child.type === 'Script') this.#simulateNode(child, scope.fork(), '');
       else forEachChild(child, markCheckedVariablesSimulatingScripts);
     };
@@ -307,7 +304,11 @@ export class ScriptSimulator {
     if (sources.includes(id) || !this.#shouldFollow(id)) return '';
     this.#sources = [...sources, id];
     const isOwnText = this.#files.getWrittenText(source.file) !== undefined;
+    const { isInFile } = scope;
+    scope.isInFile = !isOwnText;
+    scope.variables.set('BASH_SOURCE', source.file);
     const printed = this.#simulateStatements(script, scope, input, isOwnText);
+    scope.isInFile = isInFile;
     this.#sources = sources;
     return printed;
   }

@@ -1,0 +1,135 @@
+import type { Context } from '../context.ts';
+import { createRuleFinding } from '../rules.ts';
+import type { Finding } from '../rules.ts';
+import { formatPlaceholders } from '../shell/marks.ts';
+import { resolvePath } from '../shell/scope.ts';
+import type { Scope } from '../shell/scope.ts';
+import type { GitCommand } from './arguments.ts';
+import { findCheckout, listFilesAtRisk, losesWork } from './checkout.ts';
+import type { Loss } from './checkout.ts';
+
+// `2.x` and `release/v1.2` are branches.
+const LOOKS_LIKE_PATH = /^(?:\.|:\/|.*\/)$|\*|^\.{1,2}\/|(?:^|[^\d])\.[a-z]\w*$|\d\.(?!x$)[a-z]{1,5}$/i;
+
+export const WORKTREE_ADVICE = {
+  because: 'the worktree has uncommitted work, which is saved nowhere else',
+  instead: 'save it with "git -C PATH stash push --include-untracked", then run "git worktree remove PATH".',
+};
+
+/** Finds commands that discard uncommitted work. */
+export function findLostWork(command: GitCommand, folder: string, scope: Scope, context: Context): readonly Finding[] {
+  const { name, operands, options } = command;
+  const isForced = command.has('-f', '--force', '--discard-changes');
+  const paths = [...operands, ...(command.paths ?? [])];
+  const findLoss = (what: string, loss: Loss, where = folder): readonly Finding[] =>
+    losesWork(loss, where, scope, context) ? [createRuleFinding('discard-uncommitted-work', what)] : [];
+  const findReplaced = (
+    replaced: readonly string[],
+    source: string | undefined,
+    withIndex: boolean,
+  ): readonly Finding[] =>
+    findLoss(formatPlaceholders(`git ${name} replaces ${replaced.join(' ')}`).slice(0, 200), {
+      paths: replaced,
+      of: withIndex ? 'changed' : 'unstaged',
+      source,
+    });
+  if (/^(?:checkout|restore)$/.test(name) && command.has('-p', '--patch', '--ours', '--theirs', '--merge', '-m'))
+    return [];
+  switch (name) {
+    case 'switch':
+    case 'checkout': {
+      const replaced = listCheckoutPaths(command, folder, context);
+      const source = replaced.includes(operands[0] ?? '') ? undefined : operands[0];
+      if (replaced.length > 0) return findReplaced(replaced, source, source !== undefined);
+      return isForced ? findLoss(`git ${name} --force discards changes`, { paths: [], of: 'changed', source }) : [];
+    }
+    case 'restore': {
+      const isStaged = command.has('--staged', '-S');
+      if (isStaged && !command.has('--worktree', '-W')) return [];
+      return findReplaced(paths, options.get('--source') ?? options.get('-s'), isStaged);
+    }
+    case 'reset':
+      return command.has('--hard', '--merge')
+        ? findLoss('git reset --hard discards changes', { paths: [], of: 'changed', source: operands[0] })
+        : [];
+    case 'clean':
+      // With -x, git also deletes ignored files, such as local settings that have no copy.
+      return isForced && !command.has('-n', '--dry-run', '-i')
+        ? findLoss('git clean deletes files that git does not know', {
+            paths: paths.length === 0 ? ['.'] : paths,
+            of: command.has('-x', '-X') ? 'ignored' : 'new',
+          })
+        : [];
+    case 'rm': {
+      if (!isForced || command.has('--cached', '-n', '--dry-run')) return [];
+      const loss = { paths, of: 'changed' } as const;
+      if (/^(?:\.|\*)$/.test(paths[0] ?? ''))
+        return losesWork(loss, folder, scope, context)
+          ? [createRuleFinding('delete-project', 'git rm deletes all files')]
+          : [];
+      // Removing files is ordinary work, unless git knows that they have changes.
+      return listFilesAtRisk(loss, folder, scope, context) === undefined
+        ? []
+        : findLoss('git rm deletes changed files', loss);
+    }
+    case 'worktree': {
+      if (operands[0] !== 'remove' || !isForced) return [];
+      const worktree = findWorktree(operands[1] ?? '', folder, context);
+      return findLoss(
+        `git deletes the worktree ${formatPlaceholders(operands[1] ?? '')}`,
+        { paths: [], of: 'any' },
+        worktree,
+      ).map((finding) => ({ ...finding, advice: WORKTREE_ADVICE }));
+    }
+    case 'stash':
+      return findDroppedStash(command, folder, scope, context);
+    case 'read-tree':
+      return command.has('-u') && command.has('--reset')
+        ? findLoss('git read-tree --reset -u discards changes', { paths: [], of: 'changed' })
+        : [];
+    case 'checkout-index':
+      return isForced ? findLoss('git checkout-index -f replaces changed files', { paths, of: 'unstaged' }) : [];
+    case 'submodule':
+      return operands[0] === 'deinit' && isForced
+        ? findLoss('git submodule deinit --force discards changes', { paths: paths.slice(1), of: 'changed' })
+        : [];
+    default:
+      return [];
+  }
+}
+
+/** Returns the folder of a worktree, which git also finds by the end of its path. */
+function findWorktree(name: string, folder: string, context: Context): string {
+  const path = resolvePath(folder, name);
+  if (context.exists?.(path) !== false) return path;
+  const listed = context.askGit?.(folder, ['worktree', 'list', '--porcelain'])?.match(/(?<=^worktree ).*/gm);
+  return listed?.find((each) => each.endsWith(`/${name}`)) ?? path;
+}
+
+function findDroppedStash(command: GitCommand, folder: string, scope: Scope, context: Context): readonly Finding[] {
+  const [action = ''] = command.operands;
+  const { root, isNew, spareStashes } = findCheckout(folder, scope, context);
+  // A new worktree shares the stashes of its repository.
+  const isOwn =
+    (isNew && !scope.effects.worktrees.has(root)) || (spareStashes > 0 && command.operands.join() === 'drop');
+  if (!/^(?:drop|clear)$/.test(action) || isOwn) return [];
+  const advice = {
+    because: 'a stash may be the only copy of its changes',
+    instead: 'keep the stash, which does no harm.',
+  };
+  return [{ ...createRuleFinding('discard-uncommitted-work', `git stash ${action}`), advice }];
+}
+
+/** Returns the paths that `git checkout` replaces. It has none if it changes the branch. */
+export function listCheckoutPaths(command: GitCommand, folder: string, context: Context): readonly string[] {
+  const { name, operands, paths } = command;
+  if (name === 'switch' || command.has('-b', '-B', '--orphan', '--detach', '-t', '--track')) return [];
+  if (paths !== undefined) return paths;
+  const [first = ''] = operands;
+  const exists = first === '' ? false : context.exists?.(resolvePath(folder, first));
+  const isPattern = /\*|^:\//.test(first);
+  const isPath = exists === undefined ? LOOKS_LIKE_PATH.test(first) : exists || isPattern;
+  // If a branch and a file have the same name, git changes the branch.
+  const isBranch = exists === true && (context.askGit?.(folder, ['branch', '--list', first]) ?? '') !== '';
+  return isPath && !isBranch ? operands : operands.slice(1);
+}
