@@ -131,16 +131,16 @@ describe('where requesters need a proof', () => {
   });
 
   it('asks for a standing approval for the rest of a run only if the run is proven', async () => {
-    const ask = async (run: string): Promise<string | undefined> => {
+    const ask = async (run: string): Promise<object> => {
       const mandate = aMandate({}, { run });
       const request = { mandate, requester: 'ana', approval: { approvers: [{ id: 'ben' }] } };
       const asked = await requestRunGrant(request, { mandate: world.library, store: world.workers.store });
-      return (await asked.fetchOutcome()).status;
+      return asked.fetchOutcome();
     };
     const [unproven, proven] = [await start(), await start(tokens.get('ana'))];
     await Promise.all([world.library.result(unproven), world.requestOf(proven)]);
 
-    await expect(ask(unproven)).rejects.toThrow('nothing proves');
-    expect(await ask(proven)).toBe('pending');
+    expect(await ask(unproven)).toMatchObject({ status: 'refused', error: expect.stringContaining('nothing proves') });
+    expect(await ask(proven)).toMatchObject({ status: 'pending' });
   });
 });

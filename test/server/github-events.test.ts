@@ -40,8 +40,11 @@ afterAll(async () => world.close());
 
 const shows = (sha: string, state: string): Promise<boolean> =>
   until(`the status ${state}`, () => world.github.statesOf(sha).at(-1) === state);
-const decide = (requestId: string, verdict: 'approve' | 'reject' = 'approve'): Promise<unknown> =>
-  world.library.decide(requestId, { by: 'ana', verdict });
+
+async function decide(requestId: string, verdict: 'approve' | 'reject' = 'approve'): Promise<void> {
+  const answer = await world.library.decide(requestId, { by: 'ana', verdict, reason: 'I read it.' });
+  expect(answer.outcome).toBe('accepted');
+}
 
 /** Returns after the workers have looked for due work again, and done it. */
 async function settle(): Promise<void> {
@@ -74,7 +77,7 @@ describe('an event', () => {
     const event = pullRequestEvent();
     const { runId } = await world.open(event, { isForm });
 
-    expect((await world.library.report(runId)).inputs).toEqual({
+    expect((await world.workers.store.runs.get(runId))?.request.inputs).toEqual({
       number: (event as { number: number }).number,
       text: 'Change the price + tax, 100% & more: 5 €|',
       milestone: '',

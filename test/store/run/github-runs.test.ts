@@ -25,6 +25,7 @@ describeOnEachDatabase('runs', (fresh) => {
   it('keep whether their requester is proven; those of earlier versions go on acting', async () => {
     const database = await fresh();
     const store = await database.open();
+    await store.migrate();
     await saveRun(store, 'proven');
     for (const id of ['unproven', 'earlier']) await saveRun(store, id, false);
     await database.execute("update runs set requester_proven = null where id = 'earlier'");
