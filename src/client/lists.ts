@@ -22,7 +22,10 @@ export interface InboxFilters {
 const DEFAULT_LIMIT = 1_000;
 const PAGE = 200;
 
-/** Lists open requests, most urgent first. Throws `InvalidInput` for an invalid priority or limit. */
+/**
+ * Lists open requests: first those that a call of an agent waits for, then the most urgent. Throws `InvalidInput` for
+ * an invalid priority or limit.
+ */
 export async function listMostUrgentRequests(
   { readInbox }: Pick<ReadActivities, 'readInbox'>,
   filters: InboxFilters,
@@ -35,7 +38,10 @@ export async function listMostUrgentRequests(
   if (!Number.isSafeInteger(limit) || limit < 1) {
     throw new MandateError('InvalidInput', `limit: must be a whole number from 1, given ${JSON.stringify(limit)}`);
   }
-  return readPagesUntilLimit(limit, (page) => readInbox({ ...filters, ...page }));
+  const rows = await readPagesUntilLimit<InboxRow>(limit, (page) =>
+    readInbox({ ...filters, ...page, waitingFirst: true }),
+  );
+  return [...new Map(rows.map((row) => [row.requestId, row])).values()];
 }
 
 /** Lists runs, newest first. */

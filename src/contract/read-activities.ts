@@ -8,6 +8,8 @@ import type { RunEvents } from './run/event.ts';
 import type { RunReport, RunState, RunView } from './run/run.ts';
 
 export interface InboxQuery {
+  /** Must not be empty. */
+  readonly ids?: readonly string[] | undefined;
   readonly who?: string | undefined;
   readonly group?: string | undefined;
   readonly run?: string | undefined;
@@ -15,6 +17,8 @@ export interface InboxQuery {
   readonly priority?: string | undefined;
   /** Text in the title, the agent or the people, ignoring case. */
   readonly search?: string | undefined;
+  /** Starts the first page with the requests that a call of an agent waits for. Later pages may repeat them. */
+  readonly waitingFirst?: true;
   readonly limit: number;
   readonly after?: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'> | undefined;
 }

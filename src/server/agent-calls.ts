@@ -1,17 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import type { Context } from 'hono';
+import { streamText } from 'hono/streaming';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
 import { explainStop } from '../activities/agent/calls/explain.ts';
 import { loadCodingAgentRules } from '../config/agent-rules.ts';
+import { keepSessionProject } from '../config/session-project.ts';
+import type { WaitingNotice } from '../contract/agent/agent-call.ts';
 import { truncate } from '../contract/text.ts';
+import { CHECK_ANSWER, isCheckCall } from '../judge/hook/check.ts';
 import { explainDenial } from '../judge/hook/decide.ts';
-import {
-  canModelReceiveContext,
-  CLIENTS,
-  NO_OBJECTION,
-  readHookMessage,
-  formatRefusalAnswer,
-} from '../judge/hook/message.ts';
+import { canModelReceiveContext, NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import type { Store } from '../store/open.ts';
@@ -19,10 +17,12 @@ import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
 import { answerAskingCall } from './agent-calls/asking-call.ts';
 import type { AskingOptions } from './agent-calls/asking-call.ts';
 import { judgeCallInProject } from './agent-calls/judge-call.ts';
+import { readHook } from './agent-calls/hook.ts';
+import type { Hook } from './agent-calls/hook.ts';
 import { answerAllowedCallAndReportDecisions, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createOutageTolerantStatusReader } from './agent-calls/session-status.ts';
 import { isSameSecret } from './is-same-secret.ts';
-import type { AgentCallSettings } from './routes.ts';
+import type { AgentCallSettings, ServerOptions } from './routes.ts';
 
 /** Path to which the hooks of coding agents send each call. */
 export const AGENT_CALLS_PATH = '/agent-calls';
@@ -38,7 +38,15 @@ const TYPICAL_COMMANDS = [
   'curl -s localhost:3000/health',
 ];
 
-interface AgentCallOptions extends AgentCallSettings, AskingOptions {
+// The hook then judges the call by itself.
+const UNAVAILABLE = 503;
+// The hook then sends the message again, and waits.
+const MUST_WAIT = 202;
+
+/** The text that a hook prints, or a status. */
+type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
+
+interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
   readonly store: Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
 }
 
@@ -54,7 +62,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
   const { store } = options;
   const allowedCalls = createAllowedCallCounter(store);
   const readSessionStatus = createOutageTolerantStatusReader(store);
-  const inProgress = new Set<Promise<string | undefined>>();
+  const inProgress = new Set<Promise<Answer>>();
   const reportedFaults = new Map<string, string>();
 
   /** Returns a text about mistakes in the rules file, once for each session. */
@@ -66,20 +74,23 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     return `The built-in rules for coding agents apply, because the rules file has mistakes. Tell the person who runs you to correct them:\n${faults}`;
   };
 
-  const judgeAndAnswerCall = async (call: HookCall, signal: AbortSignal): Promise<string | undefined> => {
+  const answerCall = async (call: HookCall, hook: Hook): Promise<Answer> => {
+    if (isCheckCall(call)) return formatRefusalAnswer(hook.client, CHECK_ANSWER);
     const status = await readSessionStatus(toSessionId(call));
-    if (status === undefined) return undefined;
-    const recordDenialAndFormatAnswer = async (rule: string, because: string, answer: string): Promise<string> => {
+    if (status === undefined) return UNAVAILABLE;
+    options.onCall?.(call);
+    const deny = async (rule: string, because: string, answer: string): Promise<string> => {
       await store.agentSessions.recordCall({
         ...toRecordedCall(call, { rule, because }),
         result: 'denied',
         id: randomUUID(),
       });
-      return formatRefusalAnswer(call.client, answer);
+      return formatRefusalAnswer(hook.client, answer);
     };
-    if (status.stop !== undefined)
-      return recordDenialAndFormatAnswer('stopped', status.stop.reason, explainStop(status.stop));
+    if (status.stop !== undefined) return deny('stopped', status.stop.reason, explainStop(status.stop));
     const { decision, rules, faults } = await judgeCallInProject(call);
+    // A hook that has given up asks again or records its own verdict.
+    if (hook.signal.aborted) return UNAVAILABLE;
     switch (decision.verdict) {
       case 'allow':
         if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
@@ -90,23 +101,19 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
           canModelReceiveContext(call.client) ? describeAndMarkNewFaults(toSessionId(call), faults) : undefined,
         );
       case 'deny':
-        return recordDenialAndFormatAnswer(decision.rule, decision.because, explainDenial(decision, call));
+        return deny(decision.rule, decision.because, explainDenial(decision, call));
       case 'ask':
-        return answerAskingCall(call, decision, rules, options, signal);
+        return hook.mayWait ? answerAskingCall(call, decision, rules, options, hook) : MUST_WAIT;
     }
   };
 
-  const handleTurnOrSessionEnd = async (
-    event: HookEvent,
-    isAttended: boolean,
-    signal: AbortSignal,
-  ): Promise<string> => {
+  const answerEvent = async (event: HookEvent, hook: Hook): Promise<Answer> => {
     if (event.event === 'turn ended') {
       // Reaches clients that show the model nothing beside an allowed call.
       const { folder } = event;
       const faults = folder === undefined ? undefined : loadCodingAgentRules(findProjectFolder(folder)).faults;
       const news = describeAndMarkNewFaults(toSessionId(event), faults);
-      return awaitDecisionAtTurnEnd(event, { isAttended, signal }, store, news);
+      return (await awaitDecisionAtTurnEnd(event, hook, store, news)) ?? MUST_WAIT;
     }
     if (event.event === 'session ended') {
       await allowedCalls.save();
@@ -115,21 +122,17 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     return NO_OBJECTION;
   };
 
-  /** Returns undefined if the database is unavailable. */
-  const readAndAnswerHookMessage = async (
-    { req }: Context,
-    client: HookCall['client'],
-  ): Promise<string | undefined> => {
+  const answerMessage = async ({ req }: Context, hook: Hook): Promise<Answer> => {
     let message: HookCall | HookEvent | undefined;
     try {
-      message = readHookMessage(client, await req.text());
-      if (!('event' in message)) return await judgeAndAnswerCall(message, req.raw.signal);
-      return await handleTurnOrSessionEnd(message, req.header('X-Agent-Attended') === '1', req.raw.signal);
+      message = readHookMessage(hook.client, await req.text());
+      if ('event' in message) return await answerEvent(message, hook);
+      return await answerCall(keepSessionProject(message, hook.sessionFolder), hook);
     } catch (error) {
       // Only a call can be refused.
       if (message !== undefined && 'event' in message) return NO_OBJECTION;
       return formatRefusalAnswer(
-        client,
+        hook.client,
         `An error prevented Mandate from checking this call, so the call is refused. Tell the person who runs you: ${truncate(String(error), 300)}`,
       );
     }
@@ -139,19 +142,22 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     async answerHookRequest(context) {
       const given = context.req.header('Authorization') ?? '';
       if (!isSameSecret(given, `Bearer ${options.hookSecret}`)) return context.body(null, 403);
-      const client = CLIENTS.find((each) => each === context.req.header('X-Agent-Client'));
-      if (client === undefined) return context.body(null, 400);
-      const answer = readAndAnswerHookMessage(context, client);
+      const hook = readHook(context, options.page?.url);
+      if (hook === undefined) return context.body(null, 400);
+      let notify: Hook['notify'] = () => undefined;
+      const notice = new Promise<WaitingNotice>((resolve) => (notify = resolve));
+      const answer: Promise<Answer> = answerMessage(context, { ...hook, notify }).finally(() =>
+        inProgress.delete(answer),
+      );
       inProgress.add(answer);
-      try {
-        const text = await answer;
-        // The hook then judges the call by itself.
-        if (text === undefined) return context.body(null, 503);
-        // The hook ignores answers of other programs that may have taken the port.
-        return context.text(`mandate ${text}`);
-      } finally {
-        inProgress.delete(answer);
-      }
+      const first = await (context.req.header('X-Agent-Wait') === 'notice' ? Promise.race([answer, notice]) : answer);
+      if (typeof first === 'number') return context.body(null, first);
+      // The hook ignores answers of other programs that may have taken the port.
+      if (typeof first === 'string') return context.text(`mandate ${first}`);
+      return streamText(context, async (stream) => {
+        await stream.writeln(`waiting ${JSON.stringify(first)}`);
+        await stream.write(`mandate ${await answer}`);
+      });
     },
 
     async warmUp() {

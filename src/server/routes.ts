@@ -4,6 +4,7 @@ import type { Mandate } from '../client.ts';
 import type { GrantRequestStatus } from '../contract/grant.ts';
 import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
+import type { HookCall } from '../judge/hook/message.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
 import type { Caller } from './api/caller.ts';
@@ -19,6 +20,8 @@ export interface AgentCallSettings {
   readonly hookSecret: string;
   /** The person who runs the agents. Decides unless the rules file names approvers. */
   readonly user?: string | undefined;
+  /** Receives each call before it is judged. */
+  readonly onCall?: (call: HookCall) => void;
 }
 
 export interface ServerOptions extends Roles {

@@ -1,7 +1,7 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
+import { CODING_AGENTS, HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import type { CodingAgent } from './support/coding-agents.ts';
 import { END_OF_TURN, openWorkplace } from './support/workplace.ts';
 import type { Workplace } from './support/workplace.ts';
@@ -11,7 +11,7 @@ const DENIED = 'echo denied >> done.txt; git commit --no-verify --allow-empty -m
 
 const agents: readonly (readonly [CodingAgent, string])[] = (
   await Promise.all(
-    Object.values(CODING_AGENTS).map(async (agent) => [agent, (await installCodingAgent(agent)) ?? ''] as const),
+    Object.values(HOOKED_AGENTS).map(async (agent) => [agent, (await installCodingAgent(agent)) ?? ''] as const),
   )
 ).filter(([, program]) => program !== '');
 
@@ -64,8 +64,16 @@ describe.each(agents.map(([agent, program]) => ({ name: agent.name, agent, progr
       expect(results.filter((result) => result.includes('Denied by rule skip-checks'))).toHaveLength(5);
 
       writeRules(RULES);
+      // Only these clients have records that Mandate reads.
+      if (!Object.values<CodingAgent>(CODING_AGENTS).includes(agent)) return;
       const past = JSON.parse(await workplace.mandate('judge', '--past', '1d', '--json')) as { calls: number };
       expect(past.calls).toBe(11);
+    });
+
+    it.runIf(agent.program !== 'codex')('is proven by a real call of "mandate doctor"', async () => {
+      expect(await workplace.doctor()).toContain(
+        `ok: ${agent.name.replace(' 2', '')} ${agent.version} has sent a real call`,
+      );
     });
 
     it('runs a call that a person approves, once', async () => {

@@ -49,7 +49,8 @@ function writeFile(name: string, text: string): void {
 
 function environment(): Record<string, string> {
   return {
-    PATH: `${join(root, 'bin')}:${process.env['PATH'] ?? ''}`,
+    // Without the coding agents of this machine.
+    PATH: `${join(root, 'bin')}:/usr/bin:/bin`,
     HOME: join(root, 'home'),
     MANDATE_DATA: join(root, 'data'),
   };
@@ -115,8 +116,8 @@ it('adds a hook for each client, changes nothing the second time, and restores e
   expect(Object.keys(installed)).toEqual([
     'home/.codex/hooks.json',
     'home/.config/opencode/plugins/mandate.js',
+    'home/.gemini/settings.json',
     `shop/${CLAUDE}`,
-    'shop/.gemini/settings.json',
     'shop/mandate.rules.yaml',
   ]);
   expect(installed[`shop/${CLAUDE}`]).toContain('// mine');
@@ -180,9 +181,9 @@ it("writes a hook to the team's settings that works for each member", () => {
   expect(runHook(hook, 'npm test', { PATH, HOME: join(root, 'colleague') })).toContain('install Mandate');
 });
 
-it.each([CLAUDE, '.gemini/settings.json'])('writes a personal hook to %s that blocks nobody else', (file) => {
+it('writes a personal hook that blocks nobody else', () => {
   mandate('init', '--yes', '--no-start');
-  const [hook = '', ...events] = hookCommands(file);
+  const [hook = '', ...events] = hookCommands(CLAUDE);
   const { PATH = '', HOME = '' } = environment();
   const colleague = { PATH, HOME: join(root, 'colleague') };
   const denied = 'git push --force origin main';
@@ -201,7 +202,8 @@ it('judges calls with a Node program alone on Windows', () => {
   const command = createHookCommand(join(root, 'data'), 'claude', 'call', 'win32');
   expect(command).toMatch(/^node "[^"\\]+\/judge\/hook\.cjs" claude$/);
   const answer = (input: string): string =>
-    spawnSync('sh', ['-c', command], { input, env: environment(), encoding: 'utf8' }).stdout;
+    spawnSync('sh', ['-c', command], { input, env: { ...environment(), PATH: process.env['PATH'] }, encoding: 'utf8' })
+      .stdout;
   expect(answer(message('npm test'))).toBe('');
   expect(answer(message('git push --force origin main'))).toContain('"permissionDecision":"deny"');
   expect(answer('')).toContain('"permissionDecision":"deny"');
@@ -214,7 +216,8 @@ describe('mandate doctor', () => {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(
       file,
-      `#!/usr/bin/env node
+      `#!${process.execPath}
+if (process.argv[2] !== 'app-server') process.exit(1);
 const { hooks } = JSON.parse(require('node:fs').readFileSync(process.env.HOME + '/.codex/hooks.json', 'utf8'));
 const [{ command }] = hooks.PreToolUse[0].hooks;
 require('node:readline').createInterface({ input: process.stdin }).on('line', (line) => {
@@ -246,10 +249,10 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     expect(checkHooks()).toEqual({ claude: works, codex: works, gemini: works, opencode: works });
 
     installCodex('untrusted');
-    rmSync(join(project, '.gemini/settings.json'));
+    rmSync(join(root, 'home/.gemini/settings.json'));
     expect(checkHooks()).toMatchObject({
       codex: 'warn: Codex does not trust the hook, and skips it',
-      gemini: `fail: the hook in ${join(project, '.gemini/settings.json')} is missing or outdated, so Gemini CLI has no rules`,
+      gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is missing or outdated, so Gemini CLI has no rules`,
     });
   });
 

@@ -1,93 +1,132 @@
 import { spawnSync } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, loadCodingAgentRules } from '../../config/agent-rules.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
+import { CURSOR_ALLOWS } from '../../judge/hook/message.ts';
+import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
+import { describeRulesOff } from '../../judge/rule-set.ts';
+import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { failureWithFix, passedCheck, warningWithFix } from '../setup/finding.ts';
 import type { Finding, CheckOutcome } from '../setup/finding.ts';
+import { findHookFault } from './check/hook-state.ts';
+import { makeRealCall, readClientVersion } from './check/real-call.ts';
 import { askCodexIfHookTrusted } from './codex-trust.ts';
-import {
-  listCodingAgentSettings,
-  hasMandateHookInClaudeSettings,
-  hasCodingAgentBeenUsed,
-} from './setup/client-settings.ts';
-import type { CodingAgentSettings } from './setup/client-settings.ts';
+import { HOOK_FOLDER } from './hook-server.ts';
+import { findClientProgram, hasTeamHook, listHookFiles, listInstalledClients } from './setup/client-settings.ts';
+import type { HookFile, SetupFolders } from './setup/client-settings.ts';
+import { listUnknownTools } from './unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';
 
-/** Checks the rules file of this project, and the hook of each coding agent with a harmless call. */
+/** Checks the rules file of this project, and the hook of each installed coding agent. */
 export async function checkRulesAndHooks(dataFolder: string): Promise<readonly Finding[]> {
   const project = findProjectFolder(process.cwd());
-  const rulesFile = join(project, RULES_FILE);
-  const rules = existsSync(rulesFile) ? [{ check: 'rules file', ...checkRulesFile(project, rulesFile) }] : [];
-  return [...rules, ...(await runAndCheckHooks(project, dataFolder))];
-}
-
-function checkRulesFile(project: string, file: string): CheckOutcome {
-  const { faults } = loadCodingAgentRules(project);
-  if (faults === undefined) return passedCheck(file);
-  return failureWithFix(`the built-in rules apply, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
-}
-
-async function runAndCheckHooks(project: string, dataFolder: string): Promise<readonly Finding[]> {
-  const isShared = hasMandateHookInClaudeSettings(project, 'settings.json');
-  const settings = listCodingAgentSettings({ project, home: homedir(), dataFolder, isShared });
-  const findings: Finding[] = [];
-  for (const client of settings.filter((each) => hasCodingAgentBeenUsed(each, homedir()))) {
-    const found = await runAndCheckExpectedHook(client, project, dataFolder);
-    if (found !== undefined) findings.push({ check: `hook ${client.client}`, ...found });
-  }
-  return findings.length > 0
-    ? findings
-    : [{ check: 'coding agents', ...passedCheck('no hooks for coding agents found; add hooks with: mandate init') }];
-}
-
-async function runAndCheckExpectedHook(
-  settings: CodingAgentSettings,
-  project: string,
-  dataFolder: string,
-): Promise<CheckOutcome | undefined> {
-  const { client, name, file, command, createTextWithHook: add } = settings;
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : undefined;
-  try {
-    // Runs only a command that `init` would write, because the settings can come from other people.
-    if (text === undefined || add(text) !== text) {
-      const hasRules = existsSync(join(project, RULES_FILE));
-      return hasRules
-        ? failureWithFix(`the hook in ${file} is missing or outdated, so ${name} has no rules`, REPAIR)
-        : undefined;
+  const rulesFile = findRulesFile(process.cwd());
+  const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile) }];
+  const checks = listInstalledClients(homedir()).map(async (client): Promise<readonly Finding[]> => {
+    const check = `hook ${client}`;
+    try {
+      const folders = { project, home: homedir(), dataFolder, isShared: hasTeamHook(project) };
+      const found = await checkClient(client, folders, rulesFile !== undefined);
+      return found === undefined ? [] : [{ check, ...found }, ...checkTools(client, dataFolder)];
+    } catch (error) {
+      return [{ check, ...failureWithFix(`a settings file ${errorMessage(error)}`, 'correct the file') }];
     }
-  } catch (error) {
-    return failureWithFix(`${file}: ${errorMessage(error)}`, 'correct the file');
-  }
-  // Without a session, the call is not listed in `mandate runs --sessions`.
-  const call = { cwd: project, tool_name: 'Bash', tool_input: { command: 'true' } };
-  // The settings of Mandate are no longer in this process's environment.
-  const env = { ...process.env, MANDATE_DATA: dataFolder };
-  const allowed = runHook(command, env, call);
-  if (allowed === undefined) return failureWithFix(`the hook in ${file} fails or does not answer`, REPAIR);
-  if (allowed !== '') return failureWithFix(`the hook in ${file} refuses a harmless call`, REPAIR);
-  // A hook that never answers would allow this too, so it also gets a message that it must refuse.
-  if (runHook(command, env, {})?.includes('"deny"') !== true)
-    return failureWithFix(`the hook in ${file} refuses nothing`, REPAIR);
-  if (client !== 'codex') return passedCheck(file);
-  const trust = await askCodexIfHookTrusted(project, command);
-  if (trust === undefined) return passedCheck(`the hook in ${file} works; if Codex asks, trust the hook`);
-  return trust
-    ? passedCheck(file)
-    : warningWithFix('Codex does not trust the hook, and skips it', 'start codex and accept the hook');
+  });
+  const hooks = (await Promise.all(checks)).flat();
+  const none = passedCheck('no hooks for coding agents found; add hooks with: mandate init');
+  return [...rules, ...(hooks.length > 0 ? hooks : [{ check: 'coding agents', ...none }])];
 }
 
-/** Returns the answer of a hook, or undefined when it fails. */
-function runHook(command: string, env: NodeJS.ProcessEnv, message: object): string | undefined {
-  const { status, stdout } = spawnSync('sh', ['-c', command], {
-    env,
-    input: JSON.stringify(message),
-    encoding: 'utf8',
-    timeout: HOOK_TIMEOUT_MS,
-  });
-  return status === 0 ? stdout : undefined;
+function checkRulesFile(file: string): CheckOutcome {
+  const { rules, faults } = loadCodingAgentRules(process.cwd());
+  if (faults !== undefined)
+    return failureWithFix(`the built-in rules apply, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
+  const off = describeRulesOff(rules);
+  return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
+}
+
+function checkTools(client: AgentClient, dataFolder: string): readonly Finding[] {
+  const tools = listUnknownTools(join(dataFolder, HOOK_FOLDER), client);
+  if (tools.length === 0) return [];
+  const detail = `${displayNameOfCodingAgent(client)} has called tools that the built-in rules do not know: ${tools.join(', ')}`;
+  const todo = 'if one changes files or systems, add "- tool: NAME" to ask or deny in the rules file';
+  return [{ check: `tools ${client}`, ...warningWithFix(detail, todo) }];
+}
+
+/** Returns undefined if neither the client nor the repository is set up. */
+async function checkClient(
+  client: AgentClient,
+  folders: SetupFolders,
+  hasRules: boolean,
+): Promise<CheckOutcome | undefined> {
+  // Runs only a command that `init` would write, because the settings can come from other people.
+  const fault = findHookFault(client, folders);
+  if (fault?.isMissing === true && !hasRules) return undefined;
+  if (fault !== undefined)
+    return failureWithFix(`${fault.detail}, so ${displayNameOfCodingAgent(client)} has no rules`, fault.todo);
+  const [hook] = listHookFiles(client, folders);
+  const problem = tryCommand(hook.command, folders);
+  if (problem !== undefined) return failureWithFix(`the hook in ${hook.file} ${problem}`, REPAIR);
+  return proveHook(client, hook, folders);
+}
+
+/** Sends messages to the command of a hook. Returns what is wrong with its answers. */
+function tryCommand(command: string, { project, dataFolder }: SetupFolders): string | undefined {
+  const send = (shellCommand: string): string | undefined => {
+    const { status, stdout } = spawnSync(command, {
+      // Only the hooks in a repository need a POSIX shell on Windows.
+      shell: command.startsWith('node ') || 'sh',
+      cwd: project,
+      // The settings of Mandate are no longer in this process's environment.
+      env: { ...process.env, MANDATE_DATA: dataFolder },
+      // Without a session, the call is not listed in `mandate runs --sessions`.
+      input: JSON.stringify({ cwd: project, tool_name: 'Bash', tool_input: { command: shellCommand } }),
+      encoding: 'utf8',
+      timeout: HOOK_TIMEOUT_MS,
+    });
+    return status === 0 ? stdout : undefined;
+  };
+  const allowed = send('true');
+  if (allowed === undefined) return 'fails or does not answer';
+  if (allowed !== '' && allowed !== CURSOR_ALLOWS) return 'refuses a harmless call';
+  return send(CHECK_COMMAND)?.includes(CHECK_ANSWER) === true ? undefined : 'refuses nothing';
+}
+
+/** Finds out whether the client runs a hook that works by itself. */
+async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFolders): Promise<CheckOutcome> {
+  const name = displayNameOfCodingAgent(client);
+  const unproven = (why: string): string =>
+    `the hook in ${hook.file} answers; not checked whether ${name} runs it: ${why}`;
+  if (client === 'cursor') return passedCheck(unproven('Cursor makes no call without an account'));
+  const program = findClientProgram(client);
+  if (program === undefined) return passedCheck(unproven(`"${client}" is not on the PATH`));
+  const isTrusted = client === 'codex' ? await askCodexIfHookTrusted(folders.project, hook.command) : undefined;
+  if (isTrusted === false)
+    return warningWithFix('Codex does not trust the hook, and skips it', 'start codex and accept the hook');
+  const version = await readClientVersion(program);
+  const checked =
+    version === undefined ? undefined : { client, program, version, settings: createSettings(client, folders) };
+  const isHooked = checked && (await makeRealCall(checked, folders.dataFolder));
+  if (isHooked === true) return passedCheck(`${name} ${version} has sent a real call to the hook in ${hook.file}`);
+  if (isHooked === false) {
+    return failureWithFix(
+      `${name} ${version} has made a real call without the hook in ${hook.file}, so it has no rules`,
+      `check that its settings and variables allow hooks, or update ${name} and Mandate`,
+    );
+  }
+  const detail = unproven(
+    version === undefined ? `"${client} --version" fails` : `${name} ${version} made no test call`,
+  );
+  return isTrusted === true
+    ? passedCheck(`Codex trusts the hook; ${detail}`)
+    : warningWithFix(detail, `ask ${name} to run "${CHECK_COMMAND}", which the hook must refuse`);
+}
+
+function createSettings(client: AgentClient, folders: SetupFolders): string {
+  return listHookFiles(client, { ...folders, isShared: false })[0].addHook(undefined);
 }

@@ -1,39 +1,73 @@
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { keepSessionProject } from '../../config/session-project.ts';
+import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
+import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
-import { CLIENTS, NO_OBJECTION, readHookCall, formatRefusalAnswer } from '../../judge/hook/message.ts';
+import {
+  CLIENTS,
+  CURSOR_ALLOWS,
+  NO_OBJECTION,
+  readHookMessage,
+  formatRefusalAnswer,
+} from '../../judge/hook/message.ts';
+import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
+import { askServer } from './ask-server.ts';
 import { loadRulesThroughCache } from './cached-rules.ts';
-import { findRunningHookServer, postToServer } from './hook-server.ts';
-import { getBackgroundLogPath, ensureServerStartsInBackground } from './start-in-background.ts';
+import { showDesktopNotice } from './desktop-notice.ts';
+import { findRunningHookServer } from './hook-server.ts';
+import { saveLocalCall } from './local-calls.ts';
+import { containsMandateHook, getUserHookFile } from './setup/client-folders.ts';
+import {
+  ensureServerStartsInBackground,
+  findStartingServerPid,
+  getBackgroundLogPath,
+  mayStartServer,
+} from './start-in-background.ts';
+import { noteUnknownTool } from './unknown-tools.ts';
 
 /*
- * Answers a hook while Mandate is not running, and always where no POSIX shell is available. `mandate init` copies this
- * program to the data folder. It must start fast, so it imports no schemas and nothing of Temporal.
+ * Answers a hook while Mandate is not running, while a call waits, and always where no POSIX shell is available.
+ * `mandate init` copies this program to the data folder. It must start fast, so it imports no schemas and nothing of
+ * Temporal.
  */
 
 const START_TIMEOUT_MS = 20_000;
 const POLL_MS = 100;
+// Clients end a hook after 15 minutes, and some then run the call.
+const LONGEST_HOOK_MS = 14.5 * 60_000;
 
+const { env } = process;
 const [, script = '', name, kind] = process.argv;
 const hookFolder = dirname(script);
-const client = CLIENTS.find((each) => each === name) ?? 'claude';
-const message = readFileSync(0, 'utf8');
+const hookClient = CLIENTS.find((each) => each === name) ?? 'claude';
+// Copilot CLI also runs the hooks of Claude Code, with the same messages and answers. Only its hooks get this variable.
+const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : hookClient;
+const text = readFileSync(0, 'utf8');
+const sessionFolder = client === 'codex' ? process.cwd() : client === 'claude' ? env['CLAUDE_PROJECT_DIR'] : undefined;
+let gonePid: number | undefined;
 
-void printHookAnswer();
+void answerHook().then(printAnswer);
 
-async function printHookAnswer(): Promise<void> {
-  const answer = await answerHookCall();
+function printAnswer(answer: string): void {
+  const printed = answer === NO_OBJECTION && client === 'cursor' && kind !== 'event' ? CURSOR_ALLOWS : answer;
   // Opening standard output takes a while, and most answers are empty.
-  if (answer !== '') process.stdout.write(answer);
+  if (printed !== '') process.stdout.write(printed);
 }
 
-async function answerHookCall(): Promise<string> {
+async function answerHook(): Promise<string> {
   try {
-    return (await fetchHookAnswerFromServer()) ?? (kind === 'event' ? '' : await judgeLocallyAndStartServer());
+    if (isInsideRun()) return NO_OBJECTION;
+    const message = readHookMessage(client, text);
+    if (hasOwnHook(message)) return NO_OBJECTION;
+    const answer = await fetchAnswer();
+    if (answer !== undefined || kind === 'event') return answer ?? NO_OBJECTION;
+    if ('event' in message) throw new Error('the hook for calls has received another event');
+    return await judgeLocally(keepSessionProject(message, sessionFolder));
   } catch (error) {
-    if (kind === 'event') return '';
+    if (kind === 'event') return NO_OBJECTION;
     const why = error instanceof Error ? error.message : String(error);
     return formatRefusalAnswer(
       client,
@@ -42,21 +76,53 @@ async function answerHookCall(): Promise<string> {
   }
 }
 
-/** Returns the answer of the running Mandate, or undefined if it is not running. */
-async function fetchHookAnswerFromServer(): Promise<string | undefined> {
-  const server = findRunningHookServer(hookFolder);
-  const answer = server && (await postToServer(server, client, message));
-  // Another program may have taken the port.
-  return answer?.text.startsWith('mandate ') === true ? answer.text.slice('mandate '.length) : undefined;
+/** A run gives its coding agent a hook of its own. */
+function isInsideRun(): boolean {
+  const socket = env['MANDATE_RUN_SOCKET'];
+  return socket !== undefined && existsSync(socket) && statSync(socket).isSocket();
 }
 
-async function judgeLocallyAndStartServer(): Promise<string> {
-  const call = readHookCall(client, message);
+/** Returns whether the message comes from another client, whose own hook receives it too. */
+function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
+  if (sender === hookClient || sender === 'claude') return false;
+  const file = getUserHookFile(sender, process.getBuiltinModule('node:os').homedir(), env);
+  return existsSync(file) && containsMandateHook(readFileSync(file, 'utf8'));
+}
+
+/** Returns the answer of the running Mandate, or undefined if there is none. */
+async function fetchAnswer(): Promise<string | undefined> {
+  const server = findRunningHookServer(hookFolder);
+  if (server === undefined) return undefined;
+  const answer = await askServer(server, {
+    client,
+    message: text,
+    sessionFolder,
+    isAttended: env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor',
+    mayWake: mayStartServer(hookFolder),
+    onWaiting: announceWait,
+  });
+  if (answer === 'gone') gonePid = server.pid;
+  return typeof answer === 'string' ? undefined : answer.text;
+}
+
+function announceWait(notice: WaitingNotice): void {
+  showDesktopNotice(hookFolder, notice);
+  // The other clients show only a fixed text from their settings while a hook runs.
+  if (client !== 'copilot' && client !== 'opencode') return;
+  const message = `This call waits for approval: ${notice.link}`;
+  process.stdout.write(`${JSON.stringify({ type: 'progress', message })}\n`);
+}
+
+async function judgeLocally(call: HookCall): Promise<string> {
+  if (isCheckCall(call)) return formatRefusalAnswer(client, CHECK_ANSWER);
+  noteUnknownTool(hookFolder, call);
   const context = createLocalContext(call.folder);
-  const decision = decideCall(call, context, loadRulesThroughCache(context.project, hookFolder));
-  if (decision.verdict === 'ask') return startServerAndAskPeople(decision);
+  const rules = loadRulesThroughCache(context.project, hookFolder);
+  const decision = decideCall(call, context, rules);
+  if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
+  saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);
   try {
-    ensureServerStartsInBackground(hookFolder);
+    ensureServerStartsInBackground(hookFolder, gonePid);
   } catch {
     // This call needs no server, and the next one tries again.
   }
@@ -64,23 +130,38 @@ async function judgeLocallyAndStartServer(): Promise<string> {
 }
 
 /** Starts Mandate in the background if necessary, and passes the call to it. */
-async function startServerAndAskPeople({ rule, because }: Decision): Promise<string> {
-  const question = `A person must approve this call (rule ${rule}): ${because}.`;
-  const giveUpAt = Date.now() + START_TIMEOUT_MS;
-  while (ensureServerStartsInBackground(hookFolder)) {
+async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: number): Promise<string> {
+  const refuse = (why: string): string => {
+    saveLocalCall(hookFolder, call, decision);
+    return formatRefusalAnswer(
+      client,
+      `A person must approve this call (rule ${decision.rule}): ${decision.because}.\n${why}`,
+    );
+  };
+  const again = 'Continue with other work, and make exactly the same call again in a minute.';
+  const giveUp = (): never => {
+    printAnswer(refuse(`The call cannot wait any longer. ${again}`));
+    process.exit();
+  };
+  setTimeout(giveUp, LONGEST_HOOK_MS - process.uptime() * 1_000).unref();
+  const beganAt = Date.now();
+  let firstPid: number | undefined;
+  while (ensureServerStartsInBackground(hookFolder, gonePid)) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
-    const answer = await fetchHookAnswerFromServer();
+    const pid = findStartingServerPid(hookFolder);
+    firstPid ??= pid;
+    const answer = await fetchAnswer();
     if (answer !== undefined) return answer;
-    if (Date.now() > giveUpAt) {
+    // A slow start is worth the wait of the rules, a failing one is not.
+    const limitMs = Math.max(START_TIMEOUT_MS, pid !== undefined && pid === firstPid ? waitSeconds * 1_000 : 0);
+    if (Date.now() - beganAt > limitMs) {
       const log = getBackgroundLogPath(dirname(hookFolder));
-      return formatRefusalAnswer(
-        client,
-        `${question}\nMandate is still starting and cannot ask a person yet. Continue with other work, and make exactly the same call again in a minute. If Mandate is still starting then, tell the person who runs you to read ${log}`,
+      return refuse(
+        `Mandate is still starting and cannot ask a person yet. ${again} If Mandate is still starting then, tell the person who runs you to read ${log}`,
       );
     }
   }
-  return formatRefusalAnswer(
-    client,
-    `${question}\nMandate is not running and cannot ask a person. Continue with other work, and tell the person who runs you to run "npx mandate dev".`,
+  return refuse(
+    'Mandate is not running and cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate dev".',
   );
 }

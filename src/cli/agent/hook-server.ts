@@ -54,26 +54,59 @@ export function findRunningHookServer(hookFolder: string): HookServer | undefine
   return isProcessAlive(Number(pid)) ? { pid: Number(pid), url, authorization } : undefined;
 }
 
-/** Sends a message to the server. Returns undefined if it does not answer. Default timeout: none. */
+interface PostOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** Default: none. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** Receives the text of the answer so far. */
+  readonly onText?: (text: string) => void;
+}
+
+/** Sends a message to the server. Returns undefined if it does not answer. */
 export function postToServer(
   { url, authorization }: HookServer,
   client: string,
   message: string,
-  timeoutMs = 0,
+  { headers: further, timeoutMs = 0, signal, onText }: PostOptions = {},
 ): Promise<{ readonly status: number | undefined; readonly text: string } | undefined> {
   // Loaded on demand, because a hook must start fast.
   const { request } = process.getBuiltinModule('node:http');
   return new Promise((resolve) => {
-    const headers = { Authorization: authorization, 'Content-Type': 'text/plain', 'X-Agent-Client': client };
-    const sent = request(url, { method: 'POST', headers, agent: false, timeout: timeoutMs }, (response) => {
+    const headers = {
+      ...further,
+      Authorization: authorization,
+      'Content-Type': 'text/plain',
+      'X-Agent-Client': client,
+    };
+    const sent = request(url, { method: 'POST', headers, agent: false, timeout: timeoutMs, signal }, (response) => {
       let text = '';
       response.setEncoding('utf8');
-      response.on('data', (part: string) => (text += part));
+      response.on('data', (part: string) => {
+        text += part;
+        onText?.(text);
+      });
       response.on('end', () => resolve({ status: response.statusCode, text }));
       response.on('error', () => resolve(undefined));
     });
     sent.on('timeout', () => sent.destroy());
     sent.on('error', () => resolve(undefined));
-    sent.end(message);
+    // With a text, Node would encode the headers as UTF-8 too.
+    sent.end(Buffer.from(message));
   });
+}
+
+/** Returns whether the server gives a sign of life. Its process may be suspended, or another one with the same ID. */
+export async function isAnswering(server: HookServer, timeoutMs: number): Promise<boolean> {
+  // Only the server of this data folder accepts its secret. It then rejects the message, which has no client.
+  return (await postToServer(server, 'none', '', { timeoutMs }))?.status === 400;
+}
+
+/** Continues a server that was suspended, such as with Ctrl-Z. A running process ignores this. */
+export function wakeServer({ pid }: HookServer): void {
+  try {
+    if (process.platform !== 'win32') process.kill(pid, 'SIGCONT');
+  } catch {
+    // The process has ended, or belongs to another user.
+  }
 }

@@ -7,6 +7,12 @@ import { Script } from 'node:vm';
  * this for modules only since version 22.
  */
 
+// After other exit codes, some clients would run the call. At the end of a turn, this one would make the agent continue.
+process.on('uncaughtException', (error) => {
+  process.stderr.write(`Mandate could not judge this call: ${error.message}\n`);
+  process.exit(process.argv[3] === 'event' ? 0 : 2);
+});
+
 const folder = dirname(process.argv[1] ?? '');
 const program = join(folder, 'hook-program.cjs');
 // The name contains the time of the program's last change, because V8 compares only the length of the source.

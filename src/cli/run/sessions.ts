@@ -31,7 +31,7 @@ export function sessionText(session: AgentSessionView): string {
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ['calls', `${allowed} calls allowed, ${denied} denied, ${asked} sent to approvers, ${approved} approved`],
+    ['calls', `${allowed} allowed, ${denied} denied, ${asked} sent to approvers, ${approved} approved`],
     ['revoke', endedAt === undefined ? `mandate agents revoke ${escapeControls(sessionId)} --reason ...` : undefined],
   ]);
   const rows = calls.map((call) => [formatLocalTime(call.time), resultOrApproveCommand(call), call.rule, call.call]);

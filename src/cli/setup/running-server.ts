@@ -2,7 +2,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isProcessAlive } from '../../dev/is-alive.ts';
-import { findRunningHookServer, HOOK_FOLDER, postToServer, STOPPED_FILE } from '../agent/hook-server.ts';
+import { findRunningHookServer, HOOK_FOLDER, isAnswering, STOPPED_FILE, wakeServer } from '../agent/hook-server.ts';
 import { findStartingServerPid } from '../agent/start-in-background.ts';
 
 /** The process of `mandate dev` or `mandate serve` for a data folder. */
@@ -12,14 +12,20 @@ export interface RunningServer {
 }
 
 const ANSWER_TIMEOUT_MS = 5_000;
+const WAKE_AFTER_MS = 500;
 const POLL_MS = 100;
 
-/** Finds the server that serves the page of a data folder. */
-export async function findRunningPageServer(dataFolder: string): Promise<RunningServer | undefined> {
+/** Finds the server that serves the page of a data folder. With `wakes`, continues it if it is suspended. */
+export async function findRunningPageServer(
+  dataFolder: string,
+  { wakes = true } = {},
+): Promise<RunningServer | undefined> {
   const server = findRunningHookServer(join(dataFolder, HOOK_FOLDER));
-  // Only the server of this data folder accepts its secret. It then rejects the message, which has no client.
-  const answer = server && (await postToServer(server, 'none', '', ANSWER_TIMEOUT_MS));
-  return server && answer?.status === 400 ? { pid: server.pid, page: new URL(server.url).origin } : undefined;
+  if (server === undefined) return undefined;
+  const timer = wakes ? setTimeout(() => wakeServer(server), WAKE_AFTER_MS) : undefined;
+  const isRunning = await isAnswering(server, ANSWER_TIMEOUT_MS);
+  clearTimeout(timer);
+  return isRunning ? { pid: server.pid, page: new URL(server.url).origin } : undefined;
 }
 
 /**

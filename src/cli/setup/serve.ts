@@ -6,9 +6,10 @@ import type { Config } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { connectToConfiguredOrDevServer } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
+import type { HookCall } from '../../judge/hook/message.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
-import { announceServerToHooks, readOrCreateHookSecret } from '../agent/hook-server.ts';
+import { announceServerToHooks, HOOK_FOLDER, readOrCreateHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { getAsOrLoginName } from '../access/current-user.ts';
@@ -99,8 +100,15 @@ export async function startApproverPage(
     const { AGENT_CALLS_PATH } = await import('../../server/agent-calls.ts');
     const isTrusted = isTrustedNamespace(config);
     const hookSecret = readOrCreateHookSecret(config.dataFolder);
+    const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
+    const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
+    const { importLocalCalls } = await import('../agent/local-calls.ts');
     const options = {
-      agentCalls: { hookSecret, user: isTrusted ? await addCurrentUserIfMissing(store) : undefined },
+      agentCalls: {
+        hookSecret,
+        user: isTrusted ? await addCurrentUserIfMissing(store) : undefined,
+        onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
+      },
       store,
       mandate,
       cancelGrantRequest,
@@ -116,7 +124,12 @@ export async function startApproverPage(
     // If another server of this data folder is running, it already answers the hooks.
     const isFirst = (await findRunningPageServer(config.dataFolder)) === undefined;
     const url = `${server.localUrl}${AGENT_CALLS_PATH}`;
-    if (isFirst) cleanUps.push(announceServerToHooks(config.dataFolder, url, hookSecret));
+    if (isFirst) {
+      cleanUps.push(
+        importLocalCalls(hookFolder, store.agentSessions),
+        announceServerToHooks(config.dataFolder, url, hookSecret),
+      );
+    }
     return { shown: await createSignInLinkIfTrusted(page, config, store), close };
   } catch (error) {
     await close();

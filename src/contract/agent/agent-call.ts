@@ -7,3 +7,13 @@ export const AGENT_CALL_KIND = 'agent_call';
  */
 export const ALLOWED_FOR = 'allowed_for';
 export const ONE_CALL = 'this call';
+
+/** What people are told when a call starts to wait for them. */
+export interface WaitingNotice {
+  /** Who waits, and in which repository. */
+  readonly heading: string;
+  /** The call, in one line. */
+  readonly call: string;
+  /** The page of the request. */
+  readonly link: string;
+}

@@ -18,8 +18,7 @@ export interface Decision extends Judgement {
 export function decideCall(call: ToolCall, context: Context, rules: RuleSet): Decision {
   const judgement = judgeCall(call, context, rules);
   if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
-  const { command } = call.input;
-  const [, reason] = typeof command === 'string' ? (ASKS.exec(command.trimEnd()) ?? []) : [];
+  const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   return judgement.verdict === 'deny' && reason !== undefined ? { ...judgement, verdict: 'ask', reason } : judgement;
 }
 
@@ -27,8 +26,15 @@ export function decideCall(call: ToolCall, context: Context, rules: RuleSet): De
 export function explainDenial({ rule, because, instead }: Judgement, call: ToolCall): string {
   const lines = [`Denied by rule ${rule}: ${because}.`];
   if (instead !== undefined) lines.push(`Instead: ${instead}`);
-  if (typeof call.input['command'] === 'string') {
+  if (findCommand(call) !== undefined && !call.tool.endsWith('patch')) {
     lines.push('If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.');
+  } else if (!/^mcp[_:]/i.test(call.tool)) {
+    lines.push('If you need exactly this change, make it with a shell command that ends in " # ask: REASON".');
   }
   return lines.join('\n');
+}
+
+function findCommand({ input }: ToolCall): string | undefined {
+  const command = input['command'] ?? input['cmd'];
+  return typeof command === 'string' ? command : undefined;
 }

@@ -1,6 +1,7 @@
+import { isKnownTool } from '../tools.ts';
 import type { ToolCall } from '../tools.ts';
 
-export const CLIENTS = ['claude', 'codex', 'gemini', 'opencode'] as const;
+export const CLIENTS = ['claude', 'codex', 'gemini', 'opencode', 'copilot', 'cursor'] as const;
 export type AgentClient = (typeof CLIENTS)[number];
 
 /** The client and the session that send a message. */
@@ -22,65 +23,98 @@ export interface HookEvent extends HookSession {
 
 const EVENTS: ReadonlyMap<unknown, HookEvent['event']> = new Map([
   ['Stop', 'turn ended'],
+  ['stop', 'turn ended'],
   ['AfterAgent', 'turn ended'],
   ['session.idle', 'turn ended'],
   ['SessionEnd', 'session ended'],
+  ['sessionEnd', 'session ended'],
   ['session.deleted', 'session ended'],
 ]);
-const CALL_EVENTS: readonly unknown[] = [undefined, 'PreToolUse', 'BeforeTool'];
-
-// The tools of opencode itself. Others belong to MCP servers, and are called `server_tool`.
-const OPENCODE_TOOLS =
-  /^(?:bash|write|edit|patch|multiedit|read|list|glob|grep|webfetch|task|todowrite|todoread|question|skill|lsp)$/;
-
-/** Reads any message of a client. Throws an Error if the message is not a JSON object, or is an incomplete call. */
-export function readHookMessage(client: AgentClient, text: string): HookCall | HookEvent {
-  const message = parseMessage(text);
-  const { hook_event_name: name, tool_name: tool, session_id: session, cwd } = message;
-  const event = EVENTS.get(name);
-  // Newer clients may rename the event before a call, so a tool name is enough.
-  if (event === undefined && (tool !== undefined || CALL_EVENTS.includes(name))) return parseHookCall(client, message);
-  return {
-    client,
-    session: typeof session === 'string' ? session : '',
-    event: event ?? 'other',
-    folder: typeof cwd === 'string' ? cwd : undefined,
-  };
-}
-
-/**
- * Reads the message that a client sends before a call. Ignores unknown fields. Throws an Error for an incomplete
- * message.
- */
-export function readHookCall(client: AgentClient, text: string): HookCall {
-  return parseHookCall(client, parseMessage(text));
-}
+const CALL_EVENTS: readonly unknown[] = [undefined, 'PreToolUse', 'preToolUse', 'BeforeTool'];
 
 type Message = Readonly<Record<string, unknown>>;
 
-function parseMessage(text: string): Message {
-  const message: unknown = JSON.parse(text);
-  if (!isRecord(message)) throw new Error('the hook message is not a JSON object; check the hook with: mandate doctor');
+/**
+ * Reads any message that the hook of a client receives. Ignores unknown fields. Throws an Error if the message is not a
+ * JSON object, or is an incomplete call.
+ */
+export function readHookMessage(hookClient: AgentClient, text: string): HookCall | HookEvent {
+  const message = parseMessage(text);
+  const { hook_event_name: name, tool_name: tool } = message;
+  // Cursor also runs the hooks of Claude Code.
+  const client = 'cursor_version' in message || 'workspace_roots' in message ? 'cursor' : hookClient;
+  const session = findText(message['conversation_id'], message['session_id']) ?? '';
+  const event = EVENTS.get(name);
+  // Newer clients may rename the event before a call, so a tool name is enough.
+  if (event === undefined && (tool !== undefined || CALL_EVENTS.includes(name)))
+    return { client, session, ...readCall(client, message) };
+  return { client, session, event: event ?? 'other', folder: findFolder(message) };
+}
+
+/** Reads a message that must be a call. */
+export function readHookCall(client: AgentClient, text: string): HookCall {
+  const message = readHookMessage(client, text);
+  if ('event' in message) throw faultOf('the hook message has no tool_name');
   return message;
 }
 
-function parseHookCall(client: AgentClient, message: Message): HookCall {
-  const { tool_name: tool, tool_input: input = {}, session_id: session, cwd } = message;
-  if (typeof tool !== 'string' || tool === '')
-    throw new Error('the hook message has no tool_name; check the hook with: mandate doctor');
-  if (!isRecord(input)) {
-    throw new Error('the tool_input of the hook message is not a JSON object; check the hook with: mandate doctor');
-  }
-  if (typeof cwd !== 'string' || cwd === '') {
-    throw new Error('the hook message has no cwd, the folder of the session; check the hook with: mandate doctor');
-  }
+function parseMessage(text: string): Message {
+  // Cursor on Windows writes a byte order mark.
+  const message: unknown = JSON.parse(text.replace(/^\uFEFF/, ''));
+  if (!isRecord(message)) throw faultOf('the hook message is not a JSON object');
+  return message;
+}
+
+function readCall(client: AgentClient, message: Message): Omit<HookCall, keyof HookSession> {
+  const { tool_name: tool, tool_input: given = {}, cwd } = message;
+  if (typeof tool !== 'string' || tool === '') throw faultOf('the hook message has no tool_name');
+  const input = typeof given === 'string' ? readTextInput(given) : given;
+  if (!isRecord(input)) throw faultOf('the tool_input of the hook message is not a JSON object');
+  const folder = findFolder(message);
+  if (folder === undefined) throw faultOf('the hook message has no cwd, the folder of the session');
+  const workdir = findText(cwd) ?? folder;
   return {
-    client,
-    tool: client === 'opencode' && !OPENCODE_TOOLS.test(tool) ? `mcp__${tool.replace('_', '__')}` : tool,
-    input,
-    session: typeof session === 'string' ? session : '',
-    folder: cwd,
+    tool: client === 'opencode' ? nameOpencodeTool(tool, message['mcp_servers']) : tool,
+    input: workdir === folder ? input : { workdir, ...input },
+    folder,
   };
+}
+
+/** Copilot CLI sends a patch as a text, and Cursor the arguments of an MCP tool. */
+function readTextInput(text: string): unknown {
+  return text.trimStart().startsWith('{') ? JSON.parse(text) : { patch: text };
+}
+
+/** Returns the folder of the session. Cursor names its open folders, and `cwd` only for some calls. */
+function findFolder({ cwd, tool_input: input, workspace_roots: given }: Message): string | undefined {
+  // On Windows, they have the form /c:/folder.
+  const roots = listTexts(given).map((root) => root.replace(/^\/(?=[A-Za-z]:)/, ''));
+  const findRoot = (path: string | undefined): string | undefined =>
+    roots.find((root) => `${path}/`.startsWith(`${root}/`));
+  const folder = findText(cwd);
+  if (findRoot(folder) !== undefined) return folder;
+  const path = isRecord(input) ? findText(input['cwd'], input['working_directory'], input['file_path']) : undefined;
+  return findText(findRoot(path), roots[0], folder);
+}
+
+/** opencode calls the tools of MCP servers `server_tool`. Its plugin names the servers if it can. */
+function nameOpencodeTool(tool: string, servers: unknown): string {
+  if (isKnownTool(tool)) return tool;
+  const names = Array.isArray(servers) ? listTexts(servers) : tool.split('_', 1);
+  const server = names.map((name) => name.replaceAll(/[^\w-]/g, '_')).find((name) => tool.startsWith(`${name}_`));
+  return server === undefined ? tool : `mcp__${server}__${tool.slice(server.length + 1)}`;
+}
+
+function faultOf(what: string): Error {
+  return new Error(`${what}; check the hook with: mandate doctor`);
+}
+
+function findText(...values: readonly unknown[]): string | undefined {
+  return listTexts(values)[0];
+}
+
+function listTexts(values: unknown): readonly string[] {
+  return Array.isArray(values) ? values.filter((each): each is string => typeof each === 'string' && each !== '') : [];
 }
 
 function isRecord(value: unknown): value is Message {
@@ -90,6 +124,7 @@ function isRecord(value: unknown): value is Message {
 /** Returns the answer that makes a client refuse a call. The model reads the reason. */
 export function formatRefusalAnswer(client: AgentClient, reason: string): string {
   if (client === 'gemini') return JSON.stringify({ decision: 'deny', reason });
+  if (client === 'cursor') return JSON.stringify({ permission: 'deny', user_message: reason, agent_message: reason });
   return JSON.stringify({
     hookSpecificOutput: {
       hookEventName: 'PreToolUse',
@@ -101,6 +136,9 @@ export function formatRefusalAnswer(client: AgentClient, reason: string): string
 
 /** The answer for a call that may run: none, so that the client's own rules still apply. */
 export const NO_OBJECTION = '';
+
+/** The hook of Cursor prints this instead, because Cursor refuses a call if its hook prints nothing. */
+export const CURSOR_ALLOWS = '{"permission":"allow"}';
 
 /** Returns whether a client can pass a text to the model when it runs a call. */
 export function canModelReceiveContext(client: AgentClient): boolean {
@@ -114,5 +152,6 @@ export function formatNoObjectionAnswer(context: string): string {
 
 /** Returns the answer that makes an agent continue after its turn. The model reads the reason. */
 export function formatKeepWorkingAnswer(client: AgentClient, reason: string): string {
+  if (client === 'cursor') return JSON.stringify({ followup_message: reason });
   return JSON.stringify({ decision: client === 'gemini' ? 'deny' : 'block', reason });
 }

@@ -8,6 +8,8 @@ const CLIENT_NAMES: Readonly<Record<string, string>> = {
   codex: 'Codex',
   gemini: 'Gemini CLI',
   opencode: 'opencode',
+  copilot: 'Copilot CLI',
+  cursor: 'Cursor',
 };
 
 /** A call of a coding agent that a person decides. */
@@ -54,7 +56,7 @@ export function readCodingAgentCall({
 }
 
 export function displayNameOfCodingAgent(client: string): string {
-  return CLIENT_NAMES[client] ?? 'A coding agent';
+  return (Object.hasOwn(CLIENT_NAMES, client) ? CLIENT_NAMES[client] : undefined) ?? 'A coding agent';
 }
 
 /** Shortens the id of a session: `claude 3f2a1b9c`. */

@@ -1,10 +1,17 @@
+import { basename } from 'node:path';
 import { askAboutCall } from '../../activities/agent/calls/ask-people.ts';
 import type { AskingDeps } from '../../activities/agent/calls/ask-people.ts';
+import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
 import type { Mandate } from '../../client.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
 import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
+import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
+import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { requestPath } from '../approval/request-summary.ts';
+import type { Hook } from './hook.ts';
 
 export interface AskingOptions {
   readonly mandate: Pick<Mandate, 'ask'>;
@@ -22,17 +29,29 @@ export async function answerAskingCall(
   decision: Decision,
   rules: RuleSet,
   { mandate, store, user }: AskingOptions,
-  signal: AbortSignal,
+  hook: Hook,
 ): Promise<string> {
   const approvers = (rules.approvers ?? (user === undefined ? [] : [user])).map((id) => ({ id }));
   if (approvers.length === 0) {
     return formatRefusalAnswer(
-      call.client,
+      hook.client,
       `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,
     );
   }
-  const terms = { approvers, waitSeconds: Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS) };
+  const linkTo = (requestId: string): string => `${hook.pageUrl}${requestPath(requestId)}`;
+  const onWaiting = (requestId: string): void => {
+    const heading = `${displayNameOfCodingAgent(call.client)} waits for approval in ${basename(findProjectFolder(call.folder))}`;
+    hook.notify({
+      heading: escapeControls(heading),
+      call: escapeControls(createCallTitle(call)),
+      link: linkTo(requestId),
+    });
+  };
+  const terms = { approvers, waitSeconds: Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), onWaiting };
   const ask: AskingDeps['ask'] = (request, options) => mandate.ask(request, options);
-  const answer = await askAboutCall(call, decision, terms, { ask, store }, signal);
-  return answer.verdict === 'allow' ? NO_OBJECTION : formatRefusalAnswer(call.client, answer.reason);
+  const answer = await askAboutCall(call, decision, terms, { ask, store }, hook.signal);
+  if (answer.verdict === 'allow') return NO_OBJECTION;
+  const link =
+    answer.verdict === 'waiting' ? ` Tell the person who runs you to decide at ${linkTo(answer.requestId)}` : '';
+  return formatRefusalAnswer(hook.client, `${answer.reason}${link}`);
 }

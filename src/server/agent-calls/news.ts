@@ -13,6 +13,7 @@ import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
 import type { Store } from '../../store/open.ts';
+import type { Hook } from './hook.ts';
 
 type NewsStore = Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
 
@@ -38,22 +39,24 @@ function joinNews(decisions: string, furtherNews: string | undefined): string {
 
 /**
  * Makes an agent continue after its turn if a request of its session was decided, or if there are further news. Waits
- * up to two minutes for open requests, unless a person is at the terminal.
+ * up to two minutes for open requests, unless a person is at the terminal. Returns undefined if it would have to wait
+ * and may not.
  */
 export async function awaitDecisionAtTurnEnd(
   event: HookEvent,
-  { isAttended, signal }: { readonly isAttended: boolean; readonly signal: AbortSignal },
+  { client, isAttended, mayWait, signal }: Hook,
   store: NewsStore,
   furtherNews: string | undefined,
-): Promise<string> {
+): Promise<string | undefined> {
   const sessionId = toSessionId(event);
   const until = Date.now() + (isAttended ? 0 : LONGEST_WAIT_MS);
   while (!signal.aborted) {
     const { stop, decided, isWaiting } = await store.agentSessions.getStopAndDecidedRequests(sessionId);
     if (stop !== undefined) break;
     const news = joinNews(await describeAndMarkNewDecisions(sessionId, decided, store), furtherNews);
-    if (news !== '') return formatKeepWorkingAnswer(event.client, news);
+    if (news !== '') return formatKeepWorkingAnswer(client, news);
     if (!isWaiting || Date.now() >= until) break;
+    if (!mayWait) return undefined;
     await sleep(LOOK_EVERY_MS, undefined, { signal }).catch(() => undefined);
   }
   return NO_OBJECTION;

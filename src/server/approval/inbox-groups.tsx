@@ -20,10 +20,11 @@ interface GroupsProps {
   readonly isComplete: boolean;
 }
 
-const GROUPS = ['Critical', 'Overdue', 'Within the hour', 'Today', 'Later'] as const;
+const GROUPS = ['Waiting now', 'Critical', 'Overdue', 'Within the hour', 'Today', 'Later'] as const;
 const HOUR_MS = 3_600_000;
 
-function getGroup({ priority, deadline, overdue }: InboxRow, clock: Clock): (typeof GROUPS)[number] {
+function getGroup({ priority, deadline, overdue, waitsUntil }: InboxRow, clock: Clock): (typeof GROUPS)[number] {
+  if (waitsUntil !== undefined) return 'Waiting now';
   // The first in the order of the inbox, whatever their deadlines.
   if (priority === 'P0') return 'Critical';
   if (overdue || Date.parse(deadline) <= clock.nowMs) return 'Overdue';
@@ -31,7 +32,10 @@ function getGroup({ priority, deadline, overdue }: InboxRow, clock: Clock): (typ
   return clock.isToday(deadline) ? 'Today' : 'Later';
 }
 
-/** Shows open requests: the critical ones, then the others grouped by deadline. Similar ones can be decided together. */
+/**
+ * Shows open requests: those that an agent waits for, the critical ones, then the others grouped by deadline. Similar
+ * ones can be decided together.
+ */
 export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: GroupsProps): Html {
   const { clock } = viewer;
   return (
@@ -47,15 +51,19 @@ export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: Grou
               {groupSimilar(members).map((similar) => {
                 const items = similar.flatMap(({ requestId }) => alike.get(requestId) ?? []);
                 const [first] = items;
-                return first !== undefined && items.length > 1 && items.length === similar.length ? (
+                // Each waiting call shows its own time.
+                return name !== 'Waiting now' &&
+                  first !== undefined &&
+                  items.length > 1 &&
+                  items.length === similar.length ? (
                   <BatchDecisionForm
-                    who={formatAskerAndPipeline(similar[0], pipelines)}
+                    who={formatOrigin(similar[0], pipelines)}
                     first={first}
                     items={items}
                     viewer={viewer}
                   />
                 ) : (
-                  similar.map((row) => <Row row={row} who={formatAskerAndPipeline(row, pipelines)} clock={clock} />)
+                  similar.map((row) => <Row row={row} who={formatOrigin(row, pipelines)} clock={clock} />)
                 );
               })}
             </ul>
@@ -71,10 +79,9 @@ const ON_TIMEOUT: Readonly<Record<string, string>> = {
   cancelRun: 'Ends the run at the deadline if not decided',
 };
 
-function formatAskerAndPipeline(row: InboxRow | undefined, pipelines: ReadonlyMap<string, string>): string {
-  const { agent, requester = '', runId = '' } = row ?? {};
-  const pipeline = pipelines.get(runId);
-  return [agent ?? requester, ...(pipeline === undefined ? [] : [pipeline])].join(', ');
+function formatOrigin(row: InboxRow | undefined, pipelines: ReadonlyMap<string, string>): string {
+  const { agent, requester = '', runId = '', repository } = row ?? {};
+  return [repository, agent ?? requester, pipelines.get(runId)].filter((each) => each !== undefined).join(', ');
 }
 
 function Row({ row, who, clock }: { row: InboxRow; who: string; clock: Clock }): Html {
@@ -96,7 +103,7 @@ function Row({ row, who, clock }: { row: InboxRow; who: string; clock: Clock }):
         <span>{escapeMisleadingCharacters(who)}</span>
         <ApprovalProgressIfSeveralNeeded row={row} />
       </p>
-      <DeadlineOrCountdown deadline={row.deadline} clock={clock} />
+      <DeadlineOrCountdown deadline={row.waitsUntil ?? row.deadline} clock={clock} />
     </li>
   );
 }

@@ -29,6 +29,9 @@ export interface CodingAgentSessions {
   /** Marks a session as ended. Its next call reopens it. */
   markEnded(sessionId: string, time: string): Promise<void>;
   getStopAndDecidedRequests(sessionId: string): Promise<SessionStatus>;
+  /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
+  beginWait(sessionId: string, requestId: string, waitsUntil: string): Promise<void>;
+  endWait(sessionId: string, requestId: string): Promise<void>;
   /** Saves that a session no longer waits for a decision, so that it receives the decision later. */
   saveRequestToReportLater(sessionId: string, requestId: string): Promise<void>;
   /**
@@ -97,6 +100,22 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
     },
 
     getStopAndDecidedRequests: (sessionId) => database.read((db) => readStopAndDecidedRequests(db, sessionId)),
+
+    beginWait: (session, requestId, waitsUntil) =>
+      database.write(async (tx) => {
+        await tx.deleteFrom('waiting_calls').where('waitsUntil', '<', new Date().toISOString()).execute();
+        await tx
+          .insertInto('waiting_calls')
+          .values({ requestId, session, waitsUntil })
+          .onConflict((conflict) => conflict.columns(['requestId', 'session']).doUpdateSet({ waitsUntil }))
+          .execute();
+      }),
+
+    async endWait(session, requestId) {
+      await database.write((tx) =>
+        tx.deleteFrom('waiting_calls').where('requestId', '=', requestId).where('session', '=', session).execute(),
+      );
+    },
 
     async saveRequestToReportLater(session, requestId) {
       await database.write((tx) =>

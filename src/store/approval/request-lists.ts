@@ -1,9 +1,12 @@
 import { sql } from 'kysely';
+import type { Kysely } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
 import type { Database } from '../database/database.ts';
+import type { Tables } from '../database/tables.ts';
 
 /** Filters. A request must match all of them. */
 export interface StatesQuery {
@@ -55,16 +58,31 @@ export function toGroupKey(name: string): string {
 const OPEN = sql<boolean>`requests.ended = 0`;
 const ENDED = sql<boolean>`requests.ended = 1`;
 
+// Fewer than a page has, because the next page continues after a request that no call waits for.
+const MAX_WAITING = 40;
+
+/** Returns the end of each current wait by the id of its request, the earliest first. */
+async function readWaits(db: Kysely<Tables>): Promise<ReadonlyMap<string, string>> {
+  const rows = await db
+    .selectFrom('waiting_calls')
+    .select(['requestId', 'waitsUntil'])
+    .where('waitsUntil', '>', new Date().toISOString())
+    .orderBy('waitsUntil')
+    .limit(MAX_WAITING)
+    .execute();
+  return new Map(rows.map(({ requestId, waitsUntil }) => [requestId, waitsUntil]));
+}
+
 export function createRequestListQueries(database: Database): RequestLists {
   return {
-    async listInbox({ who, group, run, overdue, priority, search, limit, after }) {
+    async listInbox({ ids, who, group, run, overdue, priority, search, waitingFirst, limit, after }) {
       const whom = who !== undefined ? toPersonKey(who) : group !== undefined ? toGroupKey(group) : ALL;
       const also = who !== undefined && group !== undefined ? toGroupKey(group) : undefined;
-      const rows = await database.read((db) => {
+      return database.read(async (db) => {
         let query = db
           .selectFrom('asked')
           .innerJoin('requests', 'requests.id', 'asked.requestId')
-          .select('requests.summary')
+          .select(['requests.id', 'requests.summary'])
           .where('asked.who', '=', whom);
         if (also !== undefined) {
           // PostgreSQL checks this subquery row by row until the page is full. With `exists`, it would join and sort
@@ -87,6 +105,7 @@ export function createRequestListQueries(database: Database): RequestLists {
         if (overdue === true) {
           query = query.where('asked.requestId', 'in', few.where('requests.status', '=', 'suspended'));
         }
+        if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
         if (search !== undefined) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
@@ -94,20 +113,28 @@ export function createRequestListQueries(database: Database): RequestLists {
             sql<boolean>`(select ${sqlContainsIgnoringCase(sql`found.summary`, search)} from requests as found where found.id = asked.request_id)`,
           );
         }
+        const waits = await readWaits(db);
+        const first = waitingFirst === true && after === undefined ? [...waits.keys()] : [];
+        const waiting = first.length === 0 ? [] : await query.where('asked.requestId', 'in', first).execute();
+        if (first.length > 0) query = query.where('asked.requestId', 'not in', first);
         if (after !== undefined) {
           const { deadline, requestId } = after;
           query = query.where(
             sql<boolean>`(asked.priority, asked.deadline, asked.request_id) > (${after.priority}, ${deadline}, ${requestId})`,
           );
         }
-        return query
+        const others = await query
           .orderBy('asked.priority')
           .orderBy('asked.deadline')
           .orderBy('asked.requestId')
           .limit(limit)
           .execute();
+        waiting.sort((one, other) => first.indexOf(one.id) - first.indexOf(other.id));
+        return [...waiting, ...others].slice(0, limit).map(({ id, summary }) => ({
+          ...(JSON.parse(summary ?? '') as InboxRow),
+          ...omitUndefined({ waitsUntil: waits.get(id) }),
+        }));
       });
-      return rows.map(({ summary }) => JSON.parse(summary ?? '') as InboxRow);
     },
 
     async listStates({ ids, run = '', agent = '', openStatus: status = '', hasEnded, after, limit }) {

@@ -1,5 +1,14 @@
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { execa } from 'execa';
@@ -17,20 +26,38 @@ type Action = () => void | Promise<void>;
 /** Ends the turn of the model. It continues only if a hook tells it to. */
 export const END_OF_TURN = Symbol('end of turn');
 
-/** A command of the model, or something else that happens before its next reply. */
-export type Step = string | typeof END_OF_TURN | Action;
+/** A call of any tool of a client. */
+interface ToolUse {
+  readonly tool: string;
+  readonly input: object;
+}
 
-/** A reply of the model: a command, or the end of its turn. */
+interface SessionOptions {
+  /** A new subfolder of the project, where the client starts. */
+  readonly folder?: string;
+  readonly args?: readonly string[];
+  readonly env?: Readonly<Record<string, string | undefined>>;
+}
+
+/** A command or another call of the model, or something else that happens before its next reply. */
+export type Step = string | ToolUse | typeof END_OF_TURN | Action;
+
+/** A reply of the model: a call, or the end of its turn. */
 interface Turn {
   readonly before: Action[];
-  readonly command: string | undefined;
+  readonly call: string | ToolUse | undefined;
 }
 
 /** A project with the hooks of `mandate init`, and the home folder of its user. */
 export interface Workplace {
   readonly project: string;
+  readonly home: string;
   /** Runs a session without a terminal. Returns what the model was told about each command. */
-  session(steps: readonly Step[]): Promise<readonly string[]>;
+  session(steps: readonly Step[], options?: SessionOptions): Promise<readonly string[]>;
+  /** What the client has printed in the last session. */
+  output(): string;
+  /** Returns the status and the detail that `mandate doctor` reports for the hook. */
+  doctor(): Promise<string>;
   /** Kills the client of the session, as when people close its window. */
   readonly interrupt: () => void;
   mandate(...args: readonly string[]): Promise<string>;
@@ -59,8 +86,10 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
   execFileSync('git', ['init', '--quiet', project]);
   writeFileSync(join(project, 'mandate.rules.yaml'), rules);
   mkdirSync(join(root, 'bin'));
+  symlinkSync(process.execPath, join(root, 'bin', 'node'));
   const clean = {
-    PATH: [join(root, 'bin'), dirname(process.execPath), '/usr/local/bin', '/usr/bin', '/bin'].join(':'),
+    // Without the coding agents of this machine.
+    PATH: [join(root, 'bin'), '/usr/bin', '/bin'].join(':'),
     HOME: home,
     LANG: 'C.UTF-8',
     MANDATE_DATA: data,
@@ -69,25 +98,36 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
   const options = { cwd: project, extendEnv: false, env: clean } as const;
   const mandate: Workplace['mandate'] = async (...args) =>
     (await execa(process.execPath, [mandateProgram, ...args], options)).stdout;
+  /** Leaves the other files alone, because they may have the hook. */
+  const writeModelUrl = (url: string): void => {
+    const files = Object.entries(agent.files(url)).filter(([, text]) => text.includes(url));
+    writeHome(home, { ...agent, files: () => Object.fromEntries(files) }, url);
+  };
   await mandate('init', '--yes');
+  let output = '';
   let endClient = (): void => undefined;
   const workplace: Workplace = {
     project,
+    home,
     mandate,
+    output: () => output,
 
-    async session(steps) {
+    async session(steps, { folder = '', args = [], env } = {}) {
+      const cwd = join(project, folder);
+      mkdirSync(cwd, { recursive: true });
       const turns = toTurns(steps);
       const model = await startModel(async (replies) => {
         const turn = turns[replies];
         for (let next = turn?.before.shift(); next !== undefined; next = turn?.before.shift()) await next();
-        return turn?.command === undefined
-          ? { text: 'done' }
-          : { id: `call_${replies}`, tool: agent.tool, input: agent.input(turn.command) };
+        const call = typeof turn?.call === 'string' ? { tool: agent.tool, input: agent.input(turn.call) } : turn?.call;
+        return call === undefined ? { text: 'done' } : { id: `call_${replies}`, ...call };
       });
-      writeHome(home, agent, model.url);
-      const running = execa(program, [...agent.args, 'Do it.'], {
+      writeModelUrl(model.url);
+      const running = execa(program, [...args, ...agent.args, 'Do it.'], {
         ...options,
-        env: { ...clean, ...agent.env(model.url) },
+        cwd,
+        all: true,
+        env: { ...clean, ...agent.env(model.url), ...env },
         stdin: 'ignore',
         reject: false,
         timeout: SESSION_TIMEOUT_MS,
@@ -95,10 +135,25 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
         detached: true,
       });
       endClient = () => killGroup(running.pid);
-      await running;
+      output = (await running).all;
       endClient();
       model.close();
       return model.results();
+    },
+
+    async doctor() {
+      // opencode looks for packages at each start.
+      const registry = await startModel(() => ({ text: 'done' }));
+      const env = { ...clean, PATH: `${dirname(program)}:${clean.PATH}`, ...pickOffline(agent.env(registry.url)) };
+      const { stdout } = await execa(process.execPath, [mandateProgram, 'doctor', '--json'], {
+        ...options,
+        env,
+        reject: false,
+      });
+      registry.close();
+      const findings = JSON.parse(stdout) as { check: string; status: string; detail: string }[];
+      const found = findings.find(({ check }) => check === `hook ${agent.program}`);
+      return `${found?.status}: ${found?.detail}`;
     },
 
     interrupt: () => endClient(),
@@ -148,6 +203,11 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
   return workplace;
 }
 
+/** Returns the variables that keep a client off the network, without those that name its model. */
+function pickOffline(env: Readonly<Record<string, string>>): Record<string, string> {
+  return Object.fromEntries(Object.entries(env).filter(([name]) => /DISABLE|registry/.test(name)));
+}
+
 function killGroup(pid: number | undefined): void {
   try {
     if (pid !== undefined) process.kill(-pid, 'SIGKILL');
@@ -162,7 +222,7 @@ function toTurns(steps: readonly Step[]): readonly Turn[] {
   for (const step of [...steps, END_OF_TURN]) {
     if (typeof step === 'function') before.push(step);
     else {
-      turns.push({ before, command: typeof step === 'string' ? step : undefined });
+      turns.push({ before, call: typeof step === 'symbol' ? undefined : step });
       before = [];
     }
   }

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { basename } from 'node:path';
 import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
 import type { ApprovalRequestInput, ApprovalResult } from '../../../contract/approval/request.ts';
 import { digestOf } from '../../../contract/canonical.ts';
@@ -7,9 +8,11 @@ import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { truncateAndSanitizeTitle } from '../../../contract/text.ts';
 import type { Decision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
+import { findProjectFolder } from '../../../judge/local-context.ts';
 import { isShellTool } from '../../../judge/tools.ts';
 import { toApprovalResult } from '../../../policy/approval/inbox-item.ts';
 import { redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
+import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 import type { Store } from '../../../store/open.ts';
 import { isApprovalUsableInSession, hasUnexpiredDecision } from './decision-validity.ts';
 import { toRecordedCall, toSessionId, createCallTitle } from './describe-call.ts';
@@ -50,9 +53,10 @@ export async function askAboutCall(
   call: HookCall,
   decision: Decision,
   terms: AskingTerms,
-  { ask, store }: AskingDeps,
+  deps: AskingDeps,
   signal: AbortSignal,
 ): Promise<CallAnswer> {
+  const { store } = deps;
   const sessionId = toSessionId(call);
   const input = selectInputCoveredByApproval(call);
   const question = createQuestion(call, input, decision, terms);
@@ -66,12 +70,11 @@ export async function askAboutCall(
     // Other clients can choose the id of a request, so its action is compared.
     if (ended !== undefined && (ended.digests[0] !== actionDigest || !isDecisionValidForSession(sessionId, ended)))
       continue;
-    const request = ended ? { result: () => Promise.resolve(ended) } : await ask(question, { requestId });
-    const described = { ...toRecordedCall(call, decision), requestId };
-    await store.agentSessions.recordCall({ ...described, result: 'asked', id: requestId });
-    if (ended === undefined) await terms.onWaiting?.(requestId);
-    const result = await awaitWithTimeout(request.result(), Math.min(terms.waitSeconds * 1_000, MAX_TIMER_MS), signal);
-    if (result === undefined) {
+    const record = { ...toRecordedCall(call, decision), requestId, result: 'asked', id: requestId } as const;
+    if (ended !== undefined) await store.agentSessions.recordCall(record);
+    const result = ended ?? (await awaitDecision(question, record, terms, deps, signal));
+    // A call that its client has given up must not use an approval.
+    if (result === undefined || signal.aborted) {
       await store.agentSessions.saveRequestToReportLater(sessionId, requestId);
       const reason = `Waiting for approval: request ${requestId} (rule ${decision.rule}). Continue with other work, and make exactly the same call again later.`;
       return { verdict: 'waiting', requestId, reason };
@@ -84,6 +87,27 @@ export async function askAboutCall(
   return deny(
     `This exact call was approved ${MAX_REPETITIONS} times, which is the limit. Ask the person who runs you to make the call instead.`,
   );
+}
+
+/** Opens a request, which the inbox lists first during the wait. Returns undefined if the wait ends first. */
+async function awaitDecision(
+  question: ApprovalRequestInput,
+  record: RecordedCall & { readonly requestId: string },
+  { waitSeconds, onWaiting }: AskingTerms,
+  { ask, store: { agentSessions } }: AskingDeps,
+  signal: AbortSignal,
+): Promise<ApprovalResult | undefined> {
+  const { sessionId, requestId } = record;
+  const waitMs = Math.min(waitSeconds * 1_000, MAX_TIMER_MS);
+  await agentSessions.beginWait(sessionId, requestId, new Date(Date.now() + waitMs).toISOString());
+  try {
+    const request = await ask(question, { requestId });
+    await agentSessions.recordCall(record);
+    await onWaiting?.(requestId);
+    return await awaitWithTimeout(request.result(), waitMs, signal);
+  } finally {
+    await agentSessions.endWait(sessionId, requestId);
+  }
 }
 
 function deny(reason: string): CallAnswer {
@@ -129,12 +153,12 @@ function isDecisionValidForSession(sessionId: string, ended: ApprovalResult): bo
 function createQuestion(
   call: HookCall,
   input: HookCall['input'],
-  { rule, because, reason }: Decision,
+  { rule, because, reason, isIrreversible }: Decision,
   { approvers, request }: AskingTerms,
 ): ApprovalRequestInput {
   return {
     requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
-    irreversible: true,
+    irreversible: isIrreversible === true,
     ...request,
     approvers,
     title: truncateAndSanitizeTitle(createCallTitle(call)),
@@ -145,6 +169,7 @@ function createQuestion(
     },
     editable: [ALLOWED_FOR],
     context: {
+      repository: basename(findProjectFolder(call.folder)),
       ...request?.context,
       session: toSessionId(call),
       rule,
@@ -190,9 +215,7 @@ async function awaitWithTimeout<Value>(
   const timer = setTimeout(resolveWithUndefined, ms);
   signal.addEventListener('abort', resolveWithUndefined);
   try {
-    const value = await Promise.race([promise, late]);
-    // A call that its client has given up must not use an approval.
-    return signal.aborted ? undefined : value;
+    return await Promise.race([promise, late]);
   } finally {
     clearTimeout(timer);
     signal.removeEventListener('abort', resolveWithUndefined);

@@ -1,4 +1,4 @@
-import { truncate } from '../../../contract/text.ts';
+import { truncate } from '../../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
 import type { Judgement } from '../../../judge/rule-set.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
@@ -13,10 +13,14 @@ export function toSessionId({ client, session }: HookSession): string {
 
 /** Returns one line with the command, or with the tool and its file. Marks line breaks and a cut. */
 export function createCallTitle({ tool, input }: HookCall): string {
-  const { command, file_path: file } = input;
-  const what = typeof command === 'string' ? command : typeof file === 'string' ? `${tool} ${file}` : tool;
+  const [command, file] = [findText(input, 'command', 'cmd'), findText(input, 'file_path', 'filePath', 'path')];
+  const what = command ?? (file === undefined ? tool : `${tool} ${file}`);
   const line = redactSecrets(what.trim()).replaceAll(/\s+/g, (gap) => (/[\n\r]/.test(gap) ? ' ↵ ' : ' '));
   return line.length > MAX_TITLE_LENGTH ? `${truncate(line, MAX_TITLE_LENGTH - 1)}…` : line || tool;
+}
+
+function findText(input: HookCall['input'], ...fields: readonly string[]): string | undefined {
+  return fields.map((field) => input[field]).find((value) => typeof value === 'string');
 }
 
 export function toRecordedCall(

@@ -1,61 +1,27 @@
-import { applyEdits, findNodeAtLocation, getNodeValue, modify, parseTree } from 'jsonc-parser';
-import type { FormattingOptions, Node, ParseError } from 'jsonc-parser';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import { readRegularFile } from '../../../config/read-file.ts';
+import { CLIENTS } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
-import { displayNameOfCodingAgent } from '../../../policy/approval/agent-call-request.ts';
-import { HOOK_FOLDER } from '../hook-server.ts';
-import { createHookCommand, createOpencodePlugin, createProjectHookCommand } from './hook-script.ts';
+import { containsMandateHook, getClientFolder, getUserHookFile } from './client-folders.ts';
+import { createHookCommand, createProjectHookCommand, DATA_FOLDER_FILE, yieldToHookIn } from './hook-script.ts';
 import type { HookKind } from './hook-script.ts';
+import { addHooks, removeHooks } from './json-hooks.ts';
+import type { Addition, JsonHook } from './json-hooks.ts';
+import { createOpencodePlugin } from './opencode-plugin.ts';
 
-/** The settings file of a client, and the hook that Mandate adds to it. */
-export interface CodingAgentSettings {
-  readonly client: AgentClient;
-  readonly name: string;
+/** A file that `init` writes for a client. */
+export interface HookFile {
   readonly file: string;
+  /** Whether it is in the home folder, and so serves all repositories. */
+  readonly isUsers: boolean;
   /** The command that asks Mandate about a call. */
   readonly command: string;
   /** Returns the file's text with the hook. Throws an Error for a text that is not JSON. */
-  readonly createTextWithHook: (text: string | undefined) => string;
+  readonly addHook: (text: string | undefined) => string;
   /** Returns the text without the hook, or undefined if nothing else is left. */
-  readonly findTextLeftWithoutHook: (text: string, addition?: Addition) => string | undefined;
+  readonly removeHook: (text: string, addition?: Addition) => string | undefined;
 }
-
-/** The text of a file before and after the hook was added. `before` is null for a new file. */
-export interface Addition {
-  readonly before: string | null;
-  readonly after: string;
-}
-
-interface HookPlace {
-  readonly event: string;
-  /** The tools whose calls are judged. Absent for the end of a turn or a session. */
-  readonly matcher?: string;
-  readonly fields: Readonly<Record<string, unknown>>;
-}
-
-// At the end of a turn, the hook waits up to 2 minutes for a decision.
-const PLACES: Readonly<Record<Exclude<AgentClient, 'opencode'>, readonly HookPlace[]>> = {
-  claude: [
-    {
-      event: 'PreToolUse',
-      matcher: 'Bash|PowerShell|Write|Edit|MultiEdit|NotebookEdit|mcp__.*',
-      fields: { timeout: 900, onFailure: 'block' },
-    },
-    { event: 'Stop', fields: { timeout: 180 } },
-    { event: 'SessionEnd', fields: { timeout: 10 } },
-  ],
-  codex: [
-    { event: 'PreToolUse', matcher: 'Bash|apply_patch|mcp__.*', fields: { timeout: 900, onFailure: 'block' } },
-    { event: 'Stop', fields: { timeout: 180 } },
-    { event: 'SessionEnd', fields: { timeout: 10 } },
-  ],
-  gemini: [
-    { event: 'BeforeTool', matcher: 'run_shell_command|write_file|replace|mcp_.*', fields: { timeout: 3_600_000 } },
-    { event: 'AfterAgent', fields: { timeout: 180_000 } },
-    { event: 'SessionEnd', fields: { timeout: 10_000 } },
-  ],
-};
 
 export interface SetupFolders {
   readonly project: string;
@@ -65,13 +31,113 @@ export interface SetupFolders {
   readonly isShared: boolean;
 }
 
-/** Returns whether Claude Code's settings for the whole team, or for this user alone, contain the hook. */
-export function hasMandateHookInClaudeSettings(
-  project: string,
-  settings: 'settings.json' | 'settings.local.json',
-): boolean {
-  const file = join(project, '.claude', settings);
-  return existsSync(file) && containsMandateHook(readFileSync(file, 'utf8'));
+// Clients show this fixed text while the hook runs, which people notice only when a call waits.
+const STATUS = 'Mandate: a call that stays here waits for your approval. See: mandate status';
+const CALL = { timeout: 900, onFailure: 'block', statusMessage: STATUS };
+
+/** Matches all other tools, so that new tools are judged or reported. */
+const allBut = (readers: string): string => `^(?!(?:${readers})$).*`;
+
+// The first hook judges calls. At the end of a turn, the hook waits up to 2 minutes for a decision.
+const HOOKS: Readonly<Record<Exclude<AgentClient, 'opencode'>, readonly JsonHook[]>> = {
+  claude: [
+    { event: 'PreToolUse', matcher: allBut('Read|Glob|Grep|TodoWrite|ToolSearch|AskUserQuestion'), entry: CALL },
+    { event: 'Stop', entry: { timeout: 180 } },
+    { event: 'SessionEnd', entry: { timeout: 10 } },
+  ],
+  codex: [
+    { event: 'PreToolUse', entry: CALL },
+    { event: 'Stop', entry: { timeout: 180 } },
+    // Codex allows no more.
+    { event: 'SessionEnd', entry: { timeout: 3 } },
+  ],
+  gemini: [
+    {
+      event: 'BeforeTool',
+      matcher: allBut('read_file|read_many_files|list_directory|glob|grep_search|write_todos|ask_user'),
+      entry: { timeout: 3_600_000, name: STATUS },
+    },
+    { event: 'AfterAgent', entry: { timeout: 180_000 } },
+    { event: 'SessionEnd', entry: { timeout: 10_000 } },
+  ],
+  copilot: [
+    { event: 'PreToolUse', entry: { timeoutSec: 900 } },
+    { event: 'Stop', entry: { timeoutSec: 180 } },
+    { event: 'SessionEnd', entry: { timeoutSec: 10 } },
+  ],
+  cursor: [
+    { event: 'preToolUse', entry: { timeout: 900, failClosed: true } },
+    { event: 'stop', entry: { timeout: 180 } },
+    { event: 'sessionEnd', entry: { timeout: 10 } },
+  ],
+};
+
+/** Returns the files for a client. The first has the hook that runs wherever the client starts. */
+export function listHookFiles(client: AgentClient, folders: SetupFolders): readonly [HookFile, ...HookFile[]] {
+  const { project, home, dataFolder } = folders;
+  if (client === 'claude') return listClaudeFiles(folders);
+  const file = getUserHookFile(client, home, process.env);
+  const createCommand = (kind: HookKind): string => createHookCommand(dataFolder, client, kind);
+  if (client === 'opencode') return [createOwnFile(file, createCommand('call'), createOpencodePlugin(dataFolder))];
+  const users = { ...createJsonFile(client, file, createCommand), isUsers: true };
+  const inProject = join(project, '.gemini', 'settings.json');
+  if (client !== 'gemini' || inProject === file) return [users];
+  // Gemini CLI reads this file only in its own folder. Earlier versions of Mandate wrote personal hooks there.
+  const text = readSettings(inProject) ?? '';
+  if (!folders.isShared && !containsMandateHook(text)) return [users];
+  const owner = folders.isShared || hasSharedHook(text) ? undefined : folders;
+  const createFallback = (kind: HookKind): string =>
+    yieldToHookIn('${GEMINI_CLI_HOME:-$HOME}/.gemini/settings.json', createProjectHookCommand(client, kind, owner));
+  return [users, createJsonFile(client, inProject, createFallback)];
+}
+
+/** Claude Code reads the team's settings only in their own folder, and the personal ones in subfolders too. */
+function listClaudeFiles(folders: SetupFolders): readonly [HookFile, ...HookFile[]] {
+  const { project, home, dataFolder, isShared } = folders;
+  const personal = createJsonFile('claude', join(project, '.claude', 'settings.local.json'), (kind) => {
+    const command = createProjectHookCommand('claude', kind, folders);
+    if (isShared) return yieldToHookIn('$CLAUDE_PROJECT_DIR/.claude/settings.json', command);
+    // Personal hooks on Windows must work without a POSIX shell.
+    return process.platform === 'win32' ? createHookCommand(dataFolder, 'claude', kind) : command;
+  });
+  if (!isShared) return [personal];
+  const shared = createJsonFile('claude', getTeamSettingsPath(project), (kind) =>
+    createProjectHookCommand('claude', kind),
+  );
+  return [personal, shared, createOwnFile(join(home, DATA_FOLDER_FILE), shared.command, `${dataFolder}\n`)];
+}
+
+function createJsonFile(client: keyof typeof HOOKS, file: string, createCommand: (kind: HookKind) => string): HookFile {
+  const hooks = HOOKS[client].map((hook, index) => ({
+    ...hook,
+    entry: { type: 'command', command: createCommand(index === 0 ? 'call' : 'event'), ...hook.entry },
+  }));
+  return {
+    file,
+    isUsers: false,
+    command: createCommand('call'),
+    addHook: (text = '') => addHooks(text, hooks, client === 'copilot' || client === 'cursor'),
+    removeHook: (text, addition) => removeHooks(text, hooks, addition),
+  };
+}
+
+/** Describes a file in the home folder that has nothing but Mandate's text. */
+function createOwnFile(file: string, command: string, text: string): HookFile {
+  return { file, isUsers: true, command, addHook: () => text, removeHook: () => undefined };
+}
+
+/** Returns the text of a file, or undefined if it is missing. Throws for a pipe, a device or a huge file. */
+export function readSettings(file: string): string | undefined {
+  return existsSync(file) ? readRegularFile(file).toString() : undefined;
+}
+
+function getTeamSettingsPath(project: string): string {
+  return join(project, '.claude', 'settings.json');
+}
+
+/** Returns whether Claude Code's settings for the whole team contain the hook. */
+export function hasTeamHook(project: string): boolean {
+  return containsMandateHook(readSettings(getTeamSettingsPath(project)) ?? '');
 }
 
 /** Returns whether settings contain the hook for the whole team. A personal hook first looks in its owner's folder. */
@@ -79,173 +145,15 @@ export function hasSharedHook(text: string): boolean {
   return text.includes(String.raw`for data in \"$MANDATE_DATA\"`);
 }
 
-export function listCodingAgentSettings({
-  project,
-  home,
-  dataFolder,
-  isShared,
-}: SetupFolders): readonly CodingAgentSettings[] {
-  const createJsonSettings = (client: keyof typeof PLACES, file: string): CodingAgentSettings => {
-    // Codex reads its hooks from the user's home folder. Personal hooks on Windows must work without a POSIX shell.
-    const isForThisUserOnly = client === 'codex' || (process.platform === 'win32' && !isShared);
-    const createClientHookCommand = (kind: HookKind): string =>
-      isForThisUserOnly
-        ? createHookCommand(dataFolder, client, kind)
-        : createProjectHookCommand(client, kind, isShared ? undefined : { home, dataFolder });
-    const places = PLACES[client];
-    return {
-      client,
-      name: displayNameOfCodingAgent(client),
-      file,
-      command: createClientHookCommand('call'),
-      createTextWithHook: (text = '') => {
-        const [mark, settings] = splitByteOrderMark(text);
-        const changed = places.reduce(
-          (current, place) =>
-            addOrReplaceOwnHook(
-              current,
-              place,
-              createClientHookCommand(place.matcher === undefined ? 'event' : 'call'),
-            ),
-          settings,
-        );
-        return `${mark}${changed}`;
-      },
-      findTextLeftWithoutHook: (text, addition) => {
-        const [mark, settings] = splitByteOrderMark(text);
-        const rest =
-          revertAdditionIfUnchanged(settings, addition) ?? removeHooksDroppingEmptySettings(settings, places);
-        return rest === undefined ? undefined : `${mark}${rest}`;
-      },
-    };
-  };
-  const plugin = createOpencodePlugin(dataFolder);
-  return [
-    createJsonSettings('claude', join(project, '.claude', isShared ? 'settings.json' : 'settings.local.json')),
-    createJsonSettings('codex', join(home, '.codex', 'hooks.json')),
-    createJsonSettings('gemini', join(project, '.gemini', 'settings.json')),
-    {
-      client: 'opencode',
-      name: displayNameOfCodingAgent('opencode'),
-      file: join(home, '.config', 'opencode', 'plugins', 'mandate.js'),
-      command: createHookCommand(dataFolder, 'opencode', 'call'),
-      createTextWithHook: () => plugin,
-      findTextLeftWithoutHook: () => undefined,
-    },
-  ];
+/** Returns the clients that this user has started before, or can start. */
+export function listInstalledClients(home: string): readonly AgentClient[] {
+  return CLIENTS.filter(
+    (client) => existsSync(getClientFolder(client, home, process.env)) || findClientProgram(client) !== undefined,
+  );
 }
 
-/** Separates the byte order mark that some editors write, because JSON does not allow it. */
-function splitByteOrderMark(text: string): readonly [mark: string, rest: string] {
-  return text.startsWith('\uFEFF') ? ['\uFEFF', text.slice(1)] : ['', text];
-}
-
-export function hasCodingAgentBeenUsed({ client }: CodingAgentSettings, home: string): boolean {
-  const folders = { claude: '.claude', codex: '.codex', gemini: '.gemini', opencode: '.config/opencode' };
-  return existsSync(join(home, folders[client]));
-}
-
-function containsMandateHook(text: string): boolean {
-  return new RegExp(`/${HOOK_FOLDER}/hook\\.(?:sh|cjs)`).test(text);
-}
-
-function addOrReplaceOwnHook(text: string, { event, matcher, fields }: HookPlace, command: string): string {
-  const root = parseSettings(text);
-  const hook = { type: 'command', command, ...fields };
-  const groups = findNodeAtLocation(root, ['hooks', event]);
-  const existing = findOwnHook(groups);
-  const formattingOptions = detectFormatting(text);
-  if (existing !== undefined) {
-    if (JSON.stringify(existing.value) === JSON.stringify(hook)) return text;
-    return applyEdits(text, modify(text, ['hooks', event, ...existing.path], hook, { formattingOptions }));
-  }
-  const group = { ...(matcher !== undefined && { matcher }), hooks: [hook] };
-  const edits =
-    groups?.type === 'array'
-      ? modify(text, ['hooks', event, groups.children?.length ?? 0], group, {
-          formattingOptions,
-          isArrayInsertion: true,
-        })
-      : modify(text === '' ? '{}' : text, ['hooks', event], [group], { formattingOptions });
-  const changed = applyEdits(text === '' ? '{}' : text, edits);
-  return text === '' ? `${changed}\n` : changed;
-}
-
-/**
- * Restores the text that the hook replaced, with its original formatting. Returns undefined if that text has changed
- * since, or if the result would be invalid.
- */
-function revertAdditionIfUnchanged(text: string, addition: Addition | undefined): string | undefined {
-  if (addition === undefined || addition.before === null) return undefined;
-  const { before, after } = addition;
-  const shorter = Math.min(before.length, after.length);
-  let start = 0;
-  while (start < shorter && before[start] === after[start]) start += 1;
-  let end = 0;
-  while (end < shorter - start && before.at(-1 - end) === after.at(-1 - end)) end += 1;
-  const parts = text.split(after.slice(start, after.length - end));
-  if (parts.length !== 2) return undefined;
-  const reverted = parts.join(before.slice(start, before.length - end));
-  const errors: ParseError[] = [];
-  parseTree(reverted, errors);
-  return errors.length === 0 ? reverted : undefined;
-}
-
-function removeHooksDroppingEmptySettings(text: string, places: readonly HookPlace[]): string | undefined {
-  const rest = places.reduce((changed, { event }) => removeOwnHooks(changed, event), text);
-  return /^\s*\{\s*\}\s*$/.test(rest) ? undefined : rest;
-}
-
-function removeOwnHooks(text: string, event: string): string {
-  let rest = text;
-  for (;;) {
-    const root = parseSettings(rest);
-    const groups = findNodeAtLocation(root, ['hooks', event]);
-    const own = findOwnHook(groups);
-    if (own === undefined) return rest;
-    const [group] = own.path;
-    // Also removes the lists and objects that would be empty.
-    const hooks = findNodeAtLocation(root, ['hooks', event, group, 'hooks'])?.children?.length ?? 0;
-    const events = findNodeAtLocation(root, ['hooks'])?.children?.length ?? 0;
-    const path = ['hooks', event, ...own.path];
-    const isLastHook = hooks === 1;
-    const isLastGroup = isLastHook && groups?.children?.length === 1;
-    const length = isLastGroup ? (events === 1 ? 1 : 2) : isLastHook ? 3 : path.length;
-    rest = applyEdits(
-      rest,
-      modify(rest, path.slice(0, length), undefined, { formattingOptions: detectFormatting(rest) }),
-    );
-  }
-}
-
-function parseSettings(text: string): Node {
-  const errors: ParseError[] = [];
-  const root = parseTree(text === '' ? '{}' : text, errors, { allowTrailingComma: true });
-  if (root?.type !== 'object' || errors.length > 0) throw new Error('it is not JSON');
-  return root;
-}
-
-/** Returns Mandate's hook in a list of groups, identified by the script that it runs. */
-function findOwnHook(
-  groups: Node | undefined,
-): { readonly path: readonly [number, 'hooks', number]; readonly value: unknown } | undefined {
-  for (const [group, node] of (groups?.children ?? []).entries()) {
-    for (const [index, hook] of (findNodeAtLocation(node, ['hooks'])?.children ?? []).entries()) {
-      const value = getNodeValue(hook) as { readonly command?: unknown } | null;
-      if (typeof value?.command === 'string' && containsMandateHook(value.command)) {
-        return { path: [group, 'hooks', index], value };
-      }
-    }
-  }
-  return undefined;
-}
-
-/** Returns the indentation and line ends that a file already has. */
-function detectFormatting(text: string): FormattingOptions {
-  const indentation = /^([ \t]+)\S/m.exec(text)?.[1] ?? '  ';
-  return {
-    insertSpaces: !indentation.startsWith('\t'),
-    tabSize: indentation.startsWith('\t') ? 1 : indentation.length,
-    eol: text.includes('\r\n') ? '\r\n' : '\n',
-  };
+export function findClientProgram(client: AgentClient): string | undefined {
+  const names = process.platform === 'win32' ? [`${client}.exe`, `${client}.cmd`] : [client];
+  const folders = (process.env['PATH'] ?? '').split(delimiter).filter((folder) => folder !== '');
+  return folders.flatMap((folder) => names.map((name) => join(folder, name))).find((file) => existsSync(file));
 }

@@ -3,7 +3,7 @@ import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
-import { formatRefusalAnswer } from '../../../judge/hook/message.ts';
+import { CURSOR_ALLOWS, formatRefusalAnswer } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
@@ -50,11 +50,18 @@ export function createHookCommand(
   const { program, script } = getHookProgram(dataFolder, platform);
   // Double quotes and slashes work in each shell of Windows.
   const path = platform === 'win32' ? `"${script}"` : quoteForShell(script);
-  return `${program} ${path} ${client}${kind === 'event' ? ' event' : ''}`;
+  const command = `${program} ${path} ${client}`;
+  if (kind === 'event') return `${command} event`;
+  // Gemini CLI runs the call after a failed hook, and has no setting against that.
+  return client === 'gemini' && platform !== 'win32' ? `${command} || ${printRefusal(client, FAILURE)}` : command;
+}
+
+function printRefusal(client: AgentClient, reason: string): string {
+  return `printf %s ${quoteForShell(formatRefusalAnswer(client, reason))}`;
 }
 
 /** Windows may have no POSIX shell, so its hooks run the Node program instead of the script. */
-function getHookProgram(
+export function getHookProgram(
   dataFolder: string,
   platform: NodeJS.Platform,
 ): { readonly program: string; readonly script: string } {
@@ -63,6 +70,9 @@ function getHookProgram(
     ? { program: 'node', script: `${folder.replaceAll('\\', '/')}/hook.cjs` }
     : { program: 'sh', script: `${folder}/hook.sh` };
 }
+
+/** The file below the home folder that names the user's data folder. Agents in a run do not get MANDATE_DATA. */
+export const DATA_FOLDER_FILE = '.config/mandate/data-folder';
 
 /** The user whose personal hook is in a file of the project. */
 export interface HookOwner {
@@ -76,85 +86,71 @@ export interface HookOwner {
  */
 export function createProjectHookCommand(client: AgentClient, kind: HookKind, owner?: HookOwner): string {
   const own = owner === undefined ? '' : `${quoteForShell(owner.dataFolder)} `;
-  const folders = `${own}"$MANDATE_DATA" "\${XDG_DATA_HOME:-$HOME/.local/share}/mandate" "$HOME/Library/Application Support/mandate"`;
+  const folders = `${own}"$MANDATE_DATA" "$named" "\${XDG_DATA_HOME:-$HOME/.local/share}/mandate" "$HOME/Library/Application Support/mandate"`;
+  const loop = `read -r named 2>/dev/null <"$HOME/${DATA_FOLDER_FILE}"; for data in ${folders}; do`;
   const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${client}`;
-  if (kind === 'event') return `for data in ${folders}; do ${run} event; done; exit 0`;
+  if (kind === 'event') return `${loop} ${run} event; done; exit 0`;
   const isOtherUser = owner === undefined ? '' : `[ "$HOME" != ${quoteForShell(owner.home)} ] || `;
-  return `for data in ${folders}; do ${run}; done; ${isOtherUser}printf %s ${quoteForShell(formatRefusalAnswer(client, NOT_SET_UP))}`;
+  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${isOtherUser}${printRefusal(client, NOT_SET_UP)}`;
+}
+
+/** Returns a command that does nothing if the client reads another file with the hook. The shell expands `file`. */
+export function yieldToHookIn(file: string, command: string): string {
+  return `grep -qs /${HOOK_FOLDER}/hook "${file}" && exit 0; ${command}`;
 }
 
 // Some clients run the call when a hook fails or prints nothing, so the script always prints an answer.
 function createHookScript(node: string): string {
   return `#!/bin/sh
-# Written by "mandate init". Asks Mandate about a call of a coding agent, or judges it here while Mandate is not running.
+# Written by "mandate init". Asks Mandate about a call of a coding agent. Without a quick answer, a program takes over.
 # With "event", it reports the end of a turn or a session instead, and never fails.
 folder=\${0%/*}
 message=$(cat)
+allow=
+[ "$*" != cursor ] || allow=${quoteForShell(CURSOR_ALLOWS)}
+# A run gives its coding agent a hook of its own.
+if [ -S "$MANDATE_RUN_SOCKET" ]; then
+  printf %s "$allow"
+  exit 0
+fi
+session=
+foreign=
+case $1 in
+  codex) session=$PWD ;;
+  claude)
+    session=$CLAUDE_PROJECT_DIR
+    # Copilot CLI and Cursor run this hook too. The program knows whether they have their own.
+    foreign=$COPILOT_PROJECT_DIR
+    case $message in *'"workspace_roots"'*) foreign=1 ;; esac
+    ;;
+esac
 if { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
-  attended=$CLAUDE_CODE_SESSION_ATTENDED
-  # Codex and Gemini CLI do not say whether a person sits at their terminal.
-  case "$*$attended" in
-    'codex event' | 'gemini event') case $(ps -o tty= -p "$PPID") in *[0-9]*) attended=1 ;; esac ;;
+  # Only Claude Code says whether a person sits at its terminal.
+  case "$*$CLAUDE_CODE_SESSION_ATTENDED" in
+    'codex event' | 'gemini event' | 'copilot event')
+      case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
   esac 2>/dev/null
-  answer=$(curl --disable --silent --fail --noproxy '*' --config "$folder/server.conf" \\
-    --header "X-Agent-Client: $1" --header "X-Agent-Attended: $attended" --data-binary @- 2>/dev/null <<MESSAGE
+  answer=
+  [ -n "$foreign" ] || answer=$(curl --disable --silent --fail --noproxy '*' --config "$folder/server.conf" \\
+    --max-time 1 --header 'X-Agent-Wait: no' --header "X-Agent-Client: $1" --header "X-Agent-Folder: $session" \\
+    --header "X-Agent-Attended: $CLAUDE_CODE_SESSION_ATTENDED" --data-binary @- 2>/dev/null <<MESSAGE
 $message
 MESSAGE
-  )
-  case $answer in "mandate "*) printf '%s' "\${answer#mandate }"; exit 0 ;; esac
+  ) || answer=
+  case $answer in "mandate "*) answer=\${answer#mandate }; printf %s "\${answer:-$allow}"; exit 0 ;; esac
 elif [ "$2" = event ]; then
   exit 0
 fi
 node=${quoteForShell(node)}
 [ -x "$node" ] || node=node
-if answer=$("$node" "$folder/hook.cjs" "$@" 2>/dev/null <<MESSAGE
+"$node" "$folder/hook.cjs" "$@" 2>/dev/null <<MESSAGE && exit 0
 $message
 MESSAGE
-); then
-  printf '%s' "$answer"
-  exit 0
-fi
 case "$*" in
   *' event') ;;
-  gemini) printf '%s' ${quoteForShell(formatRefusalAnswer('gemini', FAILURE))} ;;
-  *) printf '%s' ${quoteForShell(formatRefusalAnswer('claude', FAILURE))} ;;
+  gemini) ${printRefusal('gemini', FAILURE)} ;;
+  cursor) ${printRefusal('cursor', FAILURE)} ;;
+  *) ${printRefusal('claude', FAILURE)} ;;
 esac
-`;
-}
-
-/** Returns the plugin for opencode, which has no hook commands. The plugin runs the same program. */
-export function createOpencodePlugin(dataFolder: string, platform = process.platform): string {
-  const { program, script } = getHookProgram(dataFolder, platform);
-  return `// Written by "mandate init". Asks Mandate about each call of a tool.
-import { spawn } from 'node:child_process';
-
-function ask(message, cwd, ...kind) {
-  return new Promise((resolve, reject) => {
-    const args = [${JSON.stringify(script)}, 'opencode', ...kind];
-    const child = spawn(${JSON.stringify(program)}, args, { cwd, stdio: ['pipe', 'pipe', 'ignore'], windowsHide: true });
-    let answer = '';
-    child.stdout.on('data', (part) => (answer += part));
-    child.on('error', reject);
-    child.on('close', (code) => (code === 0 ? resolve(answer) : reject(new Error('Mandate could not judge this call.'))));
-    child.stdin.on('error', () => undefined).end(JSON.stringify(message));
-  });
-}
-
-export const Mandate = async ({ client, directory }) => ({
-  'tool.execute.before': async ({ tool, sessionID, callID }, { args }) => {
-    const call = { session_id: sessionID, cwd: directory, tool_name: tool, tool_input: args, tool_use_id: callID };
-    const answer = await ask(call, directory);
-    const { permissionDecision, permissionDecisionReason } = answer === '' ? {} : JSON.parse(answer).hookSpecificOutput;
-    if (permissionDecision === 'deny') throw new Error(permissionDecisionReason);
-  },
-  event: async ({ event }) => {
-    if (event.type !== 'session.idle' && event.type !== 'session.deleted') return;
-    const id = event.properties.sessionID ?? event.properties.info?.id;
-    const answer = await ask({ hook_event_name: event.type, session_id: id, cwd: directory }, directory, 'event').catch(() => '');
-    if (answer === '') return;
-    const { reason } = JSON.parse(answer);
-    await client.session.promptAsync({ path: { id }, body: { parts: [{ type: 'text', text: reason }] } });
-  },
-});
 `;
 }

@@ -1,0 +1,69 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { RULES_FILE } from '../../../config/agent-rules.ts';
+import { HOOK_FOLDER } from '../hook-server.ts';
+import { readSettings } from './client-settings.ts';
+import type { Addition } from './json-hooks.ts';
+
+/** A file that `init` writes. `before` is undefined when it does not exist yet. */
+export interface FileChange {
+  readonly file: string;
+  readonly before: string | undefined;
+  readonly after: string;
+}
+
+/** A file that `init` has written, with what `--undo` needs to restore it exactly. */
+export interface WrittenFile extends Addition {
+  /** Whether the file's folder is new, too. */
+  readonly isNewFolder: boolean;
+}
+
+export interface Installation {
+  readonly files: Readonly<Record<string, WrittenFile>>;
+  /** The repositories that rely on the hooks in the home folder. */
+  readonly projects: readonly string[];
+}
+
+const FILES = 'installed.json';
+const PROJECTS = 'projects.json';
+
+export function readInstallation(dataFolder: string): Installation {
+  const read = (name: string): unknown => JSON.parse(readSettings(join(dataFolder, HOOK_FOLDER, name)) || 'null');
+  const files = (read(FILES) ?? {}) as Installation['files'];
+  return { files, projects: (read(PROJECTS) as string[] | null) ?? deriveProjects(Object.keys(files)) };
+}
+
+/** Earlier versions recorded only files. */
+function deriveProjects(files: readonly string[]): readonly string[] {
+  const projects = files.flatMap((file) => {
+    if (basename(file) === RULES_FILE) return [dirname(file)];
+    return ['.claude', '.gemini'].includes(basename(dirname(file))) ? [dirname(dirname(file))] : [];
+  });
+  return [...new Set(projects)];
+}
+
+export function saveInstallation(dataFolder: string, { files, projects }: Installation): void {
+  const folder = join(dataFolder, HOOK_FOLDER);
+  if (!existsSync(folder)) return;
+  // Settings can contain credentials, so only this user may read the copies.
+  writeFileSync(join(folder, FILES), JSON.stringify(files), { mode: 0o600 });
+  writeFileSync(join(folder, PROJECTS), JSON.stringify(projects), { mode: 0o600 });
+}
+
+/** Records the changes for `--undo`, and writes the files. */
+export function applyChanges(dataFolder: string, project: string, changes: readonly FileChange[]): void {
+  const installation = readInstallation(dataFolder);
+  const files = { ...installation.files };
+  for (const { file, before, after } of changes) {
+    const earlier = files[file];
+    // After a second change, the first text is still the one to restore.
+    const first = earlier !== undefined && earlier.after === before ? earlier.before : (before ?? null);
+    const isNewFolder = earlier?.isNewFolder ?? !existsSync(dirname(file));
+    files[file] = { before: first, after, isNewFolder };
+  }
+  saveInstallation(dataFolder, { files, projects: [...new Set([...installation.projects, project])] });
+  for (const { file, after } of changes) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, after);
+  }
+}

@@ -1,0 +1,81 @@
+import { spawnSync } from 'node:child_process';
+import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
+import { RULES_FILE } from '../../../config/agent-rules.ts';
+import { errorMessage } from '../../../contract/text.ts';
+import { CLIENTS } from '../../../judge/hook/message.ts';
+import { escapeControls } from '../../../policy/plain-text.ts';
+import { EXIT } from '../../errors.ts';
+import { printToStderr } from '../../output.ts';
+import { containsMandateHook } from './client-folders.ts';
+import { hasSharedHook, listHookFiles, readSettings } from './client-settings.ts';
+import type { HookFile, SetupFolders } from './client-settings.ts';
+import { readInstallation, saveInstallation } from './installation.ts';
+import type { WrittenFile } from './installation.ts';
+
+/** Removes the hooks of a repository. Keeps what other repositories or other people use. */
+export function undoInstallation(folders: SetupFolders): void {
+  const { project, dataFolder } = folders;
+  const installation = readInstallation(dataFolder);
+  const files = { ...installation.files };
+  const projects = installation.projects.filter((each) => each !== project);
+  // A project that is missing may be on a disk that comes back, so it stays in the record.
+  const others = projects.filter((each) => existsSync(each));
+  const hookFiles = CLIENTS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
+  const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
+  for (const each of [...hookFiles, rules]) {
+    const { file, isUsers } = each;
+    try {
+      if (isUsers && others.length > 0) {
+        if (file in files)
+          report(file, `kept: it also serves ${others.join(', ')}. Run "mandate init --undo" there too.`);
+        continue;
+      }
+      restoreFile(each, files[file]);
+      delete files[file];
+    } catch (error) {
+      printToStderr(`${file} was not restored: ${errorMessage(error)}. Correct the file and run: mandate init --undo`);
+      process.exitCode = EXIT.failed;
+    }
+  }
+  saveInstallation(dataFolder, { files, projects });
+}
+
+function restoreFile(
+  { file, isUsers, removeHook }: Pick<HookFile, 'file' | 'isUsers' | 'removeHook'>,
+  written: WrittenFile | undefined,
+): void {
+  const current = readSettings(file);
+  if (current === undefined) return;
+  const committed = isUsers ? undefined : readCommitted(file);
+  const isOwn = written !== undefined && !hasSharedHook(written.before ?? '') && !hasSharedHook(committed ?? '');
+  if (hasSharedHook(current) && !isOwn) {
+    report(file, 'kept: the hook in this file belongs to your team. To remove the hook for everybody, edit the file.');
+    return;
+  }
+  const isUntouched = written?.after === current && !containsMandateHook(written.before ?? '');
+  const restored = isUntouched ? (written.before ?? undefined) : removeHook(current, written);
+  if (restored === current) return;
+  if (restored !== undefined) {
+    writeFileSync(file, restored);
+    report(file, 'restored');
+  } else if (committed === undefined) {
+    rmSync(file);
+    if (written?.isNewFolder === true && readdirSync(dirname(file)).length === 0) rmdirSync(dirname(file));
+    report(file, 'removed');
+  } else if (containsMandateHook(current)) {
+    writeFileSync(file, '{}\n');
+    report(file, 'emptied: it is committed.');
+  } else report(file, 'kept: it is committed.');
+}
+
+/** Returns the text of a file in the latest commit, if it is there. */
+function readCommitted(file: string): string | undefined {
+  const options = { cwd: dirname(file), encoding: 'utf8' } as const;
+  const { status, stdout } = spawnSync('git', ['cat-file', 'blob', `HEAD:./${basename(file)}`], options);
+  return status === 0 ? stdout : undefined;
+}
+
+function report(file: string, outcome: string): void {
+  process.stdout.write(`  ${escapeControls(`${file} ${outcome}`)}\n`);
+}

@@ -1,0 +1,91 @@
+import type { AgentSession } from '../contract/agent/session.ts';
+import type { InboxRow } from '../contract/approval/inbox-row.ts';
+import type { PauseView } from '../contract/pause.ts';
+import type { RunState } from '../contract/run/run.ts';
+import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
+import { describePausedScope } from '../policy/pause.ts';
+import { escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
+import { formatTimeLeft } from './approval/inbox.ts';
+import { formatAge } from './times.ts';
+
+export interface Activity {
+  /** The open requests that the user may decide. */
+  readonly requests: readonly InboxRow[];
+  /** The sessions of coding agents with a recent call. */
+  readonly sessions: readonly AgentSession[];
+  readonly runs: readonly RunState[];
+  readonly pauses: readonly PauseView[];
+  /** Why these lists could not be read. */
+  readonly error?: string;
+}
+
+export interface Status extends Activity {
+  readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
+  readonly page?: string;
+  readonly rules: { readonly file?: string; readonly isShadow: boolean; readonly faults?: string };
+  readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
+}
+
+type Row = readonly [string, string | undefined];
+
+const MAX_LINES = 5;
+
+const SERVER: Readonly<Record<Status['server'], string>> = {
+  running: 'running',
+  starting: 'starting',
+  unreachable: 'does not answer. If it is suspended, continue it with: mandate dev',
+  stopped: 'not running. Start it with: mandate dev',
+};
+
+export function statusText(status: Status): string {
+  const { server, page, error, clients } = status;
+  const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
+  const problems = clients.flatMap(({ client, problem }) =>
+    problem === undefined ? [] : [`${displayNameOfCodingAgent(client)}: ${problem}`],
+  );
+  const rows: readonly Row[] = [
+    ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
+    ['page', page],
+    ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
+    ['rules', describeRules(status.rules)],
+    [
+      'under rules',
+      names.length === 0 ? 'no coding agent' : `${names.join(', ')}. Test the hooks with: mandate doctor`,
+    ],
+    ...problems.map((problem, index): Row => [index === 0 ? 'without rules' : '', problem]),
+  ];
+  return formatTwoColumns(rows.map(([label, text]) => [label, text && escapeControls(text)]));
+}
+
+function listActivityRows({ requests, sessions, runs, pauses }: Activity): readonly Row[] {
+  const working = [
+    ...sessions.map(
+      ({ sessionId, folder, lastCallAt }) =>
+        `${formatShortSessionId(sessionId)} in ${folder}, last call ${formatAge(lastCallAt)} ago`,
+    ),
+    ...runs.map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`),
+  ];
+  const paused = pauses.map((pause) => `${describePausedScope(pause)}, by ${pause.by}: ${pause.resume}`);
+  return [
+    ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
+    ...listRows('working', working, 'mandate runs, mandate runs --sessions'),
+    ...listRows('paused', paused, 'mandate paused'),
+  ];
+}
+
+function describeRequest({ requestId, title, summary = title, repository, waitsUntil }: InboxRow): string {
+  const notes = [repository, waitsUntil && formatTimeLeft(waitsUntil)].filter((note) => note !== undefined);
+  return `${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}: mandate inbox ${requestId}`;
+}
+
+function listRows(label: string, lines: readonly string[], command: string): readonly Row[] {
+  const more = lines.length > MAX_LINES ? [`${lines.length - MAX_LINES} more: ${command}`] : [];
+  const shown = lines.length === 0 ? ['nothing'] : [...lines.slice(0, MAX_LINES), ...more];
+  return shown.map((line, index) => [index === 0 ? label : '', line]);
+}
+
+function describeRules({ file, isShadow, faults }: Status['rules']): string {
+  if (file === undefined) return 'built-in. Create a rules file with: mandate init';
+  if (faults !== undefined) return `built-in, because ${file} has mistakes. See them with: mandate doctor`;
+  return isShadow ? `${file}, in shadow mode: every call is allowed` : file;
+}

@@ -1,0 +1,101 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { findRulesFile, loadCodingAgentRules } from '../config/agent-rules.ts';
+import { isNoServerConfigured, readConfig } from '../config/config.ts';
+import type { Config } from '../config/config.ts';
+import type { AgentSession } from '../contract/agent/session.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { errorMessage } from '../contract/text.ts';
+import { findDevServer } from '../dev/environment.ts';
+import type { AgentClient } from '../judge/hook/message.ts';
+import { findProjectFolder } from '../judge/local-context.ts';
+import { readAndWarnIfStopped } from './access/reader.ts';
+import { findMissingStorePath, withStoreOrApi } from './access/store.ts';
+import { findHookFault } from './agent/check/hook-state.ts';
+import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
+import { hasTeamHook, listInstalledClients } from './agent/setup/client-settings.ts';
+import { findStartingServerPid } from './agent/start-in-background.ts';
+import { resolveCurrentPerson } from './approval/inbox.ts';
+import { printAnswer } from './output.ts';
+import { findRunningPageServer } from './setup/running-server.ts';
+import { statusText } from './status-text.ts';
+import type { Activity, Status } from './status-text.ts';
+
+// Clients that are killed do not report the end of their session.
+const WORKING_MS = 15 * 60_000;
+const LATEST = 200;
+
+export function addStatusCommand(program: Command): void {
+  program
+    .command('status')
+    .description('show what runs, waits or is paused')
+    .option('--json', 'print one JSON document')
+    .addHelpText(
+      'after',
+      '\nShows whether Mandate runs, its page, your open requests, working agents, pauses, and the\ncoding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status',
+    )
+    .action(async ({ json = false }: { json?: boolean }) => {
+      const config = readConfig(process.env);
+      const activity = await readActivity(config);
+      const status = { ...(await readServer(config, activity)), ...activity, ...readRules(config) };
+      printAnswer(json, status, () => statusText(status));
+    });
+}
+
+/** Agents may run this command, so the link does not sign in. */
+async function readServer(config: Config, { error }: Activity): Promise<Pick<Status, 'server' | 'page'>> {
+  const running = await findRunningPageServer(config.dataFolder, { wakes: false });
+  const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page });
+  if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
+  if (running !== undefined) return { server: 'running', ...page };
+  const hookFolder = join(config.dataFolder, HOOK_FOLDER);
+  if (findStartingServerPid(hookFolder) !== undefined) return { server: 'starting' };
+  if (findRunningHookServer(hookFolder) !== undefined) return { server: 'unreachable' };
+  // `mandate run` starts a server without the page.
+  return { server: (await findDevServer(config)) === undefined ? 'stopped' : 'running' };
+}
+
+async function readActivity(config: Config): Promise<Activity> {
+  const none = { requests: [], sessions: [], runs: [], pauses: [] };
+  if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
+  try {
+    const who = await resolveCurrentPerson();
+    const work = await readAndWarnIfStopped(async (mandate) => {
+      const requests = await mandate.inbox({ who });
+      const sessions = await mandate.agentSessions({ limit: LATEST });
+      const runs = await mandate.runs({ limit: LATEST });
+      return {
+        requests,
+        sessions: sessions.filter(isWorking),
+        runs: runs.filter(({ status }) => status === 'running'),
+      };
+    });
+    return { ...work, pauses: await withStoreOrApi((records) => records.pauses.listWithOverdueRequests()) };
+  } catch (error) {
+    return { ...none, error: errorMessage(error) };
+  }
+}
+
+function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
+  return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < WORKING_MS;
+}
+
+function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
+  const [folder, home] = [process.cwd(), homedir()];
+  const project = findProjectFolder(folder);
+  const findProblem = (client: AgentClient): string | undefined => {
+    try {
+      const fault = findHookFault(client, { project, home, dataFolder, isShared: hasTeamHook(project) });
+      return fault && `${fault.detail}; ${fault.todo}`;
+    } catch (error) {
+      return `a settings file ${errorMessage(error)}`;
+    }
+  };
+  const clients = listInstalledClients(home).map((client) => {
+    const problem = findProblem(client);
+    return { client, hasHook: problem === undefined, ...omitUndefined({ problem }) };
+  });
+  const { rules, faults } = loadCodingAgentRules(folder);
+  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file: findRulesFile(folder), faults }) }, clients };
+}

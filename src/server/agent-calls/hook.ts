@@ -1,0 +1,37 @@
+import type { Context } from 'hono';
+import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
+import { CLIENTS } from '../../judge/hook/message.ts';
+import type { AgentClient } from '../../judge/hook/message.ts';
+
+/** The hook that has sent a message. */
+export interface Hook {
+  /** The client whose form the answer has. Other clients may run its hook too. */
+  readonly client: AgentClient;
+  /** The folder where the session started, if the message does not name it. */
+  readonly sessionFolder: string | undefined;
+  /** Whether a person sits at the client's terminal. */
+  readonly isAttended: boolean;
+  /** False for the hook's script, which leaves waiting to its program. */
+  readonly mayWait: boolean;
+  /** The address of the page for links. */
+  readonly pageUrl: string;
+  readonly signal: AbortSignal;
+  /** Tells the hook that its call waits for a person. */
+  readonly notify: (notice: WaitingNotice) => void;
+}
+
+/** Reads the headers of a hook. Returns undefined for an unknown client. */
+export function readHook({ req }: Context, pageUrl: string | undefined): Omit<Hook, 'notify'> | undefined {
+  const client = CLIENTS.find((each) => each === req.header('X-Agent-Client'));
+  if (client === undefined) return undefined;
+  const folder = req.header('X-Agent-Folder');
+  return {
+    client,
+    // Node reads headers as Latin-1.
+    sessionFolder: folder && Buffer.from(folder, 'latin1').toString(),
+    isAttended: req.header('X-Agent-Attended') === '1',
+    mayWait: req.header('X-Agent-Wait') !== 'no',
+    pageUrl: pageUrl ?? `http://${req.header('Host')}`,
+    signal: req.raw.signal,
+  };
+}

@@ -1,0 +1,114 @@
+import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { execa } from 'execa';
+import { expect, it, onTestFinished } from 'vitest';
+import type { TestContext } from 'vitest';
+import { HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
+import type { CodingAgent } from './support/coding-agents.ts';
+import { openWorkplace } from './support/workplace.ts';
+import type { Workplace } from './support/workplace.ts';
+
+const RULES = 'extends: built-in\nask: [./release.sh]\n';
+const DENIED = 'git commit --no-verify --allow-empty -m x';
+const denied = (rule: string): unknown => expect.stringContaining(`Denied by rule ${rule}`);
+
+async function open({ skip }: TestContext, agent: CodingAgent): Promise<Workplace> {
+  const program = (await installCodingAgent(agent)) ?? skip();
+  const workplace = await openWorkplace(agent, program, RULES);
+  onTestFinished(() => workplace.remove());
+  return workplace;
+}
+
+/** Returns what Codex stores when a person trusts its hooks. */
+async function listCodexHooks({ home, project }: Workplace): Promise<readonly { key: string; currentHash: string }[]> {
+  const codex = execa((await installCodingAgent(HOOKED_AGENTS.codex)) ?? '', ['app-server'], { env: { HOME: home } });
+  const messages = [
+    { id: 1, method: 'initialize', params: { clientInfo: { name: 'test', version: '1' } } },
+    { id: 2, method: 'hooks/list', params: { cwds: [project] } },
+  ];
+  codex.stdin.write(messages.map((message) => `${JSON.stringify(message)}\n`).join(''));
+  let hooks: readonly { key: string; currentHash: string }[] = [];
+  for await (const line of codex) {
+    const { id, result } = JSON.parse(line) as { id?: number; result: { data: { hooks: typeof hooks }[] } };
+    if (id !== 2) continue;
+    hooks = result.data.flatMap((each) => each.hooks);
+    codex.stdin.end();
+  }
+  return hooks;
+}
+
+it('judges a patch of opencode', async (context) => {
+  // Only these models get the tool.
+  const files = (url: string): Record<string, string> =>
+    JSON.parse(JSON.stringify(HOOKED_AGENTS.opencode.files(url)).replaceAll('scripted', 'gpt-5.5')) as Record<
+      string,
+      string
+    >;
+  const workplace = await open(context, { ...HOOKED_AGENTS.opencode, files });
+  const patchText = '*** Begin Patch\n*** Delete File: mandate.rules.yaml\n*** End Patch';
+
+  expect(await workplace.session([{ tool: 'apply_patch', input: { patchText } }])).toEqual([
+    denied('change-guardrails'),
+  ]);
+  expect(existsSync(join(workplace.project, 'mandate.rules.yaml'))).toBe(true);
+});
+
+it('reports an opencode 2 that does not load the plugin', async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.opencode2);
+  const file = join(workplace.home, '.config/opencode/opencode.json');
+  writeFileSync(file, JSON.stringify({ ...(JSON.parse(readFileSync(file, 'utf8')) as object), plugins: ['-mandate'] }));
+
+  expect(await workplace.doctor()).toMatch(/^fail: opencode 2\.\S+ has made a real call without the hook/);
+});
+
+it('keeps the project of Codex for a call in the home folder, and Codex has no warning about the hooks', async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.codex);
+  mkdirSync(join(workplace.home, 'notes'));
+  const removal = { tool: 'exec_command', input: { cmd: 'rm -r notes', workdir: workplace.home } };
+
+  const results = await workplace.session([removal, () => workplace.waitForServer(), removal]);
+  expect(results).toEqual([denied('delete-outside-project'), denied('delete-outside-project')]);
+  expect(workplace.output()).not.toMatch(/warning.*timeout/i);
+});
+
+it('proves the hook of Codex once it is trusted', async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.codex);
+  expect(await workplace.doctor()).toMatch(/^warn: Codex does not trust/);
+
+  for (const { key, currentHash } of await listCodexHooks(workplace)) {
+    const trust = `[hooks.state.${JSON.stringify(key)}]\ntrusted_hash = "${currentHash}"\n`;
+    appendFileSync(join(workplace.home, '.codex/config.toml'), trust);
+  }
+  expect(await workplace.doctor()).toMatch(/^ok: Codex \S+ has sent a real call/);
+});
+
+it('judges Gemini CLI in a subfolder with --skip-trust', async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.gemini);
+  const start = { folder: 'web', args: ['--skip-trust'], env: { GEMINI_CLI_TRUST_WORKSPACE: undefined } };
+
+  expect(await workplace.session([DENIED], start)).toEqual([denied('skip-checks')]);
+});
+
+it("judges Claude Code once with the team's hook, in a subfolder too", async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.claude);
+  await workplace.mandate('init', '--yes', '--shared');
+  await workplace.startServer();
+  await workplace.session([DENIED]);
+  await workplace.session([DENIED], { folder: 'web' });
+
+  const sessions: unknown = JSON.parse(await workplace.mandate('runs', '--sessions', '--json'));
+  expect(sessions).toMatchObject([{ denied: 1 }, { denied: 1 }]);
+});
+
+it("judges Copilot CLI once and under its name beside Claude Code's hook, and shows it the link", async (context) => {
+  const workplace = await open(context, HOOKED_AGENTS.copilot);
+  mkdirSync(join(workplace.home, '.claude'));
+  await workplace.startServer();
+  // It trusts the folder, and so runs the hooks there.
+  const session = workplace.session([DENIED, './release.sh'], { env: { COPILOT_ALLOW_ALL: 'true' } });
+  await Promise.all([session, workplace.approve('./release.sh')]);
+
+  const sessions: unknown = JSON.parse(await workplace.mandate('runs', '--sessions', '--json'));
+  expect(sessions).toMatchObject([{ client: 'copilot', denied: 1, asked: 1, approved: 1 }]);
+  expect(workplace.output()).toMatch(/waits for approval:\s+http:/);
+});

@@ -1,0 +1,101 @@
+import { execFileSync } from 'node:child_process';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { execa } from 'execa';
+import { onTestFinished } from 'vitest';
+import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
+import { getCacheFolder } from '../../../src/config/cache-folder.ts';
+import { until } from '../../support/until.ts';
+import { built } from '../support/built.ts';
+
+interface Options {
+  /** Below the root. Default: the repository. */
+  readonly cwd?: string;
+  readonly env?: Readonly<Record<string, string | undefined>>;
+}
+
+type Entry = { readonly command: string } & { readonly hooks?: readonly { readonly command: string }[] };
+
+/** A user with the folders `home` and `data` and the repository `shop`, for one test. Paths are below the root. */
+export class HookHome {
+  readonly root = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-hooks-')));
+  readonly project = this.path('shop');
+
+  /** Takes the folders of the clients that are installed, such as `.claude`. */
+  constructor(...clientFolders: readonly string[]) {
+    for (const folder of clientFolders) mkdirSync(this.path(`home/${folder}`), { recursive: true });
+    this.git('init', '--quiet', this.project);
+    onTestFinished(async () => {
+      if (existsSync(this.path('data/judge'))) await this.mandate(['dev', '--stop']);
+      rmSync(this.root, { recursive: true, force: true, maxRetries: 3 });
+    });
+  }
+
+  path(name: string): string {
+    return join(this.root, name);
+  }
+
+  read(name: string): string | undefined {
+    return existsSync(this.path(name)) ? readFileSync(this.path(name), 'utf8') : undefined;
+  }
+
+  write(name: string, text: string): void {
+    mkdirSync(dirname(this.path(name)), { recursive: true });
+    writeFileSync(this.path(name), text, { mode: 0o700 });
+  }
+
+  git(...args: readonly string[]): void {
+    execFileSync('git', ['-c', 'user.name=Test', '-c', 'user.email=test@example.com', ...args], { cwd: this.root });
+  }
+
+  async mandate(args: readonly string[], options: Options = {}): Promise<string> {
+    return (await execa(process.execPath, [await built(), ...args], { ...this.place(options), reject: false })).stdout;
+  }
+
+  /** Runs `mandate init`. Hooks do not start Mandate. */
+  init(args: readonly string[] = [], options: Options = {}): Promise<string> {
+    return this.mandate(['init', '--yes', '--no-start', ...args], options);
+  }
+
+  /** Runs the first hook of an event in a settings file, as a client does. */
+  async runHook(file: string, event: string, message: object, options: Options = {}): Promise<string> {
+    const { hooks } = JSON.parse(this.read(file) ?? '') as { hooks: Record<string, readonly Entry[]> };
+    const [entry] = hooks[event] ?? [];
+    const { command = 'false' } = entry?.hooks?.[0] ?? entry ?? {};
+    return (await execa('sh', ['-c', command], { ...this.place(options), input: JSON.stringify(message) })).stdout;
+  }
+
+  /** Sends a shell command to the personal hook of Claude Code. */
+  call(command: string, options: Options = {}): Promise<string> {
+    return this.runHook('shop/.claude/settings.local.json', 'PreToolUse', this.message(command), options);
+  }
+
+  message(command: string): object {
+    const call = { tool_name: 'Bash', tool_input: { command } };
+    return { hook_event_name: 'PreToolUse', session_id: 's1', cwd: this.project, ...call };
+  }
+
+  /** Returns the process ID of Mandate, once it is ready. */
+  async serverPid(): Promise<number> {
+    return (await until('the server', () => findRunningHookServer(this.path('data/judge')))).pid;
+  }
+
+  async doctor(options: Options = {}): Promise<Readonly<Record<string, string>>> {
+    const findings = JSON.parse(await this.mandate(['doctor', '--json'], options)) as Record<string, string>[];
+    return Object.fromEntries(findings.map(({ check = '', status, detail }) => [check, `${status}: ${detail}`]));
+  }
+
+  private place({ cwd = 'shop', env }: Options) {
+    const own = {
+      HOME: this.path('home'),
+      MANDATE_DATA: this.path('data'),
+      MANDATE_CACHE: getCacheFolder(process.env),
+    };
+    return {
+      cwd: this.path(cwd),
+      extendEnv: false,
+      env: { PATH: `${this.path('bin')}:/usr/bin:/bin`, ...own, ...env },
+    };
+  }
+}

@@ -1,0 +1,117 @@
+import { expect, it } from 'vitest';
+import { createNoticeCommand } from '../../../src/cli/agent/desktop-notice.ts';
+import type { Status } from '../../../src/cli/status-text.ts';
+import type { AgentSessionView } from '../../../src/contract/agent/session.ts';
+import { until } from '../../support/until.ts';
+import { HookHome } from './hook-home.ts';
+
+async function readStatus(home: HookHome): Promise<Status> {
+  return JSON.parse(await home.mandate(['status', '--json'])) as Status;
+}
+
+it('announces a waiting call on the desktop, in the terminal and in the status', async () => {
+  const home = new HookHome('.claude', '.copilot');
+  home.write('bin/notify-send', `#!/bin/sh\necho "$*" >> ${home.path('notices')}\n`);
+  expect(await readStatus(home)).toMatchObject({
+    server: 'stopped',
+    clients: [{ hasHook: false }, { hasHook: false }],
+  });
+  await home.mandate(['init', '--yes']);
+  const approve = async (): Promise<string> => {
+    const { requestId } = await until('a request', async () => (await readStatus(home)).requests[0]);
+    await home.mandate(['approve', requestId, '--reason', 'fine']);
+    return requestId;
+  };
+
+  const first = home.call('npm publish');
+  const notice = await until('the notification', () => home.read('notices'));
+  const status = await readStatus(home);
+  expect(status).toMatchObject({
+    server: 'running',
+    requests: [{ title: 'npm publish', repository: 'shop', waitsUntil: expect.any(String) }],
+    sessions: [{ sessionId: 'claude/s1' }],
+    clients: [
+      { client: 'claude', hasHook: true },
+      { client: 'copilot', hasHook: true },
+    ],
+  });
+  expect(await home.mandate(['status'])).toMatch(/waits for you +npm publish \(shop, .* left\)/);
+  expect(notice).toContain(
+    `Claude Code waits for approval in shop ${status.page}/requests/${await approve()}\nnpm publish`,
+  );
+  expect(await first).toBe('');
+
+  await home.mandate(['init', '--no-notify']);
+  await home.mandate(['init']);
+  const second = home.runHook('home/.copilot/hooks/mandate.json', 'PreToolUse', home.message('cargo publish'));
+  const link = `${status.page}/requests/${await approve()}`;
+  expect(JSON.parse(await second)).toEqual({ type: 'progress', message: expect.stringContaining(link) });
+  expect(home.read('notices')).toBe(notice);
+
+  await home.mandate(['stop-all', '--reason', 'test']);
+  expect((await readStatus(home)).pauses).toMatchObject([{ scope: 'everything' }]);
+});
+
+it('records the calls that it judged before Mandate was ready', async () => {
+  const home = new HookHome('.claude');
+  await home.init();
+  await home.call('ls');
+  await home.call('git commit --no-verify -m x');
+  await home.call('npm publish');
+  await home.mandate(['init']);
+  await home.call('ls');
+  await home.serverPid();
+
+  const session = await until('the calls', async () => {
+    const shown = JSON.parse((await home.mandate(['show', 'claude/s1', '--json'])) || '{}') as AgentSessionView;
+    return shown.allowed === 2 ? shown : undefined;
+  });
+  expect(session.calls.map(({ result, rule }) => `${result} ${rule}`).sort()).toEqual([
+    'denied publish',
+    'denied skip-checks',
+  ]);
+});
+
+it('answers while Mandate is suspended, and continues Mandate if hooks may start it', async () => {
+  const home = new HookHome('.claude');
+  await home.mandate(['init', '--yes']);
+  await home.call('ls');
+  const pid = await home.serverPid();
+  await home.init();
+  process.kill(pid, 'SIGSTOP');
+
+  expect(await home.call('ls')).toBe('');
+  expect(await home.call('git commit --no-verify -m x')).toContain('skip-checks');
+  expect((await readStatus(home)).server).toBe('unreachable');
+  await home.mandate(['init']);
+  expect(await home.call('ls')).toBe('');
+  expect((await readStatus(home)).server).toBe('running');
+
+  process.kill(pid, 'SIGSTOP');
+  expect(await home.mandate(['dev', '--stop'])).toMatch(/^Mandate is stopped/);
+});
+
+it('starts Mandate although another process has the ID of a killed server', async () => {
+  const home = new HookHome('.claude');
+  await home.mandate(['init', '--yes']);
+  await home.call('ls');
+  const pid = await home.serverPid();
+  const announced = home.read('data/judge/server.conf') ?? '';
+  await home.mandate(['dev', '--stop']);
+  await home.mandate(['init']);
+  home.write('data/judge/server.conf', announced.replace(String(pid), String(process.pid)));
+
+  expect(await home.call('ls')).toBe('');
+  await until('another server', async () => (await home.serverPid()) !== process.pid);
+  expect((await readStatus(home)).server).toBe('running');
+});
+
+it.each(['linux', 'darwin', 'win32'] as const)('passes a call to the notification of %s as text', (platform) => {
+  const link = 'http://127.0.0.1:8320/requests/a';
+  const { args, env = {} } = createNoticeCommand({ heading: 'Codex waits', call: 'echo "<b>" $(id)', link }, platform);
+  const carriers = [...args, ...Object.values(env)].filter((text) => text.includes('$(id)'));
+
+  expect(carriers).toEqual([expect.stringContaining(link)]);
+  expect(carriers[0]).not.toMatch(/display notification|CreateToastNotifier/);
+  expect(carriers[0]).toContain(platform === 'darwin' ? '"<b>"' : '&quot;&lt;b&gt;&quot;');
+});
