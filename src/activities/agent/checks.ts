@@ -53,7 +53,7 @@ export async function runChecksAndMarkVerifiedFiles(
     const result = check.command.some((word) => validateTemplate(word, names) !== undefined)
       ? describeMissingArtifacts(check, names, input)
       : await runCheck({ ...check, command: renderCommand(check.command, names) }, where, input, deps, signal);
-    results.push(result);
+    results.push({ ...result, name: check.title ?? check.name });
     if (!result.passed) return results;
   }
   if (own.length > 0) {

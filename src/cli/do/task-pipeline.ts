@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { CodingAdapter, Pipeline } from '../../contract/run/pipeline.ts';
-import { truncate } from '../../contract/truncate.ts';
+import { truncate, truncateAndSanitizeTitle } from '../../contract/text.ts';
 
 export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: number };
 
@@ -71,6 +71,7 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
     ...(task.hasPlan && { plan: { agent: true as const, approval } }),
     verify: nameChecks(checks).map(([name, text]) => ({
       name,
+      title: toTitle(text),
       command: toShellCommand(text),
       timeoutSeconds: task.checkSeconds,
     })),
@@ -94,6 +95,11 @@ function escapeTemplate(text: string): string {
 
 function toShellCommand(text: string): string[] {
   return ['sh', '-c', escapeTemplate(text)];
+}
+
+function toTitle(command: string): string {
+  // An escaped template could be too long for a title.
+  return truncateAndSanitizeTitle(command.replaceAll(/\s+/g, ' ').replaceAll(/\{(?=\{)/g, '{ '));
 }
 
 function nameChecks(checks: readonly string[]): (readonly [name: string, text: string])[] {

@@ -50,6 +50,8 @@ const Command = z.array(z.string().max(10_000)).min(1).max(100);
 /** A check passes if its command exits with code 0. */
 export const Check = z.strictObject({
   name: Name,
+  /** What people and the agent read in place of the name. */
+  title: Title.optional(),
   command: Command,
   timeoutSeconds: Seconds.default(300),
 });
