@@ -53,6 +53,8 @@ export interface Env {
   readonly Variables: {
     /** Whether the browser uses TLS. */
     isSecure: boolean;
+    /** Tells the cookies of installations on one host apart. */
+    installation: string;
     /** The caller of the API; rejects without a valid token. */
     caller: Promise<Caller>;
     session: Session;
