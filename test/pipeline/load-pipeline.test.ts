@@ -100,6 +100,8 @@ it.each([
 it.each([
   ['ledger_done', 'the action ledger_done needs items to close; list items under "items"'],
   ['deploy_publish_prevalidated_artifact', 'only verified artifacts can be published'],
+  ['git_push', 'only the work of a coding agent can be pushed'],
+  ['github_pull_request', 'add a rule for git_push'],
 ])('reports an action %s that could never succeed', async (kind, message) => {
   const agent = 'kind: agent, name: act, agent: { id: a, command: [a], objective: Act. }';
   const approval = '{ approvers: [{ id: ana }] }';

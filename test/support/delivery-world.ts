@@ -1,5 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import path from 'node:path';
+import type { WorkflowHandle } from '@temporalio/client';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { onTestFinished, vi } from 'vitest';
 import { deliver } from '../../src/activities/agent/coding/deliver.ts';
@@ -11,10 +12,14 @@ import { CHANGE_OUTPUTS } from '../../src/contract/agent/change.ts';
 import type { DecisionLine, ProposalEvent } from '../../src/contract/agent/protocol.ts';
 import { actionWorkflowId, agentWorkflowId } from '../../src/contract/ids.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
+import type { ApprovalQuestion, RequestState } from '../../src/policy/approval/request-state.ts';
 import { openedAgent } from './agent-record.ts';
 import { startFakePulls } from './fake-pulls.ts';
+import type { FakePulls } from './fake-pulls.ts';
 import { createGitWorld } from './git-world.ts';
+import type { Files, GitWorld } from './git-world.ts';
 import { startMandate } from './mandate.ts';
+import type { Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
 interface Options {
@@ -25,11 +30,35 @@ interface Options {
   readonly roles?: readonly ('worker' | 'executor')[];
 }
 
+type Work = Parameters<typeof deliver>[0];
+
+export interface DeliveryWorld extends GitWorld {
+  readonly github: FakePulls;
+  readonly mandate: Mandate;
+  readonly runId: string;
+  readonly branch: string;
+  /** Returns the commit of a branch on the remote, or an empty text. */
+  tipOf(branch: string): string;
+  propose(proposal: ProposalEvent): Promise<DecisionLine | undefined>;
+  stateOf(proposal: string): Promise<RequestState | undefined>;
+  /** Commits files and stores the outputs, like a turn whose checks pass. */
+  work(
+    files: Files,
+    how?: { round?: number; isVerified?: boolean },
+  ): Promise<Work & { deliver: (replaced?: Partial<Work>) => ReturnType<typeof deliver> }>;
+  /** Waits until people are asked about a proposal, and returns the request with its workflow. */
+  requestOf(proposal: string): Promise<{ question: ApprovalQuestion; handle: WorkflowHandle }>;
+}
+
 /**
  * Starts Mandate with its default rules, a repository on a fake GitHub, and a coding agent's stage in VERIFY. The test
  * does the agent's work. Everything ends with the test.
  */
-export async function startDeliveryWorld({ token, env, roles = ['worker', 'executor'] }: Options = {}) {
+export async function startDeliveryWorld({
+  token,
+  env,
+  roles = ['worker', 'executor'],
+}: Options = {}): Promise<DeliveryWorld> {
   const world = createGitWorld();
   const { git, folder, remote } = world;
   const tipOf = (branch: string): string =>
@@ -84,11 +113,9 @@ export async function startDeliveryWorld({ token, env, roles = ['worker', 'execu
     runId,
     branch: `mandate/${runId}`,
     tipOf,
-    artifacts,
     propose,
     stateOf,
-    /** Commits files and stores the outputs, like a turn whose checks pass. */
-    async work(files: Parameters<typeof clone.change>[0], { round = 1, isVerified = true } = {}) {
+    async work(files, { round = 1, isVerified = true } = {}) {
       const { bundleFile, diffFile, ...made } = await clone.change(files);
       const summary = 'I created round2.js, and the tests pass.';
       const { warnings: _, remoteName: _name, ...base } = clone.base;
@@ -103,10 +130,9 @@ export async function startDeliveryWorld({ token, env, roles = ['worker', 'execu
       };
       const [bundle, diff] = [await keep(CHANGE_OUTPUTS.bundle, bundleFile), await keep(CHANGE_OUTPUTS.diff, diffFile)];
       const work = { spec, change, bundle, diff, round };
-      return { ...work, deliver: (replaced: Partial<typeof work> = {}) => deliver({ ...work, ...replaced }, propose) };
+      return { ...work, deliver: (replaced) => deliver({ ...work, ...replaced }, propose) };
     },
-    /** Waits until people are asked about a proposal, and returns the request with its workflow. */
-    async requestOf(proposal: string) {
+    async requestOf(proposal) {
       const question = await until('the request', async () => (await stateOf(proposal))?.question);
       return { question, handle: client.workflow.getHandle(actionWorkflowId(draftOf(proposal))) };
     },

@@ -7,7 +7,35 @@ import { findBase } from '../../src/activities/git/base.ts';
 import { createClone } from '../../src/activities/git/clone.ts';
 import { commitTree } from '../../src/activities/git/commit.ts';
 
-type Files = Readonly<Record<string, string | Uint8Array>>;
+export type Files = Readonly<Record<string, string | Uint8Array>>;
+
+export interface GitWorld {
+  readonly root: string;
+  readonly home: string;
+  /** The user's checkout. */
+  readonly folder: string;
+  readonly remote: string;
+  readonly tree: string;
+  readonly gitFolder: string;
+  readonly options: { readonly env: Record<string, string> };
+  readonly git: (cwd: string, ...args: string[]) => string;
+  /** Commits files, by default in the checkout, and returns the commit. */
+  readonly commit: (changed: Files, where?: string) => string;
+  /** Pushes a commit to `main` from another checkout. */
+  readonly pushElsewhere: (changed: Files) => string;
+  /** Creates the agent's clone. */
+  readonly clone: () => Promise<Clone>;
+}
+
+interface Clone {
+  readonly base: Awaited<ReturnType<typeof findBase>>;
+  readonly work: Parameters<typeof commitTree>[0];
+  /** Writes files as the agent, and commits the tree. */
+  readonly change: (
+    changed?: Files,
+    more?: { setUp?: string },
+  ) => Promise<NonNullable<Awaited<ReturnType<typeof commitTree>>>>;
+}
 
 export function writeFiles(folder: string, files: Files, mode?: number): void {
   for (const [name, content] of Object.entries(files)) {
@@ -17,7 +45,10 @@ export function writeFiles(folder: string, files: Files, mode?: number): void {
 }
 
 /** Creates a home, a checkout with one commit on `main` and its bare remote, which exist until the test ends. */
-export function createGitWorld(files: Files = { 'cart.js': 'const total = 1;\n' }, init: readonly string[] = []) {
+export function createGitWorld(
+  files: Files = { 'cart.js': 'const total = 1;\n' },
+  init: readonly string[] = [],
+): GitWorld {
   const root = realpathSync(mkdtempSync(path.join(tmpdir(), 'mandate-git-')));
   onTestFinished(() => rmSync(root, { recursive: true, force: true }));
   const [home, folder, remote] = [path.join(root, 'home'), path.join(root, 'shop'), path.join(root, 'shop.git')];
@@ -47,24 +78,21 @@ export function createGitWorld(files: Files = { 'cart.js': 'const total = 1;\n' 
     options,
     git,
     commit,
-    /** Pushes a commit to `main` from another checkout. */
-    pushElsewhere(changed: Files): string {
+    pushElsewhere: (changed) => {
       const other = mkdtempSync(path.join(root, 'other-'));
       git(root, 'clone', remote, other);
       const id = commit(changed, other);
       git(other, 'push');
       return id;
     },
-    /** Creates the agent's clone. */
-    async clone() {
+    clone: async () => {
       const base = await findBase({ folder }, options);
       await createClone({ ...places, base }, options);
       const work = { ...places, base, message: 'Round to cents', into: path.join(root, 'work', 'out') };
       return {
         base,
         work,
-        /** Writes files as the agent, and commits the tree. */
-        async change(changed: Files = {}, more: { setUp?: string; message?: string } = {}) {
+        change: async (changed = {}, more = {}) => {
           writeFiles(places.tree, changed);
           const made = await commitTree({ ...work, ...more }, options);
           if (made === undefined) throw new Error('The diff is empty.');

@@ -1,4 +1,3 @@
-import { existsSync } from 'node:fs';
 import type { Base } from '../../contract/agent/change.ts';
 import { removeCredentials } from './address.ts';
 import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
@@ -56,7 +55,6 @@ export async function findBase({ folder, remote: wanted, base }: Wanted, options
 
 async function requireCheckout(checkout: GitCall): Promise<void> {
   const { cwd } = checkout;
-  if (!existsSync(cwd)) throw new GitError(`The folder ${cwd} does not exist. Correct the path of the repository.`);
   const version = await git(['--version'], checkout);
   const [major = 0, minor = 0] = version.match(/\d+/g)?.map(Number) ?? [];
   if (major === OLDEST_GIT.major ? minor < OLDEST_GIT.minor : major < OLDEST_GIT.major) {

@@ -20,11 +20,12 @@ const PRODUCTS = {
   gitlab: {
     hosts: /^gitlab\./,
     form: (base: string, head: string) =>
-      `-/merge_requests/new?${new URLSearchParams({ 'merge_request[source_branch]': head, 'merge_request[target_branch]': base })}`,
+      `-/merge_requests/new?${new URLSearchParams({ 'merge_request[source_branch]': head, 'merge_request[target_branch]': base }).toString()}`,
   },
   bitbucket: {
     hosts: /^bitbucket\.org$/,
-    form: (base: string, head: string) => `pull-requests/new?${new URLSearchParams({ source: head, dest: base })}`,
+    form: (base: string, head: string) =>
+      `pull-requests/new?${new URLSearchParams({ source: head, dest: base }).toString()}`,
   },
   gitea: {
     hosts: /^(?:codeberg|gitea|forgejo)\./,

@@ -1,4 +1,5 @@
 import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { redactSecrets } from '../../policy/secrets.ts';
 
@@ -99,9 +100,12 @@ export function tryGit(args: readonly string[], call: GitCall): Promise<GitResul
     });
     child.stderr.setEncoding('utf8').on('data', (text: string) => (stderr = (stderr + text).slice(-10 * MAX_SAID)));
     child.stdin.on('error', () => undefined).end(input);
-    child.once('error', ({ message }) =>
-      reject(new GitError(`Git cannot be started (${message}). Install it, then check with: git --version`)),
-    );
+    child.once('error', ({ message }) => {
+      // Node reports a missing folder as a missing program.
+      const missing = `The folder ${cwd} does not exist. Check its path.`;
+      const failed = `Git cannot be started (${message}). Install it, then check with: git --version`;
+      reject(new GitError(existsSync(cwd) ? failed : missing));
+    });
     child.once('close', (code) => {
       signal?.removeEventListener('abort', abort);
       const said = redactSecrets(stderr)

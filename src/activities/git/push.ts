@@ -60,7 +60,10 @@ export function pushCommit(push: Push, options: GitOptions): Promise<string | un
     }
     const ref = `refs/heads/${push.branch}`;
     // A lease on no commit only creates the branch.
-    const { ok, stdout, said } = await runPush(`--force-with-lease=${ref}:`, push.remote, `${push.commit}:${ref}`, own);
+    const lease = `--force-with-lease=${ref}:`;
+    // Without negotiation, git would upload all files again if the base branch has moved.
+    const config = [...(own.config ?? []), ['push.negotiate', 'true'] as const];
+    const { ok, stdout, said } = await runPush(lease, push.remote, `${push.commit}:${ref}`, { ...own, config });
     if (ok) return undefined;
     const [, verdict, why] = /^!\t.*\t\[((?:remote )?rejected)\] (.*)$/m.exec(stdout.toString()) ?? [];
     if (verdict === undefined) throw new GitError(`The push to ${push.remote} was interrupted. Git said: ${said}`);

@@ -96,16 +96,6 @@ export async function findTip(remote: string, branch: string, options: GitOption
   return (await listBranches(remote, branch, options)).commits.get(branch);
 }
 
-/** Returns whether a remote has a branch. With `folder`, it uses the credentials of that checkout too. */
-export async function hasBranch(
-  remote: string,
-  branch: string,
-  { folder, ...options }: GitOptions & { readonly folder?: string },
-): Promise<boolean> {
-  const access = folder === undefined ? options : await addAccess(folder, remote, options);
-  return (await findTip(remote, branch, access)) !== undefined;
-}
-
 /** Fetches a commit into the repository of the call. Throws if the remote does not have it. */
 export async function fetchCommit(
   { remote, commit }: { readonly remote: string; readonly commit: string },

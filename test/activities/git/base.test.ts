@@ -4,7 +4,7 @@ import { describe, expect, it } from 'vitest';
 import { parseAddress, removeCredentials } from '../../../src/activities/git/address.ts';
 import { findBase } from '../../../src/activities/git/base.ts';
 import { GitError } from '../../../src/activities/git/git.ts';
-import { hasBranch } from '../../../src/activities/git/remote.ts';
+import { findTip } from '../../../src/activities/git/remote.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 
 const refusal = (text: RegExp): unknown =>
@@ -76,7 +76,8 @@ describe('findBase', () => {
 it('finds only the branch with exactly the given name', async () => {
   const { folder, remote, options, git } = createGitWorld();
   git(folder, 'push', 'origin', 'main:refs/heads/old/refs/heads/fix');
-  expect([await hasBranch(remote, 'main', options), await hasBranch(remote, 'fix', options)]).toEqual([true, false]);
+  expect(await findTip(remote, 'main', options)).toBe(git(folder, 'rev-parse', 'main'));
+  expect(await findTip(remote, 'fix', options)).toBeUndefined();
 });
 
 it.each([

@@ -9,12 +9,11 @@ import { findForge, findFormUrl } from '../../../src/activities/git/forge.ts';
 import { pushCommit, requirePushable } from '../../../src/activities/git/push.ts';
 import { addAccess } from '../../../src/activities/git/remote.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
-
-type World = ReturnType<typeof createGitWorld>;
+import type { GitWorld } from '../../support/git-world.ts';
 
 const branch = 'mandate/fix';
 
-async function preparePush({ clone, git, remote }: World) {
+async function preparePush({ clone, git, remote }: GitWorld) {
   const { base, change } = await clone();
   const { commit, bundleFile, diffFile } = await change({ 'cart.js': '2\n' });
   const diff = digestOf(readFileSync(diffFile));
@@ -26,7 +25,7 @@ async function preparePush({ clone, git, remote }: World) {
 }
 
 /** Serves the remote with git's own HTTP program. Pushes need `ana:secret`. Returns host and path. */
-async function serveRemote({ root, options }: World): Promise<string> {
+async function serveRemote({ root, options }: GitWorld): Promise<string> {
   const server = createServer((request, response) => {
     const { pathname, search } = new URL(request.url ?? '', 'http://localhost');
     if (request.url?.includes('receive-pack') && request.headers.authorization !== `Basic ${btoa('ana:secret')}`) {

@@ -38,9 +38,11 @@ describe('mandate rules', () => {
       '-',
     ];
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
-    expect(rows.slice(1, 8)).toEqual([
+    expect(rows.slice(1, 10)).toEqual([
       ['deploy_publish_prevalidated_artifact', ...undone],
+      ['git_push', ...undone],
       ['github_comment', ...undone],
+      ['github_pull_request', 'no', 'as requested', '-', '-', '-', '-', 'allowed', 'allowed', 'yes'],
       [
         'ledger_done',
         'yes',
@@ -63,7 +65,7 @@ describe('mandate rules', () => {
   it('prints them as JSON', async () => {
     const lines = await cli.json<object[]>(['rules'], env);
 
-    expect(lines).toHaveLength(7);
+    expect(lines).toHaveLength(9);
     expect(lines.at(-1)).toMatchObject({ kind: '*', quorum: 2, where: ['approvals.rules.irreversible'] });
   });
 

@@ -66,7 +66,8 @@ export async function deliver(work: Work, propose: Propose): Promise<Delivery | 
   const pull = await settle({ type: 'proposal', id, action: toPullRequestAction(target, pullRequest) }, propose);
   if (pull === undefined) return undefined;
   if (pull.outcome === 'completed') {
-    return { push, note: `${pushed} Pull request: ${pull.receipt?.['url'] ?? `opened in ${pullRequest.repo}.`}` };
+    const opened = pull.receipt?.['url'];
+    return { push, note: `${pushed} Pull request: ${typeof opened === 'string' ? opened : `in ${pullRequest.repo}.`}` };
   }
   const why = ensureEndPunctuation(pull.reason ?? pull.outcome);
   return { push, note: `${pushed} The pull request was not opened: ${why} ${byHand}` };

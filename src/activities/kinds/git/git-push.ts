@@ -51,7 +51,7 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
     if (typeof change === 'string') return { failed: change };
     const bundleFile = artifacts.getArtifactPath(payload.bundle);
     const refusal = await pushCommit({ ...target, ...payload, bundleFile }, await findAccess(context));
-    if (refusal !== undefined) return { failed: `Nothing was pushed. ${refusal} ${describeRescue(payload)}` };
+    if (refusal !== undefined) return { failed: `${refusal} ${describeRescue(payload)}` };
     return { happened: createReceipt(context, change) };
   },
   async lookUp(context) {

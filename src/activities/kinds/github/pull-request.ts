@@ -74,8 +74,9 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
 /** Returns the target of the completed push whose approval covers this action. */
 async function findPush({ draft, store }: Context): Promise<PushTarget | undefined> {
   const entries = await store.ledger.listEntries({ run: draft.run, type: 'proposal.accepted' });
-  for (const { body } of entries.filter((entry) => entry.body['kind'] === 'git_push')) {
-    const state = (await store.requests.get(String(body['draftId'])))?.state.draft;
+  for (const { kind, draftId } of entries.map(({ body }) => body)) {
+    if (kind !== 'git_push' || typeof draftId !== 'string') continue;
+    const state = (await store.requests.get(draftId))?.state.draft;
     if (state?.status !== 'completed') continue;
     const { target, payload } = Push.safeParse(currentAction(state)).data ?? {};
     if (target && payload?.pullRequest && digestOf(toPullRequestAction(target, payload.pullRequest)) === draft.digest)
@@ -87,7 +88,11 @@ async function findPush({ draft, store }: Context): Promise<PushTarget | undefin
 /** Only the pull requests of Mandate's new branch are searched, so the marker needs no check of its author. */
 async function findOpened({ draft, target, signal }: Context, github: ProviderApi): Promise<LookUpResult> {
   const { repo, head } = target;
-  const query = new URLSearchParams({ state: 'all', head: `${repo.split('/')[0]}:${head}`, per_page: '100' });
+  const query = new URLSearchParams({
+    state: 'all',
+    head: `${repo.split('/')[0]}:${head}`,
+    per_page: '100',
+  }).toString();
   const { status, data, said } = await github.request(`/repos/${repo}/pulls?${query}`, { headers: GITHUB, signal });
   const pulls = z.array(Opened).safeParse(data);
   if (status !== 200 || !pulls.success) {

@@ -2,19 +2,18 @@ import { randomBytes } from 'node:crypto';
 import { renameSync, writeFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import { startDeliveryWorld } from '../../../support/delivery-world.ts';
+import type { DeliveryWorld } from '../../../support/delivery-world.ts';
 import { until } from '../../../support/until.ts';
-
-type World = Awaited<ReturnType<typeof startDeliveryWorld>>;
 
 const FIX = { 'cart.js': 'const total = 2;\n' };
 
 /** Approves the push of a delivery that has started, and returns its result. */
-async function approved<T>(world: World, delivery: Promise<T>, proposal = 'push-1'): Promise<T> {
+async function approved<T>(world: DeliveryWorld, delivery: Promise<T>, proposal = 'push-1'): Promise<T> {
   await (await world.requestOf(proposal)).handle.signal('approve', 'ana');
   return delivery;
 }
 
-const postsOf = ({ github }: World): number => github.requests.filter(({ method }) => method === 'POST').length;
+const postsOf = ({ github }: DeliveryWorld): number => github.requests.filter(({ method }) => method === 'POST').length;
 
 describe('a delivery', () => {
   it('pushes 200 files and a binary of 20 MB and opens a draft, with one approval and no warning', async () => {
