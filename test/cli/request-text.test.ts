@@ -18,7 +18,7 @@ describe('the text of a request', () => {
       /^requester +gus$/,
       /^kind +webhook$/,
       /^target +url: https:\S+$/,
-      /^payload +note: hello$/,
+      /^payload +body:$/,
       /^digest +sha256:a{64}$/,
       /^risk +The whole team reads it$/,
       /^reversible +no: the action cannot be undone$/,
@@ -28,6 +28,7 @@ describe('the text of a request', () => {
     ]) {
       expect(rowsOf(text)).toContainEqual(expect.stringMatching(row));
     }
+    expect(text).toMatch(/^ +note: hello$/m);
     expect(text).not.toMatch(/^(WARNING|context|reason)/m);
   });
 

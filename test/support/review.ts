@@ -40,10 +40,12 @@ export class RecordedStage {
   readonly runId = `run-${randomUUID().slice(0, 8)}`;
   readonly artifacts;
   readonly store: Store;
+  readonly run: RunOnStore;
   private readonly folder: string;
 
   constructor(store: Store, dataFolder: string) {
     this.store = store;
+    this.run = new RunOnStore(store, this.runId);
     this.folder = dataFolder;
     this.artifacts = createArtifactStore(path.join(dataFolder, 'artifacts'));
   }
@@ -52,7 +54,7 @@ export class RecordedStage {
   async start(budget: { maxRounds?: number } = { maxRounds: 3 }): Promise<this> {
     const stage = anAgentStage();
     const request = aRunRequest([{ ...stage, agent: { ...stage.agent, id: AGENT, budget } }], { name: 'flaky-cart' });
-    await new RunOnStore(this.store, this.runId).open(request);
+    await this.run.open(request);
     return this;
   }
 

@@ -81,13 +81,13 @@ function parseValid(text: string): StructuredPatch[] | undefined {
   try {
     const patches = parsePatch(text);
     const isNumbered = patches.every(({ hunks }) => hunks.every(({ oldStart }) => Number.isInteger(oldStart)));
-    return isNumbered ? patches : undefined;
+    return isNumbered && patches.some(({ isGit, hunks }) => isGit === true || hunks.length > 0) ? patches : undefined;
   } catch {
     return undefined;
   }
 }
 
-/** Shows a diff with wrong line counts as it is, without numbers. */
+/** Shows a diff without hunks, or with wrong line counts, as it is, without numbers. */
 function unparsedFile(lines: readonly string[]): DiffFile {
   const shown = lines.map((line, index): DiffLine => {
     // A removed comment of SQL starts like a file name, so only a pair of lines counts as names.

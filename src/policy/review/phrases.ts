@@ -15,14 +15,14 @@ export function countText(count: number, noun: string): string {
 }
 
 /** Returns the estimated cost, or the tokens if the agent reports no prices. */
-export function costText({ usd, tokens }: StageUsage): string {
-  if (usd === undefined) return countText(tokens, 'token');
+function costText({ usd, tokens }: StageUsage): string | undefined {
+  if (usd === undefined) return tokens === 0 ? undefined : countText(tokens, 'token');
   return usd > 0 && usd < 0.005 ? 'less than $0.01' : `about $${usd.toFixed(2)}`;
 }
 
 export function usageText(usage: StageUsage): string {
   const tokens = usage.usd === undefined ? [] : [countText(usage.tokens, 'token')];
-  return [costText(usage), ...tokens, countText(usage.calls, 'call')].join(', ');
+  return [costText(usage), ...tokens, countText(usage.calls, 'call')].filter(Boolean).join(', ');
 }
 
 /** Returns the cost of several stages, or undefined if none reports its usage. */
@@ -34,7 +34,7 @@ export function totalCostText(stages: readonly { readonly usage?: StageUsage | u
     priced.length > 0 && { usd: priced.reduce((sum, { usd = 0 }) => sum + usd, 0), tokens: 0, calls: 0 },
     unpriced.length > 0 && { tokens: unpriced.reduce((sum, { tokens }) => sum + tokens, 0), calls: 0 },
   ];
-  return parts.flatMap((part) => (part === false ? [] : [costText(part)])).join(' and ') || undefined;
+  return parts.flatMap((part) => (part === false ? [] : (costText(part) ?? []))).join(' and ') || undefined;
 }
 
 export function checkText({ name, passed }: RecordedCheck): string {
@@ -54,7 +54,7 @@ export function denialText({ rule, because }: RecordedCall): string {
 export function progressText({ lastRound, usage }: StageActivity): string {
   // An overseer can allow more rounds than the pipeline does.
   const round = lastRound && `round ${lastRound.round + 1} of ${Math.max(lastRound.maxRounds, lastRound.round + 1)}`;
-  return [round, usage && `${costText(usage)}, ${countText(usage.calls, 'call')}`].filter(Boolean).join(', ');
+  return [round, usage && costText(usage), usage && countText(usage.calls, 'call')].filter(Boolean).join(', ');
 }
 
 /** Returns, for example, `2 files, +2 -1`. */

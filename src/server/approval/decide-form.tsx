@@ -239,7 +239,7 @@ export function AllowAskingAgainForm({ item, viewer }: FormProps): Html {
   return (
     <form class="decide" method="post" action={`${requestPath(item.requestId)}/ask-again`}>
       <input type="hidden" name="form" value={viewer.formToken} />
-      <p class="small">You rejected this, so the agent cannot propose it again in this run.</p>
+      <p class="small">After your decision, the agent cannot propose the same action again in this run.</p>
       <p class="buttons">
         <button class="button">Let the agent ask again</button>
       </p>

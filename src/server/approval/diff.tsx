@@ -7,6 +7,7 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { CollapsibleText } from './long-text.tsx';
 import { requestPath } from './request-summary.ts';
 
 // A longer diff starts as a list of closed files.
@@ -22,6 +23,14 @@ interface DiffProps {
 
 /** Shows the files of a diff with their counts. Each opens to its lines. */
 export function Diff({ files, path }: DiffProps): Html {
+  const [first] = files;
+  if (files.length === 1 && first?.path === '' && path === undefined) {
+    return (
+      <CollapsibleText text={first.lines.map(({ text }) => text).join('\n')}>
+        <Lines lines={first.lines} />
+      </CollapsibleText>
+    );
+  }
   const here = selectFitting(files, path === undefined ? Infinity : PAGE_ROWS);
   const isShort = files.reduce((rows, { lines }) => rows + countRows(lines), 0) <= OPEN_ROWS;
   const flags = flagCounts(files);

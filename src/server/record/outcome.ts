@@ -65,9 +65,13 @@ export function getDraftOutcome({
   readonly error?: string | undefined;
 }): Outcome {
   if (status === 'expired' && applied !== undefined) return APPROVALS.expired;
-  const changes = readChangesInError(error);
+  return withReason(DRAFTS[status], error);
+}
+
+function withReason(outcome: Outcome, reason: string | undefined): Outcome {
+  const changes = readChangesInError(reason);
   if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}` };
-  return { ...DRAFTS[status], ...omitUndefined({ reason: error }) };
+  return { ...outcome, ...omitUndefined({ reason }) };
 }
 
 export function getApprovalOutcome({
@@ -93,7 +97,7 @@ export function getRequestOutcome({ question, draft }: RequestState): Outcome {
   }
   if (asked === undefined || question === undefined) return DRAFTS.pending;
   const reason = rejectionReasonsText(question.approval);
-  return reason === '' || asked.group !== 'rejected' ? asked : { ...asked, reason };
+  return reason === '' || asked.group !== 'rejected' ? asked : withReason(asked, reason);
 }
 
 /** Returns who approved or rejected a request: people, a standing approval, or rules that need no approval. */

@@ -54,6 +54,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
   app.get('/runs/:id/report', async (context) => {
     const report = await reads.readReport({ runId: context.req.param('id') });
     if (report === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
+    if (report.endedAt === '') return context.redirect(runPath(report.runId), 303);
     return context.html(<ReportPage viewer={context.get('viewer')} report={report} />);
   });
 

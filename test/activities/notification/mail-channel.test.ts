@@ -67,7 +67,7 @@ describeOnSqlite('the mail channel', (fresh) => {
     expect(headers.get('in-reply-to')).toBeUndefined();
     expect(text).toMatch(/^APPROVE$/m);
     expect(text).toMatch(/^REJECT: and your reason$/m);
-    expect(text).toMatch(/^payload +note: hello$/m);
+    expect(text).toMatch(/^ +note: hello$/m);
     expect(text).toMatch(/^digest +sha256:a{64}$/m);
     expect(text).toMatch(/^may decide +ana, ben; needed: 2 more$/m);
     expect(text).toMatch(/^votes +ben approved$/m);

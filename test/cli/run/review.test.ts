@@ -138,7 +138,8 @@ describe('a gate after a stage with a patch', () => {
   });
   afterAll(() => cli.remove());
 
-  const SHOWN = /^unit tests passed\. 1 file, \+1 -1\.$[^]*^ {2}7 \+ return round\(sum\);<U\+001B>\[2K$/m;
+  const SHOWN =
+    /^unit-tests passed\. 1 file, \+1 -1\.$[^]*^\| Rounded the sum\.$[^]*^ {2}7 \+ return round\(sum\);<U\+001B>\[2K$/m;
 
   it('shows the check and the diff in the run and in the inbox, and takes no request for changes', async () => {
     const run = cli.start(['run', cli.file('patch-gate.yaml'), '--as', 'gus', '--run-id', 'patched']);

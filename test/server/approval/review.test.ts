@@ -78,7 +78,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     expect(await send({ changes: 'Test refunds' })).toBe(303);
     expect(await votes()).toMatchObject([{ verdict: 'reject', reason: 'Request changes: Test refunds' }]);
     expect(textOf(await read())).toMatch(/ana requested changes: “Test refunds”.*Changes requested by ana/s);
-    expect(textOf(await read())).not.toMatch(/rejected/i);
+    expect(textOf(await read()).match(/.{0,40}rejected.{0,40}/gi)).toBeNull();
   });
 
   it('offers no changes for an agent without rounds', async () => {
@@ -116,6 +116,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     expect(textOf(await read(`/runs/${other.runId}`))).toMatch(
       /Cost: about \$0\.60.*Edit src\/cart\.js.*Round 2 of 3/s,
     );
+    await other.run.end({ 'stages[0]': { status: 'completed' } });
     expect(textOf(await read(`/runs/${other.runId}/report`))).toContain('about $0.60, 48,210 tokens, 14 calls');
   });
 });
