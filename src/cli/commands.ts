@@ -12,6 +12,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
   Run: {
     do: async () => (await import('./do/do.ts')).addDoCommand,
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
+    status: async () => (await import('./status.ts')).addStatusCommand,
     init: async () => (await import('./agent/init.ts')).addInitCommand,
     new: async () => (await import('./new.ts')).addCreatePipelineCommand,
     run: async () => (await import('./run/run.ts')).addRunCommand,
