@@ -21,12 +21,14 @@ afterAll(async () => {
 });
 
 const link = (...args: string[]): Promise<unknown> => cli.json(['people', 'link', ...args, '--github']);
+const refusalOf = async (...args: string[]): Promise<unknown> =>
+  JSON.parse((await cli.run(['people', 'link', ...args, '--github', '--json'])).stderr).error;
 const ownerOf = (subject: string): Promise<unknown> => store.identities.findPerson({ issuer: GITHUB_ISSUER, subject });
 
 it('links several logins with a person, each with one person, and records the changes', async () => {
   expect(await link('ana', '@Ana-Smith')).toMatchObject({ outcome: 'linked', subject: 'ana-smith' });
   expect(await link('ana', 'ana_acme')).toMatchObject({ outcome: 'linked' });
-  expect(await link('ben', 'ANA-smith')).toMatchObject({ error: { type: 'AccountLinked' } });
+  expect(await refusalOf('ben', 'ANA-smith')).toMatchObject({ type: 'AccountLinked' });
   expect(await link('ben', 'ana-smith', '--remove')).toMatchObject({ outcome: 'unchanged' });
   expect(await link('ana', 'ana_acme', '--remove')).toMatchObject({ outcome: 'unlinked' });
 
@@ -36,7 +38,5 @@ it('links several logins with a person, each with one person, and records the ch
 });
 
 it('refuses an address in place of a login', async () => {
-  expect(await link('ana', 'https://github.com/ana')).toMatchObject({
-    error: { message: expect.stringContaining('is invalid') },
-  });
+  expect(await refusalOf('ana', 'https://github.com/ana')).toMatchObject({ type: 'Usage' });
 });

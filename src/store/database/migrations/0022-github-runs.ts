@@ -1,7 +1,7 @@
 import { sql } from 'kysely';
 import type { Migration } from 'kysely';
 
-/** Whether the requester of a run is proven, and the runs of events on GitHub with their subjects. */
+/** Whether a run's requester is proven, several logins on GitHub for a person, and the runs of events there. */
 export const githubRuns: Migration = {
   async up(db) {
     for (const statement of STATEMENTS.split(';')) await sql.raw(statement.trim()).execute(db);
@@ -11,6 +11,8 @@ export const githubRuns: Migration = {
 // Valid in SQLite and PostgreSQL.
 const STATEMENTS = `
 alter table runs add column requester_proven bigint;
+drop index identities_by_principal;
+create unique index identities_by_principal on identities (issuer, principal) where issuer <> 'https://github.com';
 create table github_subjects (
   id text not null primary key, is_closed bigint not null, sha text, previous_sha text, changed_at text
 );
