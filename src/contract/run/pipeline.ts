@@ -45,7 +45,8 @@ export const ActionApproval = z.strictObject({
 export type ActionApproval = z.infer<typeof ActionApproval>;
 
 /** A program and its arguments, run without a shell. Templates such as `{{inputs.source}}` are filled in. */
-const Command = z.array(z.string().max(10_000)).min(1).max(100);
+const Words = z.array(z.string().max(10_000)).max(100);
+const Command = Words.min(1);
 
 /** A check passes if its command exits with code 0. */
 export const Check = z.strictObject({
@@ -109,7 +110,7 @@ export const AgentSpec = z.strictObject({
   id: Name,
   adapter: z.enum(['command', ...CodingAdapter.options]).default('command'),
   /** The agent's program. For a coding agent, it replaces the client on the PATH. */
-  command: Command.default([]),
+  command: Words.default([]),
   /** Confines the agent, its set-up and its checks. `hosts` are reachable besides models and package registries. */
   sandbox: z.union([z.boolean(), z.strictObject({ hosts: z.array(z.string().min(1).max(300)).max(100) })]).optional(),
   objective: z.string().min(1).max(10_000),
