@@ -1,0 +1,3 @@
+import { describeInterruptions } from './support/interruptions.ts';
+
+await describeInterruptions('opencode');
