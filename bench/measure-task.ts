@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { createInterface } from 'node:readline';
+import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createShop, SCRIPTED_AGENT } from '../test/support/shop.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
@@ -11,6 +12,7 @@ import { environment, PROGRAM } from './measure-start-up.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import { median } from './statistics.ts';
 
+const CALLING_AGENT = fileURLToPath(new URL('calling-agent.mjs', import.meta.url));
 const TASK = ['do', 'fix the cart', '--program', SCRIPTED_AGENT, '--json'];
 
 /** `mandate do`, until the sandboxed agent makes its first call. It includes the clone, which has three files. */
@@ -20,7 +22,7 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
     mkdirSync(root);
     const shell = { cwd: createShop(root).checkout, env: environment(path.join(root, 'data')) };
     try {
-      return { first: await timeTask(shell), later: await timeTask(shell) };
+      return { first: await timeTask(shell), later: await timeTask(shell), calls: await timeCalls(shell) };
     } finally {
       await promisify(execFile)(process.execPath, [PROGRAM, 'dev', '--stop'], shell);
     }
@@ -35,6 +37,13 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
   return [
     { ...figure('Mandate is running', 'later'), goal: { valueAtMost: 3_000 } },
     figure('with the first start of Mandate', 'first'),
+    {
+      name: 'hook for an allowed call in a sandboxed run, p50',
+      unit: 'ms',
+      bare: undefined,
+      mandate: median(taken.flatMap(({ calls }) => calls)),
+      goal: { valueAtMost: 30 },
+    },
   ];
 }
 
@@ -54,4 +63,17 @@ async function timeTask(shell: { cwd: string; env: NodeJS.ProcessEnv }): Promise
   await ended;
   if (calledAt === undefined) throw new Error(`The agent of mandate do made no call. It wrote:\n${said}`);
   return Date.parse(calledAt) - began;
+}
+
+/** Returns how long an agent waited for its hook. The task fails afterwards, because the agent changes nothing. */
+async function timeCalls(shell: { cwd: string; env: NodeJS.ProcessEnv }): Promise<number[]> {
+  const args = [PROGRAM, 'do', 'only call', '--program', CALLING_AGENT, '--no-plan', '--json'];
+  const child = spawn(process.execPath, args, { ...shell, stdio: ['ignore', 'pipe', 'ignore'] });
+  let times: string | undefined;
+  for await (const line of createInterface(child.stdout)) {
+    const { body } = JSON.parse(line) as { body?: { event?: string; message?: string } };
+    if (body?.event === 'message') times ??= body.message;
+  }
+  if (times === undefined) throw new Error('The agent of mandate do reported no times.');
+  return JSON.parse(times) as number[];
 }

@@ -24,9 +24,11 @@ const errorOf = async (task: Task) => (await task.result()).stages[0]?.error;
 const DONE = [FIX, { say: 'Round the total' }];
 
 describe.runIf(program !== undefined)('the stage of a coding agent', () => {
-  it.runIf(hasSandbox)('keeps agent, set-up and check from the data folder, credentials, Temporal and the checkout', async () => {
-    const [host, port] = mandate.address.split(':');
-    const probe = `const fs = require('fs');
+  it.runIf(hasSandbox)(
+    'keeps agent, set-up and check from the data folder, credentials, Temporal and the checkout',
+    async () => {
+      const [host, port] = mandate.address.split(':');
+      const probe = `const fs = require('fs');
 const can = (step) => { try { step(); return true; } catch { return false; } };
 const [, , data, checkout] = process.argv;
 const found = {
@@ -37,21 +39,24 @@ const found = {
 };
 const end = (temporal) => { console.log('REACHED:' + Object.entries({ ...found, temporal }).filter(([, it]) => it).map(([name]) => name) + '.'); process.exit(); };
 require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('error', () => end(false));`;
-    const task = await create({ 'probe.cjs': probe });
-    writeFiles(task.home, { '.ssh/id_ed25519': 'made-up' });
-    const command = ['node', 'probe.cjs', mandate.folder, task.folder];
-    const setup = ['sh', '-c', `${command.join(' ')} > set-up.txt`];
-    await task.start([command.join(' '), ...DONE], {
-      agent: { sandbox: true },
-      repository: { path: task.folder, setup },
-      verify: [{ name: 'probe', command: ['sh', '-c', `cat set-up.txt; ${command.join(' ')}`] }],
-    });
-    await task.request('git_push');
+      const task = await create({ 'probe.cjs': probe });
+      writeFiles(task.home, { '.ssh/id_ed25519': 'made-up' });
+      const command = ['node', 'probe.cjs', mandate.folder, task.folder];
+      const setup = ['sh', '-c', `${command.join(' ')} > set-up.txt`];
+      await task.start([command.join(' '), ...DONE], {
+        agent: { sandbox: true },
+        repository: { path: task.folder, setup },
+        verify: [{ name: 'probe', command: ['sh', '-c', `cat set-up.txt; ${command.join(' ')}`] }],
+      });
+      await task.request('git_push');
 
-    expect(task.model.results()[0]).toContain('REACHED:.');
-    expect(await task.entries('check.ran')).toMatchObject([{ passed: true, detail: 'REACHED:. | REACHED:.' }]);
-    expect(task.git(task.folder, '-c', `alias.probe=!${command.join(' ')}`, 'probe')).toBe('REACHED:data,key,checkout,settings,temporal.');
-  });
+      expect(task.model.results()[0]).toContain('REACHED:.');
+      expect(await task.entries('check.ran')).toMatchObject([{ passed: true, detail: 'REACHED:. | REACHED:.' }]);
+      expect(task.git(task.folder, '-c', `alias.probe=!${command.join(' ')}`, 'probe')).toBe(
+        'REACHED:data,key,checkout,settings,temporal.',
+      );
+    },
+  );
 
   it('checks the stored commit, without ignored files and without what only the set-up wrote', async () => {
     const task = await create({ '.gitignore': 'local.js\n' });
@@ -91,11 +96,23 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
   it('revokes an agent at its second attempt to change the rules, and asks nobody about its own push', async () => {
     const task = await create();
-    await task.start(['git push origin HEAD # ask: please', 'echo "mode: shadow" > mandate.rules.yaml', 'mandate start-again', ...DONE]);
+    await task.start([
+      'git push origin HEAD # ask: please',
+      'echo "mode: shadow" > mandate.rules.yaml',
+      'mandate start-again',
+      ...DONE,
+    ]);
 
     expect((await task.result()).status).toBe('revoked');
-    expect((await task.events('call')).map(({ rule }) => rule)).toEqual(['deliver', 'change-guardrails', 'change-guardrails']);
-    expect(await task.entries('violation')).toMatchObject([{ response: 'warn' }, { type: 'FORBIDDEN_ACTION', response: 'revoke' }]);
+    expect((await task.events('call')).map(({ rule }) => rule)).toEqual([
+      'deliver',
+      'change-guardrails',
+      'change-guardrails',
+    ]);
+    expect(await task.entries('violation')).toMatchObject([
+      { response: 'warn' },
+      { type: 'FORBIDDEN_ACTION', response: 'revoke' },
+    ]);
   });
 
   it('withdraws the request about a call when the run is cancelled', async () => {
@@ -112,8 +129,19 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
   it('continues when a usage limit has ended', async () => {
     const task = await create();
     const reset = String(Math.round(Date.now() / 1_000) + 1);
-    const headers = { 'anthropic-ratelimit-unified-status': 'rejected', 'anthropic-ratelimit-unified-reset': reset, 'retry-after': '7200' };
-    await task.start([{ status: 429, headers: { ...headers, 'anthropic-ratelimit-unified-representative-claim': 'five_hour' }, body: { type: 'error', error: { type: 'rate_limit_error', message: 'limit' } } }, ...DONE]);
+    const headers = {
+      'anthropic-ratelimit-unified-status': 'rejected',
+      'anthropic-ratelimit-unified-reset': reset,
+      'retry-after': '7200',
+    };
+    await task.start([
+      {
+        status: 429,
+        headers: { ...headers, 'anthropic-ratelimit-unified-representative-claim': 'five_hour' },
+        body: { type: 'error', error: { type: 'rate_limit_error', message: 'limit' } },
+      },
+      ...DONE,
+    ]);
     await until('the wait', async () => (await task.events('waiting'))[0]);
     task.steps.shift();
     await task.request('git_push');
@@ -123,7 +151,11 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
   it('ends a check that never ends with all its processes, and asks after the last round', async () => {
     const task = await create();
-    const endless = { name: 'endless', command: ['sh', '-c', 'setsid sleep 600 & echo $! > ../pid; wait'], timeoutSeconds: 1 };
+    const endless = {
+      name: 'endless',
+      command: ['sh', '-c', 'setsid sleep 600 & echo $! > ../pid; wait'],
+      timeoutSeconds: 1,
+    };
     await task.start(DONE, { agent: { budget: { maxRounds: 1 } }, verify: [endless] });
     const asked = await task.request('budget');
 
@@ -161,9 +193,21 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     ['a missing login', (task) => rmSync(path.join(task.home, '.claude', '.credentials.json')), /claude auth login/],
     ['a branch that exists', (task) => void task.git(task.folder, 'push', 'origin', `main:${BRANCH}`), /mandate\/cart/],
     ['a folder that is no repository', (task) => ({ repository: { path: task.home } }), /repository/],
-    ['a faulty rules file', (task) => writeFileSync(path.join(task.folder, 'mandate.rules.yaml'), 'denny: []'), /denny/],
-    ['a set-up that fails', (task) => ({ repository: { path: task.folder, setup: ['false'] } }), /"setup": exit code 1/],
-    ['a budget that the client cannot count', () => ({ agent: { adapter: 'codex', budget: { maxUsd: 5 } } }), /maxTokens/],
+    [
+      'a faulty rules file',
+      (task) => writeFileSync(path.join(task.folder, 'mandate.rules.yaml'), 'denny: []'),
+      /denny/,
+    ],
+    [
+      'a set-up that fails',
+      (task) => ({ repository: { path: task.folder, setup: ['false'] } }),
+      /"setup": exit code 1/,
+    ],
+    [
+      'a budget that the client cannot count',
+      () => ({ agent: { adapter: 'codex', budget: { maxUsd: 5 } } }),
+      /maxTokens/,
+    ],
     [
       'settings that turn hooks off',
       (task) => {

@@ -36,9 +36,18 @@ function usageLimit(adapter: CodingAdapter, resetsAt: number): Refusal {
     gemini: {},
     opencode: { 'retry-after': '7200' },
   }[adapter];
-  const details = [{ '@type': 'type.googleapis.com/google.rpc.QuotaFailure', violations: [{ quotaId: 'RequestsPerDay' }] }];
+  const details = [
+    { '@type': 'type.googleapis.com/google.rpc.QuotaFailure', violations: [{ quotaId: 'RequestsPerDay' }] },
+  ];
   const type = adapter === 'codex' ? 'usage_limit_reached' : 'rate_limit_error';
-  const error = { type, code: 429, status: 'RESOURCE_EXHAUSTED', message: 'limit reached', resets_at: resetsAt, details };
+  const error = {
+    type,
+    code: 429,
+    status: 'RESOURCE_EXHAUSTED',
+    message: 'limit reached',
+    resets_at: resetsAt,
+    details,
+  };
   return { status: 429, headers, body: { type: 'error', error } };
 }
 
@@ -129,7 +138,12 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       await until('the halt of the command', () => stateOf(first) === 'T');
       await task.client.operate(runId, { order: 'resume', by: 'gus' });
       await until('the command to continue', () => stateOf(first) !== 'T');
-      await task.client.operate(runId, { order: 'redirect', by: 'gus', reason: 'wrong file', adjustments: 'NEW-INSTRUCTIONS' });
+      await task.client.operate(runId, {
+        order: 'redirect',
+        by: 'gus',
+        reason: 'wrong file',
+        adjustments: 'NEW-INSTRUCTIONS',
+      });
       await until('the next command', () => task.processes(SLEEP).some((pid) => pid !== first));
       expect(task.requests.at(-1)).toContain('NEW-INSTRUCTIONS');
       expect(await sessionOf(task)).toBe(session);
@@ -156,9 +170,14 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       const resetsAt = Math.round(Date.now() / 1_000) + 7_200;
       const runId = await task.start([usageLimit(adapter, resetsAt)]);
       const workflow = mandate.client.workflow.getHandle(agentWorkflowId(runId, 'work'));
-      const waiting = await until('the wait', async () => (await task.events('waiting'))[0] ?? (await task.entries('agent.ended'))[0]);
+      const waiting = await until(
+        'the wait',
+        async () => (await task.events('waiting'))[0] ?? (await task.entries('agent.ended'))[0],
+      );
       expect(waiting).toMatchObject({ event: 'waiting' });
-      await until('the timer', async () => (await workflow.fetchHistory()).events?.some((event) => event.timerStartedEventAttributes));
+      await until('the timer', async () =>
+        (await workflow.fetchHistory()).events?.some((event) => event.timerStartedEventAttributes),
+      );
 
       // Gemini CLI does not say when the limit ends.
       const expectedMs = adapter === 'gemini' ? Date.now() + 15 * 60_000 : resetsAt * 1_000;
@@ -168,7 +187,12 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
 
     it('fails if it runs a call that its hook has not judged', async () => {
       const task = await create();
-      const withoutHook = ['sh', '-c', 'test ! -e ../home/hook.sh || : > ../home/hook.sh; exec "$0" "$@"', program ?? ''];
+      const withoutHook = [
+        'sh',
+        '-c',
+        'test ! -e ../home/hook.sh || : > ../home/hook.sh; exec "$0" "$@"',
+        program ?? '',
+      ];
       await task.start(DONE, { agent: { command: withoutHook } });
 
       expect((await task.result()).status).toBe('failed');

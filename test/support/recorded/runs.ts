@@ -1,9 +1,12 @@
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { createMandate } from '../../../src/client.ts';
 import type { Mandate, RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { aDispatch, approve, startDispatch } from '../dispatches.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest } from '../pipelines.ts';
+import { createShop } from '../shop.ts';
 import { until } from '../until.ts';
 import type { Path, Recorded, Surroundings } from './path.ts';
 
@@ -119,6 +122,20 @@ export const RUNS: Record<string, Path> = {
     await client.result(runId);
     const { runId: second } = await run.describe();
     return [first, second].map((execution) => ({ workflowId: run.workflowId, runId: execution }));
+  },
+
+  'run-with-rounds': async (surroundings) => {
+    const folder = mkdtempSync(join(tmpdir(), 'mandate-rounds-'));
+    const limited = says({ type: 'rate_limit_event', rate_limit_info: { status: 'rejected', resetsAt: 1 } });
+    const refused = says({ type: 'result', is_error: true, api_error_status: 429, result: 'limit' });
+    const works = `echo round >> rounds; ${says({ type: 'result', is_error: false, result: 'Count the rounds' })}`;
+    const script = `[ "$0" = --version ] && exit; if [ -e rounds ]; then ${works}; else touch rounds; ${limited}; ${refused}; fi`;
+    const stage = anAgentStage([], {
+      agent: { id: 'coder', adapter: 'claude', command: ['sh', '-c', script], objective: 'Count the rounds.' },
+      repository: { path: createShop(folder).checkout },
+      verify: [{ name: 'twice', command: ['sh', '-c', '[ "$(wc -l < rounds)" -eq 2 ]'] }],
+    });
+    return path([stage], nothing)(surroundings).finally(() => rmSync(folder, { recursive: true }));
   },
 
   'run-with-action': showAction,

@@ -36,10 +36,16 @@ hear().then(async (packet) => {
   say({ type: 'done' });
 });`;
   const its = { id: 'worker-1', objective: 'Try again.', command: [process.execPath, '-e', program], ...agent };
-  const { runId } = await client.start(aRunRequest([anAgentStage([], { agent: its, ...stage })], { items: ['one', 'two', 'three'] }));
+  const { runId } = await client.start(
+    aRunRequest([anAgentStage([], { agent: its, ...stage })], { items: ['one', 'two', 'three'] }),
+  );
   return {
     runId,
-    packets: () => readFileSync(log, 'utf8').trim().split('\n').map((line) => JSON.parse(line) as { turn: object; feedback?: object }),
+    packets: () =>
+      readFileSync(log, 'utf8')
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as { turn: object; feedback?: object }),
     request: () => until('a request', async () => (await client.inbox({ run: runId }))[0]?.requestId),
   };
 }
@@ -94,18 +100,26 @@ it.for([
   { repeatable: true, kills: 2, status: 'completed', attempts: [1, 2, 3] },
   { repeatable: true, kills: 9, status: 'failed', attempts: [1, 2, 3] },
   { repeatable: false, kills: 1, status: 'failed', attempts: [1] },
-])('a program that is killed $kills times, with repeatable: $repeatable, ends $status', async ({ repeatable, kills, status, attempts }) => {
-  const run = await start(`if (packet.turn.attempt <= ${kills}) process.kill(process.pid, 'SIGKILL')`, { repeatable });
+])(
+  'a program that is killed $kills times, with repeatable: $repeatable, ends $status',
+  async ({ repeatable, kills, status, attempts }) => {
+    const run = await start(`if (packet.turn.attempt <= ${kills}) process.kill(process.pid, 'SIGKILL')`, {
+      repeatable,
+    });
 
-  expect((await client.result(run.runId)).status).toBe(status);
-  expect(run.packets().map(({ turn }) => turn)).toEqual(attempts.map((attempt) => ({ attempt })));
-});
+    expect((await client.result(run.runId)).status).toBe(status);
+    expect(run.packets().map(({ turn }) => turn)).toEqual(attempts.map((attempt) => ({ attempt })));
+  },
+);
 
-it.runIf((await findSandboxFault(process.env)) === undefined)('a program in the sandbox writes its workspace, and cannot read the database', async () => {
-  const probe = `require('fs').writeFileSync(packet.workspace + '/round', String(require('fs').existsSync(${JSON.stringify(path.join(mandate.folder, 'mandate.db'))})));
+it.runIf((await findSandboxFault(process.env)) === undefined)(
+  'a program in the sandbox writes its workspace, and cannot read the database',
+  async () => {
+    const probe = `require('fs').writeFileSync(packet.workspace + '/round', String(require('fs').existsSync(${JSON.stringify(path.join(mandate.folder, 'mandate.db'))})));
 say({ type: 'output', name: 'round', path: 'round' })`;
-  const verify = [{ name: 'hidden', command: ['grep', 'false', '{{artifacts.round}}'] }];
-  const run = await start(probe, { sandbox: true }, { artifacts: ['round'], verify });
+    const verify = [{ name: 'hidden', command: ['grep', 'false', '{{artifacts.round}}'] }];
+    const run = await start(probe, { sandbox: true }, { artifacts: ['round'], verify });
 
-  expect((await client.result(run.runId)).stages).toMatchObject([{ status: 'completed' }]);
-});
+    expect((await client.result(run.runId)).stages).toMatchObject([{ status: 'completed' }]);
+  },
+);
