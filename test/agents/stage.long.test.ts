@@ -8,6 +8,7 @@ import type { Mandate } from '../support/mandate.ts';
 import { isGone } from '../support/processes.ts';
 import { until } from '../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
+import { usageLimit } from './support/refusals.ts';
 import { BRANCH, createTask, FIX, TEST } from './support/task.ts';
 
 let mandate: Mandate;
@@ -63,7 +64,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     const ignored = `${FIX.replace('cart.js', 'local.js')}; echo 'module.exports = require("./local.js");' > cart.js`;
     await task.start([ignored, { say: 'Works on my machine' }, ...DONE], {
       repository: { path: task.folder, branch: BRANCH, setup: ['touch', 'installed.txt'] },
-      verify: [{ name: 'set up', command: ['test', '-e', 'installed.txt'] }, TEST],
+      verify: [{ name: 'installed', command: ['test', '-e', 'installed.txt'] }, TEST],
     });
     await (await task.request('git_push')).approve();
     await task.result();
@@ -128,20 +129,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
   it('continues when a usage limit has ended', async () => {
     const task = await create();
-    const reset = String(Math.round(Date.now() / 1_000) + 1);
-    const headers = {
-      'anthropic-ratelimit-unified-status': 'rejected',
-      'anthropic-ratelimit-unified-reset': reset,
-      'retry-after': '7200',
-    };
-    await task.start([
-      {
-        status: 429,
-        headers: { ...headers, 'anthropic-ratelimit-unified-representative-claim': 'five_hour' },
-        body: { type: 'error', error: { type: 'rate_limit_error', message: 'limit' } },
-      },
-      ...DONE,
-    ]);
+    await task.start([usageLimit('claude', 8), ...DONE]);
     await until('the wait', async () => (await task.events('waiting'))[0]);
     task.steps.shift();
     await task.request('git_push');
@@ -190,6 +178,11 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
 
   it.for<[string, (task: Task) => Parameters<Task['start']>[1] | void, RegExp]>([
     ['a missing client', () => ({ agent: { command: ['no-such-client'] } }), /no program "no-such-client"/],
+    [
+      'opencode 2',
+      () => ({ agent: { adapter: 'opencode', command: ['sh', '-c', 'echo opencode v2.2.5'] } }),
+      /opencode-ai@1/,
+    ],
     ['a missing login', (task) => rmSync(path.join(task.home, '.claude', '.credentials.json')), /claude auth login/],
     ['a branch that exists', (task) => void task.git(task.folder, 'push', 'origin', `main:${BRANCH}`), /mandate\/cart/],
     ['a folder that is no repository', (task) => ({ repository: { path: task.home } }), /repository/],

@@ -10,46 +10,13 @@ import { stateOf } from '../../support/processes.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './coding-agents.ts';
-import type { Refusal } from './model.ts';
+import { BAD_LOGIN, usageLimit } from './refusals.ts';
 import { ANA, createTask, FIX, TEST } from './task.ts';
 
 const SLOW = 'echo started >> started.txt; sleep 600';
 const SLEEP = /^sleep\0/;
 const DONE = [FIX, { say: 'Round the total' }];
 const PLAN = { plan: { agent: true, approval: ANA } } as const;
-
-const BAD_LOGIN: Refusal = {
-  status: 401,
-  body: { type: 'error', error: { type: 'authentication_error', code: 401, message: 'invalid key' } },
-};
-
-/** A provider's answer to a client whose limit ends at a time, in seconds. */
-function usageLimit(adapter: CodingAdapter, resetsAt: number): Refusal {
-  const headers = {
-    claude: {
-      'anthropic-ratelimit-unified-status': 'rejected',
-      'anthropic-ratelimit-unified-reset': String(resetsAt),
-      'anthropic-ratelimit-unified-representative-claim': 'five_hour',
-      'retry-after': '7200',
-    },
-    codex: {},
-    gemini: {},
-    opencode: { 'retry-after': '7200' },
-  }[adapter];
-  const details = [
-    { '@type': 'type.googleapis.com/google.rpc.QuotaFailure', violations: [{ quotaId: 'RequestsPerDay' }] },
-  ];
-  const type = adapter === 'codex' ? 'usage_limit_reached' : 'rate_limit_error';
-  const error = {
-    type,
-    code: 429,
-    status: 'RESOURCE_EXHAUSTED',
-    message: 'limit reached',
-    resets_at: resetsAt,
-    details,
-  };
-  return { status: 429, headers, body: { type: 'error', error } };
-}
 
 /** Tests what must hold for each client when people intervene or something dies. */
 export async function describeInterruptions(adapter: CodingAdapter): Promise<void> {
@@ -167,8 +134,7 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
 
     it('waits for the end of a usage limit with a timer of Temporal, and without a process', async () => {
       const task = await create();
-      const resetsAt = Math.round(Date.now() / 1_000) + 7_200;
-      const runId = await task.start([usageLimit(adapter, resetsAt)]);
+      const runId = await task.start([usageLimit(adapter, 7_200)]);
       const workflow = mandate.client.workflow.getHandle(agentWorkflowId(runId, 'work'));
       const waiting = await until(
         'the wait',
@@ -180,7 +146,7 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       );
 
       // Gemini CLI does not say when the limit ends.
-      const expectedMs = adapter === 'gemini' ? Date.now() + 15 * 60_000 : resetsAt * 1_000;
+      const expectedMs = Date.now() + (adapter === 'gemini' ? 15 : 120) * 60_000;
       expect(Math.abs(Date.parse(waiting['until'] as string) - expectedMs)).toBeLessThan(5 * 60_000);
       expect(task.processes()).toEqual([]);
     });

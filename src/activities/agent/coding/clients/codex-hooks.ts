@@ -2,7 +2,6 @@ import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { Env } from '../client.ts';
 
-const ANSWER_MS = 60_000;
 const LIST_ID = 2;
 
 interface CodexHook {
@@ -22,7 +21,7 @@ export async function listCodexHooks(
   [program = '', ...args]: readonly string[],
   folder: string,
   env: Env,
-  timeoutMs = ANSWER_MS,
+  timeoutMs: number,
 ): Promise<readonly CodexHook[] | undefined> {
   // The option `timeout` would keep this process running for that long when Codex is missing.
   const signal = AbortSignal.timeout(timeoutMs);

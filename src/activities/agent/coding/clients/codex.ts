@@ -25,6 +25,7 @@ const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('turn.failed'), error: z.object({ message: z.string() }) }),
 ]);
 
+const ANSWER_MS = 60_000;
 const CALLS = ['command_execution', 'file_change', 'mcp_tool_call'];
 
 const folderOf = (env: Env): string => userFolder(env, 'CODEX_HOME', '.codex');
@@ -109,7 +110,12 @@ async function trustHook({ command, env, home, hookScript }: ClientTurn): Promis
   const folder = path.join(home, 'codex-trust');
   await mkdir(folder, { recursive: true });
   const quiet = asOptions([...settings, 'features.plugins=false', 'analytics.enabled=false']);
-  const hooks = await listCodexHooks([...command, 'app-server', ...quiet], folder, { ...env, CODEX_HOME: folder });
+  const hooks = await listCodexHooks(
+    [...command, 'app-server', ...quiet],
+    folder,
+    { ...env, CODEX_HOME: folder },
+    ANSWER_MS,
+  );
   const { key, currentHash } = hooks?.find((each) => each.command === hook) ?? {};
   if (key === undefined || currentHash === undefined)
     throw new Error(

@@ -72,6 +72,11 @@ export const opencode: Client = {
   // It has models that need no login.
   hasLogin: () => Promise.resolve(true),
 
+  refuseVersion: (version) =>
+    Number.parseInt(version, 10) >= 2
+      ? `opencode ${version} runs calls in a background service, without the hook of a run. Choose another agent, or install version 1: npm install --global opencode-ai@1`
+      : undefined,
+
   async start({ env, tree, home, hookScript, session, isPlan }) {
     const [config = '', data = '', state = ''] = ['config', 'data', 'state'].map((name) => path.join(home, name));
     const mirrors = [config, data, state].map((folder) => path.join(folder, 'opencode'));
