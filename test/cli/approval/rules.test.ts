@@ -42,7 +42,7 @@ describe('mandate rules', () => {
       ['deploy_publish_prevalidated_artifact', ...undone],
       ['git_push', ...undone],
       ['github_comment', ...undone],
-      ['github_pull_request', 'no', 'as requested', '-', '-', '-', '-', 'allowed', 'allowed', 'yes'],
+      ['github_pull_request', 'no', 'as requested', '-', '-', '-', '-', 'allowed', 'allowed', '-'],
       [
         'ledger_done',
         'yes',
