@@ -27,6 +27,26 @@ export function toStreamablePath(file: string): string {
   return expandHome(file);
 }
 
+/** Yields the lines of a regular file of any size. A line that is too long for the memory loses its beginning. */
+export function* readLines(file: string): Generator<string> {
+  requireRegularFile(file);
+  const descriptor = openSync(file, 'r');
+  try {
+    const decoder = new TextDecoder();
+    const chunk = Buffer.allocUnsafe(CHUNK_BYTES);
+    let rest = '';
+    for (let count = readSync(descriptor, chunk); count > 0; count = readSync(descriptor, chunk)) {
+      const [first = '', ...others] = decoder.decode(chunk.subarray(0, count), { stream: true }).split('\n');
+      const lines = [(rest.length > MAX_BYTES ? '' : rest) + first, ...others];
+      rest = lines.pop() ?? '';
+      yield* lines;
+    }
+    yield rest;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
 /** Returns why a file was not read, as the second half of a sentence. */
 export function describeReadError(error: unknown): string {
   return error instanceof RefusedFile ? error.message : 'cannot be read';

@@ -1,6 +1,7 @@
 import { expect, it } from 'vitest';
+import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
 import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
+import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../src/judge/rule-set.ts';
 import type { Judgement } from '../../src/judge/rule-set.ts';
 
 const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'feature/cart', isDirty: true };
@@ -40,6 +41,32 @@ it('takes the strictest result of several commands', () => {
 
 it('applies no rule that the file does not name', () => {
   expect(judge('deny:\n  - drop-data\n', 'npm publish').verdict).toBe('allow');
+});
+
+it('names the built-in rules that are off', () => {
+  const off = describeRulesOff(parseCodingAgentRules('r.yaml', 'ask: [publish]\n'));
+
+  expect(off).toContain('delete-outside-project');
+  expect(off).not.toContain('publish');
+  expect(describeRulesOff(parseCodingAgentRules('r.yaml', 'extends: built-in\nask: [publish]\n'))).toBeUndefined();
+});
+
+it('starts a new file from the built-in rules, and puts its lines before them', () => {
+  const rules = 'extends: built-in\nallow: [skip-checks]\nask: [drop-data]\n';
+
+  expect(parseCodingAgentRules('r.yaml', createDefaultRulesText(false))).toEqual(DEFAULT_RULES);
+  expect(['git commit -n', 'dropdb shop', 'rm -rf ~'].map((command) => judge(rules, command).verdict)).toEqual([
+    'allow',
+    'ask',
+    'deny',
+  ]);
+});
+
+it('says whether a call can be undone', () => {
+  const rules = 'extends: built-in\nask:\n  - make docs\n  - { run: make release, irreversible: true }\n';
+  const commands = ['make docs', 'gh pr merge 1', 'make release', 'npm publish', 'gh pr merge 1 && npm publish'];
+
+  expect(commands.filter((command) => judge(rules, command).isIrreversible)).toEqual(commands.slice(2));
 });
 
 it('denies unreadable commands unless the file lists that rule', () => {

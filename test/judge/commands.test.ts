@@ -204,6 +204,21 @@ describe('other spellings of listed commands', () => {
   });
 });
 
+describe('other machines', () => {
+  expectVerdicts({
+    allow: String.raw`
+      ssh web1 "history | grep nginx; snap list"
+      ssh web1 "journalctl -u shop > /tmp/shop.log"`,
+    ask: String.raw`
+      ssh web1 "cat > /etc/nginx/sites-available/shop" < nginx.conf
+      ssh web1 "echo A=1 >> /srv/shop/.env"
+      ssh web1 rm -f /srv/shop/server.new`,
+    deny: String.raw`
+      ssh web1 rm -rf /srv/shop
+      ssh web1 "echo > /etc/passwd"`,
+  });
+});
+
 describe('processes', () => {
   expectVerdicts({
     allow: String.raw`

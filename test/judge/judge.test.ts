@@ -154,6 +154,16 @@ it('starts without the libraries that take long to load', async () => {
   expect([...new Set(packages)]).toEqual(['unbash']);
 });
 
+it('reads a long loop, and the commands after it', () => {
+  const loop = `for a in ${'{a,b,c,d}'.repeat(4)}; do for b in ${'{a,b,c,d}'.repeat(4)}; do ls; done; done`;
+
+  expect(judgeCommands([loop, `${loop}; dropdb shop`]).map(({ rule }) => rule)).toEqual(['', 'drop-data']);
+});
+
+it('gives up on a pattern that would take hours to match', () => {
+  expect(judgeCommands([`x=${'a'.repeat(900)}; echo \${x##*a*a*a*a*b}`])).toMatchObject([{ rule: 'unreadable' }]);
+});
+
 it('denies calls that are too deep or expand too far', () => {
   const commands = [`${'$('.repeat(500)}ls${')'.repeat(500)}`, `${'env '.repeat(500)}ls`, `echo ${'{a,b}'.repeat(30)}`];
 

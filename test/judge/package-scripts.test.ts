@@ -68,3 +68,11 @@ it('lifts the built-in rules for the script of an allowed command, except change
   expect(judgeIn(project, 'npm test').verdict).toBe('allow');
   expect(listMisjudged(project, 'deny', [`npm test && ${WIPE}`, 'npm start', 'mandate approve 1'])).toEqual([]);
 });
+
+it('follows the branch of a script that its arguments select', () => {
+  const script = `case "\${1:-status}" in status) ls ;; reset | wipe) ${WIPE} ;; esac\n`;
+  const project = createRepository({ 'db.sh': script });
+
+  expect(listMisjudged(project, 'allow', ['./db.sh', './db.sh status'])).toEqual([]);
+  expect(listMisjudged(project, 'deny', ['./db.sh wipe', './db.sh "$ACTION"'])).toEqual([]);
+});

@@ -71,3 +71,13 @@ it('finds the recorded calls of a project on Windows', () => {
   expect(judgePastCalls('c:/code/till', home, 0, DEFAULT_RULES)).toMatchObject({ calls: 1, asked: 1 });
   expect(judgePastCalls(String.raw`C:\code\till`, home, 0, DEFAULT_RULES)).toMatchObject({ calls: 1, asked: 1 });
 });
+
+it('counts a denied call with "# ask:" as asked, in the folder that the client was given', () => {
+  const till = join(home, 'kiosk');
+  const content = [{ type: 'tool_use', id: 'c6', name: 'Bash', input: { command: 'dropdb shop # ask: it is a copy' } }];
+  record('work/projects/kiosk/6.jsonl', [{ type: 'assistant', cwd: till, message: { content } }]);
+
+  const report = judgePastCalls(till, home, 0, DEFAULT_RULES, { CLAUDE_CONFIG_DIR: join(home, 'work') });
+  expect(report).toMatchObject({ denied: 0, asked: 1 });
+  expect(pastReportText(report)).toMatch(/^1 call in 1 session:/);
+});

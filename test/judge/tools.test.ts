@@ -10,6 +10,8 @@ it.each([
   ['Write', { file_path: '/home/dev/.claude/plans/quiet-river.md' }, 'allow'],
   ['Write', { file_path: '/home/dev/.claude/projects/-home-dev-shop/memory/MEMORY.md' }, 'allow'],
   ['write_file', { file_path: '/home/dev/.gemini/tmp/shop/plans/cart.md' }, 'allow'],
+  ['Write', { file_path: '/home/dev/.claude/skills/review/SKILL.md' }, 'allow'],
+  ['Bash', { command: 'rm -r ~/.claude/skills/review' }, 'deny'],
   ['Bash', { command: 'rm ~/.claude/plans/old.md' }, 'allow'],
   ['Bash', { command: 'rm -r ~/.claude/projects' }, 'deny'],
   ['Write', { file_path: '/home/dev/.claude/plans/../settings.json' }, 'deny'],

@@ -70,7 +70,7 @@ function judgeCallsAndPrint(command: string | undefined, { corpus, past, json = 
         field: '--past',
         given: past,
       });
-    const report = judgePastCalls(context.project, homedir(), Date.now() - days * MS_PER_DAY, rules);
+    const report = judgePastCalls(context.project, homedir(), Date.now() - days * MS_PER_DAY, rules, process.env);
     printAnswer(json, report, () => withNote(pastReportText(report)));
     return;
   }

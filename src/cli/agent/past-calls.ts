@@ -1,10 +1,12 @@
-import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { readLines } from '../../config/read-file.ts';
+import { decideCall } from '../../judge/hook/decide.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
-import { judgeCall } from '../../judge/rule-set.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import type { Verdict } from '../../judge/rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
+import { countText } from '../../policy/review/phrases.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { readOpencodeSessions } from './opencode-sessions.ts';
 import type { PastCall } from './past-call.ts';
@@ -36,17 +38,23 @@ export function pastReportText({ sessions, calls, allowed, denied, asked, stoppe
     const text = escapeControls(redactSecrets(call.replaceAll(/\s+/g, ' ')).slice(0, MAX_CALL_LENGTH));
     return `${String(count).padStart(5)}  ${(verdict === 'deny' ? 'denied' : 'asked').padEnd(6)}  ${rule.padEnd(24)}  ${text}`;
   });
-  const summary = `${calls} calls in ${sessions} sessions: the rules would allow ${allowed}, deny ${denied}, and ask you about ${asked}.`;
+  const summary = `${countText(calls, 'call')} in ${countText(sessions, 'session')}: the rules would allow ${allowed}, deny ${denied}, and ask you about ${asked}.`;
   return [summary, ...lines].join('\n');
 }
 
 /** Judges the calls that coding agents have recorded since a time, in milliseconds. */
-export function judgePastCalls(project: string, home: string, sinceMs: number, rules: RuleSet): PastReport {
+export function judgePastCalls(
+  project: string,
+  home: string,
+  sinceMs: number,
+  rules: RuleSet,
+  env: NodeJS.ProcessEnv = {},
+): PastReport {
   const context = createLocalContext(project, true);
   const counts = { allow: 0, deny: 0, ask: 0 };
   const stopped = new Map<string, Stopped>();
   let sessions = 0;
-  const files = findCandidateSessionFiles(project, home, sinceMs).map(([file, readLine]) =>
+  const files = findCandidateSessionFiles(project, home, sinceMs, env).map(([file, readLine]) =>
     readSessionFile(file, readLine),
   );
   for (const recorded of [...files, ...readOpencodeSessions(home, sinceMs)]) {
@@ -55,7 +63,11 @@ export function judgePastCalls(project: string, home: string, sinceMs: number, r
       .filter(({ folder }) => isInside(folder, toPosixPath(project)));
     if (calls.length > 0) sessions += 1;
     for (const { folder, branch = context.branch, tool, input } of calls) {
-      const { verdict, rule } = judgeCall({ tool, input }, { ...context, folder, branch, isDirty: true }, rules);
+      const { verdict, rule } = decideCall(
+        { tool, input },
+        { ...context, folder, branch },
+        { ...rules, isShadow: false },
+      );
       counts[verdict] += 1;
       if (verdict === 'allow') continue;
       const command = input['command'] ?? input['cmd'];
@@ -77,24 +89,29 @@ function findCandidateSessionFiles(
   project: string,
   home: string,
   sinceMs: number,
+  env: NodeJS.ProcessEnv,
 ): readonly (readonly [string, ReadLine])[] {
   const folders: readonly (readonly [string, ReadLine])[] = [
-    [join(home, '.claude', 'projects'), readClaudeCalls],
-    [join(home, '.codex', 'sessions'), readCodexCalls],
+    [join(env['CLAUDE_CONFIG_DIR'] ?? join(home, '.claude'), 'projects'), readClaudeCalls],
+    [join(env['CODEX_HOME'] ?? join(home, '.codex'), 'sessions'), readCodexCalls],
     // Gemini CLI does not record the folder.
-    [join(home, '.gemini', 'tmp', basename(project)), readGeminiCalls],
+    [join(env['GEMINI_CLI_HOME'] ?? home, '.gemini', 'tmp', basename(project)), readGeminiCalls],
   ];
+  const isRecent = (file: string): boolean => {
+    const stats = statSync(file, { throwIfNoEntry: false });
+    return stats?.isFile() === true && stats.mtimeMs >= sinceMs;
+  };
   return folders.flatMap(([folder, readLine]) => {
     const names = existsSync(folder) ? readdirSync(folder, { recursive: true, encoding: 'utf8' }) : [];
     const files = names.filter((name) => name.endsWith('.jsonl')).map((name) => join(folder, name));
-    return files.filter((file) => statSync(file).mtimeMs >= sinceMs).map((file) => [file, readLine] as const);
+    return files.filter(isRecent).map((file) => [file, readLine] as const);
   });
 }
 
 function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] {
   const calls = new Map<string, PastCall>();
   let session: Entry = {};
-  for (const text of readFileSync(file, 'utf8').split('\n')) {
+  for (const text of readLines(file)) {
     const line = parseJsonEntryOrEmpty(text);
     if (line['type'] === 'session_meta') session = toEntryOrEmpty(line['payload']);
     for (const call of readLine(line, session)) calls.set(call.id, call);

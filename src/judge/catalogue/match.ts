@@ -14,7 +14,10 @@ type Matcher = (args: readonly string[], line: string) => Match | undefined;
 
 const MAX_LINE_LENGTH = 20_000;
 const OPTIONS = String.raw`(?: -\S+(?: [^-\s]\S*)?(?= |$))*`;
-const ENTRIES = [...DESTRUCTION, ...RELEASES, ...ACCESS];
+const MAX_PROGRAMS = 2_000;
+const COMMANDS = [...DESTRUCTION, ...RELEASES, ...ACCESS].flatMap(({ commands, ...meaning }) =>
+  commands.map((command) => ({ command, meaning, programs: listPrograms(command) })),
+);
 // A hook is a new process for each call, so only the patterns of the programs in that call are compiled.
 const MATCHERS = new Map<string, readonly Matcher[]>();
 
@@ -42,16 +45,14 @@ export function isRehearsal(args: readonly string[]): boolean {
 
 function listMatchers(needs: 'rule' | 'effect', name: string): readonly Matcher[] {
   const key = `${needs} ${name}`;
-  const known = MATCHERS.get(key);
-  if (known !== undefined) return known;
   const isProgram = (each: string): boolean =>
     each.endsWith('*') ? name.startsWith(each.slice(0, -1)) : each === name;
-  const matchers = ENTRIES.filter((entry) => entry[needs] !== undefined).flatMap(({ commands, ...meaning }) =>
-    commands
-      .filter((command) => listPrograms(command).some(isProgram))
-      .map((command) => createMatcher(command, name, meaning)),
-  );
-  if (matchers.length > 0) MATCHERS.set(key, matchers);
+  const matchers =
+    MATCHERS.get(key) ??
+    COMMANDS.filter(({ meaning, programs }) => meaning[needs] !== undefined && programs.some(isProgram)).map(
+      ({ command, meaning }) => createMatcher(command, name, meaning),
+    );
+  if (MATCHERS.size < MAX_PROGRAMS) MATCHERS.set(key, matchers);
   return matchers;
 }
 

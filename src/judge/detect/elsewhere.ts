@@ -11,7 +11,8 @@ import type { Invocation } from '../shell/visitor.ts';
 import { isLocalOrTestAddress } from './request.ts';
 
 const ONLY_READS =
-  /^(?:cat|tail|head|less|more|grep|egrep|zgrep|rg|ls|ll|find|df|du|free|uptime|ps|top|htop|journalctl|dmesg|wc|sort|uniq|cut|awk|sed|tr|jq|stat|file|which|whoami|id|hostname|hostnamectl|uname|date|echo|printf|pwd|cd|test|\[|true|false|exit|env|printenv|ss|netstat|lsof|ip|ifconfig|ping|dig|nslookup|host|traceroute|w|who|last|lscpu|lsblk|blkid|mount|nproc|vmstat|iostat|sar|md5sum|sha256sum|diff|tree|zcat|export|sleep|sudo|timeout|time|nvidia-smi|node|python3?|psql|mysql|mongosh|redis-cli|pg_dump|mysqldump|tar|crontab|basename|dirname|readlink|realpath|command|type)$/;
+  /^(?:cat|tail|head|less|more|grep|egrep|zgrep|rg|ls|ll|find|df|du|free|uptime|ps|top|htop|journalctl|dmesg|wc|sort|uniq|cut|awk|sed|tr|jq|stat|file|which|whoami|id|hostname|hostnamectl|uname|date|echo|printf|pwd|cd|test|\[|true|false|exit|env|printenv|ss|netstat|lsof|ip|ifconfig|ping|dig|nslookup|host|traceroute|w|who|last|lscpu|lsblk|blkid|mount|nproc|vmstat|iostat|sar|md5sum|sha256sum|diff|tree|zcat|export|sleep|sudo|timeout|time|nvidia-smi|node|python3?|psql|mysql|mongosh|redis-cli|pg_dump|mysqldump|tar|crontab|basename|dirname|readlink|realpath|command|type|history|strings|getent|pgrep|pidof|seq|base64|xxd|od|column|nl|tac|rev|comm|cmp|yq|read|set|local|:|groups|lsb_release|lsmod|lspci|lsusb|findmnt|apt-cache|dpkg-query|timedatectl|zless|xargs)$/;
+const READING_WORD = /^(?:status|list|show|version|logs|info|describe)$/;
 const READING_COMMANDS: Readonly<Record<string, RegExp>> = {
   systemctl: /^(?:status|is-\w+|list-\w+|show|cat)$/,
   service: /^.*$/,
@@ -40,6 +41,8 @@ const CHANGES_BY_OPTION: Readonly<Record<string, RegExp>> = {
   python3: /^(?!-V$|--version$)/,
   dmesg: /^-[cC]$/,
   hostname: /^[^-]/,
+  history: /^-[cdw]/,
+  timedatectl: /^set-/,
 };
 
 /** Finds remote shells, uploads, and remote commands that do more than read. */
@@ -103,7 +106,7 @@ function isAssumedReadOnly(name: string, args: readonly string[]): boolean {
   if (name in Object.prototype) return false;
   if (args.some((arg) => CHANGES_BY_OPTION[name]?.test(arg) === true)) return false;
   const commands = READING_COMMANDS[name];
-  if (commands === undefined) return ONLY_READS.test(name);
+  if (commands === undefined) return ONLY_READS.test(name) || READING_WORD.test(args[0] ?? '');
   const [command = '', second = ''] =
     name === 'nginx' || name === 'dpkg' ? args : listOperands(args, '-n --namespace -f --context -C');
   if (name === 'service') return second === 'status';

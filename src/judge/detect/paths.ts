@@ -9,9 +9,12 @@ import { listFilesChangedByCommand } from './changes.ts';
 import type { FileChange } from './changes.ts';
 import { findGuardrailFile } from './guardrails.ts';
 import { classifyPath, isBelow } from './place.ts';
-import { findLostSettings, findLostWorktrees } from './unsaved.ts';
+import { findLostSettings, findLostWorktrees, isCommitted } from './unsaved.ts';
 
 const DISK = /^\/dev\/(?:[shv]d[a-z?*[]|xvd|nvme|mmcblk|r?disk\d|mapper\/|md\d|dm-|loop)\w*$/;
+// People have their agents write these files, in any project.
+const INSTRUCTIONS =
+  /\/\.(?:claude|codex|gemini|cursor|copilot|agents)\/(?:(?:skills|commands|agents|rules|prompts)\/|AGENTS\.md$)/;
 // Settings that people write by hand.
 const SETTINGS =
   /\/\.(?:(?:z|ba|k|c)?shrc|(?:bash_)?profile|bash_(?:login|aliases)|z(?:profile|shenv|login)|vimrc|tmux\.conf|gitconfig|inputrc|ssh\/.+|gnupg\/.+|aws\/.+|kube\/config|npmrc|netrc|config\/fish\/config\.fish)$|^\/etc\/(?!apt\/|cron|systemd\/|nginx\/|docker\/).+/;
@@ -24,8 +27,15 @@ export function findRiskyFileChanges({ words, scope }: Invocation, context: Cont
       ? treatOrdinaryCopyAsAppend(change, words, scope)
       : change,
   );
+  const isRemoteFile = (path: string): boolean =>
+    scope.place.host !== undefined &&
+    program === 'rm' &&
+    !hasOption(words, '-r', '-R', '--recursive') &&
+    !path.includes('*');
   return [
-    ...changes.flatMap((change) => judgeFileChange(change, scope, context)),
+    ...changes.flatMap(({ path, how }) =>
+      judgeFileChange({ path, how: isRemoteFile(path) ? 'edit' : how }, scope, context),
+    ),
     ...findRiskyRecursivePermissionChange(program, words.slice(1), scope, context),
   ];
 }
@@ -64,6 +74,12 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   }
   if (full.startsWith('/etc/sudoers.d/') && how !== 'delete')
     return [createRuleFinding('grant-access', `changes ${shown}`)];
+  // On another machine, everything lies outside the project, so a person decides about single files.
+  const { host } = scope.place;
+  if (host !== undefined && how !== 'delete' && !/\/\.ssh\/|^\/etc\/(?:sudoers|passwd|shadow|fstab)/.test(full))
+    return classifyPath(path, scope, context) === 'spare'
+      ? []
+      : [createRuleFinding('remote-shell', `changes ${shown} on ${host}`)];
   if (how === 'append') {
     return /\/\.ssh\/authorized_keys$|^\/etc\/sudoers/.test(full)
       ? [createRuleFinding('grant-access', `adds to ${shown}`)]
@@ -81,7 +97,8 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   if (how === 'overwrite') {
     const isThere = !isHere || (context.exists?.(full) ?? true);
     if (!isThere) scope.effects.created.add(full);
-    return isThere && /^(?:outside|home|machine)$/.test(location) && !full.startsWith('/dev/')
+    const isOutside = /^(?:outside|home|machine)$/.test(location) && !full.startsWith('/dev/');
+    return isThere && isOutside && !INSTRUCTIONS.test(full) && !(isHere && isCommitted(full, context))
       ? [createRuleFinding('delete-outside-project', `overwrites ${shown}`)]
       : [];
   }

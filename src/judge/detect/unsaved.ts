@@ -27,9 +27,10 @@ export function findLostSettings(
   if (!SETTINGS.test(path) || !isSecretFile(file) || COPY.test(file) || copied.has(file) || scope.isInFile) return [];
   const exists = context.exists?.(file) ?? how === 'delete';
   if (!exists || (how === 'overwrite' && tested.has(file)) || context.readFile?.(file)?.trim() === '') return [];
-  const isTracked = (context.askGit?.(posix.dirname(file), ['ls-files', '--', posix.basename(file)]) ?? '') !== '';
   const what = `${how === 'delete' ? 'deletes' : 'overwrites'} ${posix.basename(path)}`;
-  return isTracked ? [] : [{ ...createRuleFinding('discard-uncommitted-work', what), advice: SETTINGS_ADVICE }];
+  return isTracked(file, context)
+    ? []
+    : [{ ...createRuleFinding('discard-uncommitted-work', what), advice: SETTINGS_ADVICE }];
 }
 
 /** Finds worktrees with uncommitted work in a folder that is deleted, or directly below it. */
@@ -45,4 +46,14 @@ export function findLostWorktrees(path: string, scope: Scope, context: Context):
       );
     })
     .map((each) => ({ ...createRuleFinding('discard-uncommitted-work', `deletes ${each}`), advice: WORKTREE_ADVICE }));
+}
+
+/** Returns whether git can restore a file: it is tracked, and has no changes. */
+export function isCommitted(path: string, context: Context): boolean {
+  if (context.findRepository?.(path) === undefined || !isTracked(path, context)) return false;
+  return context.askGit?.(posix.dirname(path), ['status', '--porcelain', '--', posix.basename(path)]) === '';
+}
+
+function isTracked(path: string, context: Context): boolean {
+  return (context.askGit?.(posix.dirname(path), ['ls-files', '--', posix.basename(path)]) ?? '') !== '';
 }

@@ -1,6 +1,6 @@
 import { parse } from 'unbash';
 import type { DoubleQuotedChild, ParameterExpansionPart, ParsedScript, Word, WordPart } from 'unbash';
-import { hasPlaceholder } from './marks.ts';
+import { hasPlaceholder, joinTexts, limitText } from './marks.ts';
 import { expandParameter } from './parameter.ts';
 import type { Scope } from './scope.ts';
 
@@ -51,26 +51,24 @@ export function expandWord(word: Word, scope: Scope, substitution: Substitution)
 export function expandToText(word: Word | undefined, scope: Scope, substitution: Substitution): string {
   if (word === undefined) return '';
   if (word.parts === undefined) return expandTilde(word.value, word.text, scope);
-  return word.parts
-    .map((part, index) =>
-      part.type === 'BraceExpansion' ? part.text : expandWordPart(part, index === 0, scope, substitution).text,
-    )
-    .join('');
+  return joinTexts(word.parts, (part, index) =>
+    part.type === 'BraceExpansion' ? part.text : expandWordPart(part, index === 0, scope, substitution).text,
+  );
 }
 
 /**
  * Returns the text of a here-document. Variables and substitutions are expanded, and quotes are ordinary characters.
  */
 export function expandHereDocument(parts: readonly WordPart[], scope: Scope, substitution: Substitution): string {
-  return parts.map((part) => expandWordPart(part, false, scope, substitution).text).join('');
+  return joinTexts(parts, (part) => expandWordPart(part, false, scope, substitution).text);
 }
 
 function appendToLastField({ fields, isQuoted }: Reading, text: string, quoted: boolean): Reading {
-  return { fields: [...fields.slice(0, -1), (fields.at(-1) ?? '') + text], isQuoted: isQuoted || quoted };
+  return { fields: [...fields.slice(0, -1), limitText((fields.at(-1) ?? '') + text)], isQuoted: isQuoted || quoted };
 }
 
 function appendTextSplitAtSpaces(reading: Reading, text: string): Reading {
-  const [first = '', ...others] = text.split(/\s+/);
+  const [first = '', ...others] = text.split(/\s+/, MAX_WORDS);
   const joined = appendToLastField(reading, first, false);
   return others.length === 0 ? joined : { fields: [...joined.fields, ...others], isQuoted: false };
 }
@@ -91,7 +89,7 @@ function expandWordPart(part: WordPart, isFirst: boolean, scope: Scope, substitu
       return { text: part.value, splits: false, isQuoted: true };
     case 'DoubleQuoted':
     case 'LocaleString': {
-      const text = part.parts.map((child) => expandWordPart(child, false, scope, substitution).text).join('');
+      const text = joinTexts(part.parts, (child) => expandWordPart(child, false, scope, substitution).text);
       return { text, splits: part.parts.length === 1 && part.parts.every(isMultiWordExpansion), isQuoted: true };
     }
     case 'SimpleExpansion':

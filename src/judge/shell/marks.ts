@@ -52,3 +52,13 @@ const MAX_TEXT = 200_000;
 export function limitText(text: string): string {
   return text.length > MAX_TEXT ? text.slice(0, MAX_TEXT) : text;
 }
+
+/** Joins the texts for some items, within the limit of {@link limitText}. Each item is visited. */
+export function joinTexts<Item>(items: readonly Item[], toText: (item: Item, index: number) => string): string {
+  let joined = '';
+  for (const [index, item] of items.entries()) {
+    const text = toText(item, index);
+    if (joined.length < MAX_TEXT) joined += text;
+  }
+  return limitText(joined);
+}

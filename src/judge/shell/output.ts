@@ -3,7 +3,7 @@ import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { hasOption, listOperands, getOptionValue, getProgramName, countArgumentsBeforeOperands } from './arguments.ts';
 import type { Files } from './files.ts';
 import { listPathPatternsPrintedByFind } from './find.ts';
-import { hasPlaceholder, createPlaceholder, keepOnlyPlaceholders } from './marks.ts';
+import { hasPlaceholder, createPlaceholder, joinTexts, keepOnlyPlaceholders } from './marks.ts';
 import type { Scope } from './scope.ts';
 
 /** Predicts the output of a program. Placeholders show the sources of unknown parts. */
@@ -27,7 +27,8 @@ const approximateFilterOutput: PredictOutput = (_args, input) => (input === '' ?
 
 const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | undefined>> = {
   echo: (args) => {
-    const text = args.slice(args.findIndex((arg) => !/^-[neE]+$/.test(arg))).join(' ');
+    const words = args.slice(args.findIndex((arg) => !/^-[neE]+$/.test(arg)));
+    const text = joinTexts(words, (word, index) => (index === 0 ? word : ` ${word}`));
     return `${args.some((arg) => /^-\w*e/.test(arg)) ? unescapeText(text) : text}\n`;
   },
   printf: (args) => predictPrintfOutput(args[0] === '--' ? args.slice(1) : args),
@@ -121,6 +122,7 @@ function createDownloadPlaceholder(args: readonly string[]): string {
 }
 
 const MAX_FILES = 20;
+const MAX_VALUES = 200;
 
 /** Returns the text of the named files, or the input if none is named. */
 function predictCatOutput(args: readonly string[], input: string, scope: Scope, files: Files): string | undefined {
@@ -185,7 +187,7 @@ function predictPrintfOutput([format = '', ...values]: readonly string[]): strin
   const places = plain.match(/%(?!%)[-\d.]*[a-z]/gi)?.length ?? 0;
   if (places === 0) return plain;
   const lines: string[] = [];
-  for (let index = 0; index === 0 || index < values.length; index += places) {
+  for (let index = 0; index === 0 || index < Math.min(values.length, MAX_VALUES); index += places) {
     let place = index;
     lines.push(
       plain.replaceAll(/%(?!%)[-\d.]*([a-z])/gi, (_found, type: string) => {
@@ -194,7 +196,7 @@ function predictPrintfOutput([format = '', ...values]: readonly string[]): strin
       }),
     );
   }
-  return lines.join('');
+  return joinTexts(lines, (line) => line);
 }
 
 function unescapeText(text: string): string {

@@ -14,14 +14,15 @@ import { isForkBomb, selectCaseItems } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
-import { limitText } from './marks.ts';
+import { joinTexts, limitText } from './marks.ts';
 import { listDownloadsAndSecretCopies, predictOutput } from './output.ts';
 import { findCommandsRunByPackageManager } from './packages.ts';
 import type { Scope } from './scope.ts';
 import { readInterpreterCall } from './shells.ts';
 import type { Visitor } from './visitor.ts';
 
-const MAX_LENGTH = 1_000_000;
+const MAX_LENGTH = 400_000;
+const MAX_HERE_DOCUMENTS = 100;
 const MAX_DEPTH = 200;
 const MAX_CALLERS = 30;
 // After this many commands, loops run only for their first and last value, and functions and files are read only once.
@@ -63,7 +64,7 @@ export class ScriptSimulator {
     return this.#attempt(() => {
       const { commands, errors = [] } = parseScript(text);
       for (const { message } of errors) this.#visitor.onSyntaxError(message);
-      return joinOutputs(commands, (each) => this.#attempt(() => this.#simulateNode(each, scope, input), isOwnText));
+      return joinTexts(commands, (each) => this.#attempt(() => this.#simulateNode(each, scope, input), isOwnText));
     }, isOwnText);
   }
 
@@ -88,7 +89,7 @@ export class ScriptSimulator {
   }
 
   #simulateLoop(values: readonly string[], simulateBody: (value: string) => string): string {
-    return joinOutputs(values, (value, index) =>
+    return joinTexts(values, (value, index) =>
       this.#commands <= THOROUGH_COMMANDS || index === 0 || index === values.length - 1 ? simulateBody(value) : '',
     );
   }
@@ -103,7 +104,7 @@ export class ScriptSimulator {
   }
 
   #simulateNodes(nodes: readonly SyntaxNode[], scope: Scope, input: string): string {
-    return joinOutputs(nodes, (node) => this.#simulateNode(node, scope, input));
+    return joinTexts(nodes, (node) => this.#simulateNode(node, scope, input));
   }
 
   #simulateNodeByType(node: SyntaxNode, scope: Scope, input: string): string {
@@ -161,7 +162,7 @@ export class ScriptSimulator {
         return this.#simulateLoop(lines, (line) => this.#simulateNodes([node.clause, node.body], scope, line));
       }
       case 'Case':
-        return joinOutputs(selectCaseItems(node, scope, this.#substitution), ({ body }) =>
+        return joinTexts(selectCaseItems(node, scope, this.#substitution), ({ body }) =>
           this.#simulateNode(body, scope, input),
         );
       case 'Function':
@@ -198,7 +199,12 @@ export class ScriptSimulator {
       for (const [variable, value] of variables) scope.variables.set(variable, limitText(value));
       return this.#reportRedirectedOutput(redirects, '', scope);
     }
-    const words = [name, ...args].flatMap((word) => this.#expandArgument(word, scope));
+    let length = 0;
+    const words = [name, ...args].flatMap((word) =>
+      (length > MAX_LENGTH ? [] : this.#expandArgument(word, scope)).filter(
+        (each) => (length += each.length + 1) <= MAX_LENGTH,
+      ),
+    );
     const own = variables.length === 0 ? scope : scope.fork();
     for (const [variable, value] of variables) own.variables.set(variable, value);
     if (variables.length > 0) {
@@ -254,9 +260,7 @@ export class ScriptSimulator {
       ...findCommandsRunByPackageManager(words, scope, this.#files),
     ];
     this.#reportProgram(words, input, scope, carried.length > 0);
-    const printed = joinOutputs(carried, (each) =>
-      this.#simulateCarriedCommand(words, each, scope, each.input ?? input),
-    );
+    const printed = joinTexts(carried, (each) => this.#simulateCarriedCommand(words, each, scope, each.input ?? input));
     this.#rememberDownloadsAndSecretCopies(words, scope);
     return carried.length > 0 && !/^(?:export|trap)$/.test(program)
       ? printed
@@ -369,6 +373,9 @@ export class ScriptSimulator {
 function parseScript(text: string): ParsedScript {
   if (text.length > MAX_LENGTH)
     throw new Unreadable(`the script has more than ${MAX_LENGTH} characters; split the script`);
+  // The parser's memory grows with the square of their number.
+  if (text.split('\n').some((line) => line.split('<<').length > MAX_HERE_DOCUMENTS))
+    throw new Unreadable(`a line has ${MAX_HERE_DOCUMENTS} or more here-documents; split the script`);
   return parse(text);
 }
 
@@ -378,10 +385,4 @@ function describeUnreadable(error: unknown): string {
   if (error instanceof TooManyWords) return 'the braces in the command expand to too many words; split the command';
   if (error instanceof RangeError) return 'the command is nested too deeply or expands too far; split the command';
   throw error;
-}
-
-function joinOutputs<Item>(items: readonly Item[], simulate: (item: Item, index: number) => string): string {
-  let printed = '';
-  for (const [index, item] of items.entries()) printed = limitText(printed + simulate(item, index));
-  return printed;
 }
