@@ -1,5 +1,6 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { CODE_FOLDER } from '../code-folder.ts';
+import { ownValue } from '../contract/own-value.ts';
 
 // Written by the build, because loading the commands is slow.
 const HELP = new URL('cli/help.json', CODE_FOLDER);
@@ -14,7 +15,7 @@ export async function mandate(): Promise<void> {
 
   const words = process.argv.slice(2);
   const texts = existsSync(HELP) ? (JSON.parse(readFileSync(HELP, 'utf8')) as Record<string, string>) : {};
-  const text = texts[words.join(' ')];
+  const text = ownValue(texts, words.join(' '));
   if (text !== undefined) {
     // Without arguments, the help is an error message.
     const isAsked = words.length > 0;

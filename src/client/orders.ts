@@ -10,8 +10,8 @@ import type { AskAgainAnswer } from '../contract/approval/ask-again.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { GlobalStopOrder } from '../contract/global-stop.ts';
 import type { GlobalStopAnswer } from '../contract/global-stop.ts';
-import { GRPC, getGrpcCode } from '../temporal/status-codes.ts';
-import { MandateError, parseInput } from './error.ts';
+import { parseInput } from './error.ts';
+import { explainMissingServer } from './unavailable.ts';
 
 /** An order to revoke or reinstate an agent. `by` names the operator, unless a proof does. */
 export type AgentOrderRequest = Omit<AgentOrder, 'orderId'> & { readonly orderId?: string };
@@ -100,10 +100,9 @@ async function throwUnavailableWithoutServer<T>(call: Promise<T>): Promise<T> {
   try {
     return await call;
   } catch (error) {
-    const code = getGrpcCode(error);
-    if (code !== GRPC.UNAVAILABLE && code !== GRPC.DEADLINE_EXCEEDED) throw error;
-    const message =
-      'The Temporal server does not answer. The order may not have arrived. Check the server, then send the order again.';
-    throw new MandateError('Unavailable', message, { cause: error });
+    throw (
+      explainMissingServer(error, 'The order may not have arrived. Check the server, then send the order again.') ??
+      error
+    );
   }
 }

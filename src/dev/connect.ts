@@ -1,6 +1,7 @@
-import { Client, Connection } from '@temporalio/client';
+import { Client, Connection, defaultGrpcRetryOptions, makeGrpcRetryInterceptor } from '@temporalio/client';
 import type { ConnectionOptions } from '@temporalio/client';
 import type { Services } from '../temporal/registration.ts';
+import { GRPC } from '../temporal/status-codes.ts';
 
 export interface TemporalConnection {
   readonly client: Client;
@@ -10,11 +11,29 @@ export interface TemporalConnection {
 }
 
 const CONNECT_WITHIN_MS = 5_000;
+// About three seconds, because a person waits for a command or a page. The default is 20 seconds.
+const ATTEMPTS_WITHOUT_SERVER = 6;
+
+const retry = defaultGrpcRetryOptions();
+const patient = makeGrpcRetryInterceptor(retry);
+const impatient = makeGrpcRetryInterceptor({
+  ...retry,
+  retryableDecider: (attempt, status) =>
+    retry.retryableDecider(attempt, status) && (status.code !== GRPC.UNAVAILABLE || attempt < ATTEMPTS_WITHOUT_SERVER),
+});
+
+/** Waiting for a result outlasts a restart of the server. */
+const retryCall: typeof patient = (options, next) =>
+  (/\/(?:Poll|GetWorkflowExecutionHistory)/.test(options.method_definition.path) ? patient : impatient)(options, next);
 
 export async function connectToTemporal(
   options: ConnectionOptions,
   namespace = 'default',
 ): Promise<TemporalConnection> {
-  const connection = await Connection.connect({ ...options, connectTimeout: CONNECT_WITHIN_MS });
+  const connection = await Connection.connect({
+    interceptors: [retryCall],
+    ...options,
+    connectTimeout: CONNECT_WITHIN_MS,
+  });
   return { client: new Client({ connection, namespace }), connection, namespace, close: () => connection.close() };
 }

@@ -5,6 +5,8 @@ import { csrf } from 'hono/csrf';
 import { HTTPException } from 'hono/http-exception';
 import { secureHeaders } from 'hono/secure-headers';
 import { getCookie } from 'hono/cookie';
+import { explainMissingServer } from '../client/unavailable.ts';
+import { ownValue } from '../contract/own-value.ts';
 import { missingPermissionText, roleOf } from '../policy/roles.ts';
 import type { Permission, Role } from '../policy/roles.ts';
 import { AGENT_CALLS_PATH } from './agent-calls.ts';
@@ -27,10 +29,11 @@ import type { Env, Page, ServerOptions } from './routes.ts';
 import { addRequestRoutes } from './approval/request-routes.tsx';
 import { addRunRoutes } from './run/run-routes.tsx';
 import { addGlobalStopRoutes } from './run/global-stop.tsx';
-import { isOwnForm, findSessionAndRecordVisit } from './sign-in/session.ts';
+import { createInstallationId, isOwnForm, findSessionAndRecordVisit } from './sign-in/session.ts';
 import type { Session } from './sign-in/session.ts';
 import { addSlackRouteIfConfigured } from './slack-requests.ts';
-import { addAccountRoutes, addSignInRoutes } from './sign-in/sign-in-routes.tsx';
+import { addAccountRoutes, addSignInRoutes, getSafeNextPath } from './sign-in/sign-in-routes.tsx';
+import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
 
 // Fits the longest reason and edit, even if each character is percent-encoded.
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -42,6 +45,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   const { store, page, log = logToStderr } = options;
   const rates = createRateLimiter(options.mostAMinute);
   const app: Page = new Hono<Env>();
+  let installation: string | undefined;
   // Comes first, because agents wait for this route and the rules for browsers do not apply to it.
   if (agentCalls !== undefined) app.post(AGENT_CALLS_PATH, (context) => agentCalls.answerHookRequest(context));
   app.use(
@@ -61,7 +65,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     }),
   );
   app.get('/assets/:name', (context) => {
-    const asset = ASSETS[context.req.param('name')];
+    const asset = ownValue(ASSETS, context.req.param('name'));
     if (asset === undefined) return context.notFound();
     return context.body(asset.content, 200, { 'Content-Type': asset.type, 'Cache-Control': 'public, max-age=300' });
   });
@@ -95,6 +99,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   app.use(async (context, next) => {
     const isForwarded = context.req.header('x-forwarded-proto') === 'https';
     context.set('isSecure', isForwarded || (page?.url ?? context.req.url).startsWith('https:'));
+    context.set('installation', (installation ??= await createInstallationId(store)));
     await next();
     context.header('Cache-Control', 'no-store');
   });
@@ -115,17 +120,16 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     const text = await countAndCheckRateLimit(context, rate, session?.person);
     if (text !== undefined) return sendTooManyRequests(context, text);
     if (session === undefined) {
-      const { method, url } = context.req;
-      // The address of a form can differ from its page.
-      const referrer = method === 'POST' ? (context.req.header('referer') ?? '') : '';
-      const { pathname, search } = new URL(URL.canParse(referrer) ? referrer : url);
-      return context.redirect(`/sign-in?next=${encodeURIComponent(pathname + search)}`, 303);
+      const href = `/sign-in?next=${encodeURIComponent(getPagePath(context))}`;
+      if (context.req.method !== 'POST' || context.req.path === '/sign-out') return context.redirect(href, 303);
+      const why = 'Your sign-in has ended, so nothing was changed. Sign in, and send the form again.';
+      return context.html(await createUnsentFormPage(context, { why, link: { href, label: 'Sign in' } }), 401);
     }
     if (context.req.method === 'POST' && !isOwnForm(session, (await context.req.parseBody())['form'])) {
       return sendRefusal(
         context,
         session,
-        'This form is invalid or has expired. Nothing was changed. Go back, reload the page and try again.',
+        'This form is invalid or has expired. Nothing was changed. Open the page again, and send the form once more.',
       );
     }
     const role = roleOf({ ...session, id: session.person }, options);
@@ -155,8 +159,9 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     if (error instanceof HTTPException) return error.getResponse();
     const { method, path } = context.req;
     log({ level: 'ERROR', message: `the page ${path} failed to load`, method, path, error: error.stack });
-    const text =
-      'The page failed to load. If you sent a form, it may still have taken effect: go back and reload the page before you send the form again.';
+    const advice =
+      'If you sent a form, it may still have taken effect: go back and reload the page before you send the form again.';
+    const text = explainMissingServer(error, advice)?.message ?? `The page failed to load. ${advice}`;
     return context.html(<MessagePage title="Error" text={text} />, 503);
   });
   return app;
@@ -181,13 +186,13 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   }
 
   function sendTooManyRequests(context: Context<Env>, text: string): Response | Promise<Response> {
-    return context.html(<MessagePage title="Too many requests" text={text} />, 429);
+    return sendMessage(context, 'Too many requests', text, 429);
   }
 
   function sendRefusal(context: Context<Env>, { person }: Session, why: string): Response | Promise<Response> {
     const { method, path } = context.req;
     log({ level: 'WARN', message: 'refused', person, method, path, why });
-    return context.html(<MessagePage title="Refused" text={why} />, 403);
+    return sendMessage(context, 'Refused', why, 403);
   }
 
   async function createViewer(context: Context<Env>, { person, formToken }: Session, role: Role): Promise<Viewer> {
@@ -206,6 +211,21 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       areDecisionsStopped: standstill?.still.includes('decisions') === true,
     };
   }
+}
+
+/** Sends a page with a message. For a form, it has the text that the person typed. */
+async function sendMessage(context: Context, title: string, why: string, status: 403 | 429): Promise<Response> {
+  const isForm = context.req.method === 'POST' && context.req.path !== '/sign-in';
+  const link = { href: getPagePath(context), label: 'Open the page again' };
+  const page = isForm ? await createUnsentFormPage(context, { why, link }) : <MessagePage title={title} text={why} />;
+  return context.html(page, status);
+}
+
+/** Returns the path of the page that a person was on. The address of a form can differ from its page. */
+function getPagePath({ req }: Context): string {
+  const referrer = req.method === 'POST' ? (req.header('referer') ?? '') : '';
+  const { pathname, search } = new URL(URL.canParse(referrer) ? referrer : req.url);
+  return getSafeNextPath(pathname + search);
 }
 
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */

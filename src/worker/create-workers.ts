@@ -54,7 +54,7 @@ import { stopEverythingIfDatabaseRestored, stopEverythingOnLedgerLoss } from './
 import { runInBackground, createRoleWorker } from './role-worker.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { startEndingOrphanedWork } from './orphan-sweep.ts';
-import { sendNotificationsWhenAdded, retryPendingNotifications } from './start-notifications.ts';
+import { createNotificationSweep, sendNotificationsWhenAdded } from './start-notifications.ts';
 import { getOrCreateWorkflowBundle } from './workflow-bundle.ts';
 import type { WorkflowBundle } from './workflow-bundle.ts';
 
@@ -82,7 +82,7 @@ const SHUTDOWN_GRACE = { worker: '90 seconds', executor: '3630 seconds', agents:
 // need that long. The SDK accepts this option, but does not declare it.
 const WORKFLOW_STEP = { isolateExecutionTimeout: '60 seconds' };
 
-const TELL_EVERY_MS = 15_000;
+const TELL_EVERY_MS = 1_000;
 const CHECK_EXECUTORS_EVERY_MS = 15_000;
 
 // An effect whose provider does not answer occupies a slot for up to an hour. The other effects need free slots.
@@ -224,7 +224,7 @@ async function createWorker(
             CHECK_EXECUTORS_EVERY_MS,
           ),
           runInBackground(
-            () => retryPendingNotifications({ client, notifications: store.notifications }),
+            createNotificationSweep({ client, notifications: store.notifications }),
             createWarningLogger('cannot send pending notifications; retrying'),
             TELL_EVERY_MS,
           ),

@@ -10,21 +10,35 @@ export interface NotificationStarterOptions {
 }
 
 // The process that added a notification normally starts its activity within this time.
-const LEFT_AFTER_MS = 10_000;
+const LEFT_AFTER_MS = 1_000;
+// A notification is listed until it is sent, but its activity needs no second start.
+const START_AGAIN_MS = 15_000;
 const PAGE = 500;
 
 /** Starts an activity for each notification that this process adds, without waiting for it. */
 export function sendNotificationsWhenAdded({ client, notifications }: NotificationStarterOptions): void {
   notifications.setSender((ids) => {
-    // `retryPendingNotifications` starts those that fail here.
+    // The sweep starts those that fail here.
     for (const id of ids) void startNotificationActivity(client, id).catch(() => undefined);
   });
 }
 
-/** Retries notifications that were never started or whose activity failed. */
-export async function retryPendingNotifications({ client, notifications }: NotificationStarterOptions): Promise<void> {
-  const before = new Date(Date.now() - LEFT_AFTER_MS).toISOString();
-  for (const id of await notifications.listDueIds({ before, limit: PAGE })) await startNotificationActivity(client, id);
+/**
+ * Returns a sweep that starts the notifications of processes that cannot send, such as the command line, and retries
+ * those whose activity failed.
+ */
+export function createNotificationSweep({ client, notifications }: NotificationStarterOptions): () => Promise<void> {
+  const started = new Map<string, number>();
+  return async () => {
+    const nowMs = Date.now();
+    for (const [id, atMs] of started) if (Math.abs(nowMs - atMs) > START_AGAIN_MS) started.delete(id);
+    const before = new Date(nowMs - LEFT_AFTER_MS).toISOString();
+    for (const id of await notifications.listDueIds({ before, limit: PAGE })) {
+      if (started.has(id)) continue;
+      await startNotificationActivity(client, id);
+      started.set(id, Date.now());
+    }
+  };
 }
 
 /** Starts at most one activity for each notification. The activity skips notifications that were already sent. */

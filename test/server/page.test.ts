@@ -561,7 +561,7 @@ describeOnEachDatabase('the page', (fresh) => {
     const sendFrom = async (referer: string): Promise<string | null> => {
       const headers = { 'sec-fetch-site': 'same-origin', referer };
       const answer = await world.app.request('/requests/a/ask-again', { method: 'POST', headers });
-      return answer.headers.get('location');
+      return /href="(\/sign-in[^"]*)"/.exec(await answer.text())?.[1] ?? null;
     };
 
     expect(await sendFrom('http://localhost/requests/a?decided=b')).toBe('/sign-in?next=%2Frequests%2Fa%3Fdecided%3Db');
@@ -584,8 +584,7 @@ describeOnEachDatabase('the page', (fresh) => {
       body: new URLSearchParams(approve),
     });
 
-    expect([stranger.status, nobody.status, forged.status, led.status]).toEqual([409, 303, 403, 403]);
-    expect(nobody.headers.get('location')).toMatch(/^\/sign-in/);
+    expect([stranger.status, nobody.status, forged.status, led.status]).toEqual([409, 401, 403, 403]);
     expect((await world.store.requests.get(id))?.state.question?.approval.status).toBe('pending');
   });
 

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import type { NewNotification } from '../../src/contract/notification.ts';
-import { retryPendingNotifications } from '../../src/worker/start-notifications.ts';
+import { createNotificationSweep } from '../../src/worker/start-notifications.ts';
 import { decideUpdate } from '../../src/workflows/messages.ts';
 import { ask } from '../support/ask.ts';
 import { startMandate } from '../support/mandate.ts';
@@ -111,11 +111,11 @@ describe('a notification from a process that could not send it', () => {
     const left = { ...notifications, listDueIds: async () => [id] };
 
     await Promise.all([
-      retryPendingNotifications({ client: mandate.client, notifications: left }),
-      retryPendingNotifications({ client: mandate.client, notifications: left }),
+      createNotificationSweep({ client: mandate.client, notifications: left })(),
+      createNotificationSweep({ client: mandate.client, notifications: left })(),
     ]);
     await until('it was told', async () => (await notifications.getNotificationWithSimilar(id))?.toldAt !== null);
-    await retryPendingNotifications({ client: mandate.client, notifications: left });
+    await createNotificationSweep({ client: mandate.client, notifications: left })();
 
     expect(toldOf(notice.subject)).toHaveLength(1);
     expect(await mandate.notified(notice.run)).toEqual(['notification.sent']);

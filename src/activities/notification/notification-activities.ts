@@ -9,9 +9,9 @@ import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
-import type { Channels } from './channels.ts';
 import { attemptDelivery, hasSameChannelAndRecipient } from './deliver.ts';
 import { createDeliveryFactsUnlessReplaced, createFactsIfTooFewChannelsOrApproversReached } from './delivery-facts.ts';
+import { isOutdated } from './outdated.ts';
 import {
   createRouteDeliveries,
   createApproverLinkedAddressDeliveries,
@@ -30,9 +30,17 @@ export interface NotificationActivities {
 export interface NotificationDeps extends RecipientDeps {
   readonly store: Pick<
     Store,
-    'addresses' | 'calls' | 'ledger' | 'mails' | 'notifications' | 'principals' | 'requests' | 'routes' | 'runs'
+    | 'addresses'
+    | 'calls'
+    | 'globalStops'
+    | 'ledger'
+    | 'mails'
+    | 'notifications'
+    | 'principals'
+    | 'requests'
+    | 'routes'
+    | 'runs'
   >;
-  readonly channels: Channels;
   readonly artifacts: ArtifactStore;
 }
 
@@ -55,7 +63,10 @@ export function createNotificationActivities(deps: NotificationDeps): Notificati
     tell: ({ notice: id }) =>
       runWithHeartbeats(HEARTBEAT_MS, async (signal) => {
         const notice = await deps.store.notifications.getNotificationWithSimilar(id);
-        if (notice?.toldAt === null) await attemptDueDeliveriesOrThrow(notice, atWork, signal, deps);
+        if (notice?.toldAt !== null) return;
+        if (!(await isOutdated(notice, deps.store))) return attemptDueDeliveriesOrThrow(notice, atWork, signal, deps);
+        const ended = { over: notice.over, pending: [], facts: [], toldAt: new Date().toISOString() };
+        await deps.store.notifications.saveProgress(notice.notification, ended);
       }),
   };
 }

@@ -1,3 +1,4 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
 import { isForApprovers, isDecisionNeeded, LOG_CHANNEL } from '../../contract/notification.ts';
 import type { Delivery, Notification } from '../../contract/notification.ts';
 import type { Operators } from '../../contract/run/order.ts';
@@ -5,21 +6,24 @@ import { findActivePersonEmail } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import { usesLinkedAddresses } from './channel.ts';
 import type { Channels } from './channels.ts';
+import { findRoute } from './route.ts';
 
 export interface RecipientDeps {
-  readonly store: Pick<Store, 'addresses' | 'notifications' | 'principals' | 'runs'>;
+  readonly store: Pick<Store, 'addresses' | 'notifications' | 'principals' | 'routes' | 'runs'>;
+  readonly channels: Channels;
   /** The configured operators. Channels that write to individual people notify them. */
   readonly operators: Operators | undefined;
 }
 
 /**
- * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels. The
- * end of a run that did not fail goes to the person who started it, and other notifications also to operators.
+ * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
+ * those of its own route. The end of a run that did not fail goes to the person who started it, and other notifications also to operators.
  */
 export async function determineRecipientsAndChannels(
   notification: Notification,
-  { store, operators = [] }: RecipientDeps,
+  deps: RecipientDeps,
 ): Promise<Notification> {
+  const { store, operators = [] } = deps;
   if (!isForApprovers(notification.class)) {
     const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
     const members = await store.principals.mapGroupsToActivePeople(groups);
@@ -35,7 +39,12 @@ export async function determineRecipientsAndChannels(
     isDecisionNeeded(each.class),
   );
   const over = earlier.length === 0 ? [] : [...earlier, notification].flatMap(({ channels = [] }) => channels);
-  return { ...notification, channels: [...new Set(over)], to: [...new Set(earlier.flatMap(({ to = [] }) => to))] };
+  const to = [...new Set(earlier.flatMap((each) => each.to ?? []))];
+  const route = await findRoute({ class: notification.class, priority: notification.priority }, deps);
+  if (route.isDefault) return { ...notification, channels: [...new Set(over)], to };
+  const { approvers = [], barred = [] } = notification.details as Partial<InboxItem>;
+  const asked = earlier.length === 0 ? approvers.filter((id) => !barred.includes(id)) : to;
+  return { ...notification, channels: [...new Set([...over, ...route.channels])], to: asked };
 }
 
 /**

@@ -1,4 +1,5 @@
 import type { Command } from 'commander';
+import { ownValue } from '../../contract/own-value.ts';
 import type { Action } from '../../contract/action.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
@@ -54,7 +55,7 @@ interface Change {
 export function previewEdit(action: Action, edits: JsonObject): Edit {
   const edited = applyEditsToPayload(action, edits);
   const changes = Object.fromEntries(
-    Object.entries(edits).map(([field, after]) => [field, { before: action.payload[field], after }]),
+    Object.entries(edits).map(([field, after]) => [field, { before: ownValue(action.payload, field), after }]),
   );
   return { digest: digestOf(edited), action: edited, changes };
 }

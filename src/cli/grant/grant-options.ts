@@ -1,3 +1,5 @@
+import { isCalendarDay } from '../../contract/date.ts';
+import { ownValue } from '../../contract/own-value.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
 import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/grant.ts';
 import { listFaults } from '../../contract/issues.ts';
@@ -38,7 +40,9 @@ export function parseStandingApproval(options: GrantOptions, nowMs: number): Omi
   const read = Terms.safeParse(terms);
   if (read.success) return read.data;
   const [fault] = listFaults(read.error, terms);
-  const field = fault?.segments.map((segment) => OPTIONS[segment]).find((option) => option !== undefined);
+  const field = fault?.segments
+    .map((segment) => ownValue(OPTIONS, String(segment)))
+    .find((option) => option !== undefined);
   throw usageError(`--${field ?? 'target'} is invalid: ${fault?.message ?? 'the value has the wrong form'}.`, {
     field,
   });
@@ -87,6 +91,11 @@ function parseNameValuePairs(option: Option, text: string, separator?: RegExp): 
 export function parseTimeOrDuration(option: 'expires' | 'until', text: string, nowMs: number): string {
   const length = parsePositiveDurationToMs(text);
   const isTime = /^\d{4}-\d{2}-\d{2}T.*(Z|[+-]\d{2}:\d{2})$/.test(text) && !Number.isNaN(Date.parse(text));
+  if (isTime && !isCalendarDay(text.slice(0, 10)))
+    throw usageError(`--${option} ${quoteInvalidValue(text)} is invalid: the calendar has no such day.`, {
+      field: option,
+      given: text,
+    });
   if (length === undefined && !isTime) {
     throw usageError(
       `--${option} ${quoteInvalidValue(text)} is invalid: use ${DURATION_EXAMPLES}, or a time such as 2026-03-01T09:00:00Z.`,

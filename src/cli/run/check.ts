@@ -24,6 +24,16 @@ export function addCheckPipelineCommand(program: Command): void {
       if (faults.length > 0) throw createInvalidPipelineError(file, source, faults);
       printAnswer(json, pipeline, () => pipelineText(pipeline));
       for (const { stage } of listAllStages(pipeline, 1)) {
+        if (
+          stage.kind === 'agent' &&
+          (stage.agent.minConfidence ?? 0) > 0 &&
+          stage.agent.budget.overseer === undefined
+        ) {
+          printToStderr(
+            `${escapeControls(stage.name)}: agent ${escapeControls(stage.agent.id)} continues below its minConfidence, because it has no overseer; a low confidence is only recorded. ` +
+              'To ask people then, add to the agent in the pipeline: budget: { overseer: { approvers: [{ id: PERSON }] } }',
+          );
+        }
         if (stage.kind !== 'agent' || stage.agent.repeatable || !stage.actions.some(needsApproval)) continue;
         printToStderr(
           `${escapeControls(stage.name)}: the program of agent ${escapeControls(stage.agent.id)} never starts twice, not even if it dies while waiting for decisions. ` +

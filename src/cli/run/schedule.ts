@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { Schedule, ScheduleView, WhenBusy } from '../../client.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { connectToRunningServer, withExistingServerStartedIfNeeded } from '../access/session.ts';
 import { formatLocalAndRelativeTime } from '../times.ts';
@@ -15,7 +16,7 @@ import { createNoPermanentServerError } from './start.ts';
 interface SetOptions {
   readonly cron: string;
   readonly name?: string;
-  readonly timeZone: string;
+  readonly timeZone?: string;
   readonly whenBusy: WhenBusy;
   readonly input: readonly string[];
   readonly as?: string;
@@ -36,7 +37,7 @@ export function addScheduleCommands(program: Command): void {
       '--cron <times>',
       'run the pipeline at these times, as in crontab(5): "0 2 * * *" is every day at 2:00',
     )
-    .option('--time-zone <zone>', 'read the times in this time zone', Intl.DateTimeFormat().resolvedOptions().timeZone)
+    .option('--time-zone <zone>', 'read the times in this time zone (default: that of this machine)')
     .option('--name <name>', 'give the schedule this name (default: name of the pipeline)')
     .addOption(
       new Option(
@@ -50,6 +51,7 @@ export function addScheduleCommands(program: Command): void {
     .option('--as <user>', 'start the runs as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: the schedule')
     .addHelpText('after', EXAMPLES)
+    .allowExcessArguments()
     .action(setScheduleAndPrint);
   schedule
     .command('list')
@@ -100,8 +102,11 @@ Examples:
 
 A run that waits for people has not ended: by default, the new run is skipped, so people are not asked twice.`;
 
-async function setScheduleAndPrint(pipelineFile: string, options: SetOptions): Promise<void> {
-  const { cron, timeZone, whenBusy, json = false } = options;
+async function setScheduleAndPrint(pipelineFile: string, options: SetOptions, { args }: Command): Promise<void> {
+  const { cron, whenBusy, json = false } = options;
+  if (args.length > 1) throw createUnquotedError(cron, args);
+  // An interval is the same in every zone.
+  const timeZone = options.timeZone ?? (cron.startsWith('@every ') ? 'UTC' : requireLocalZone());
   const requester = await getVerifiedOrLocalRequester(options.as);
   const { request, explain } = await createRunRequestFromFile({
     file: pipelineFile,
@@ -122,6 +127,30 @@ async function setScheduleAndPrint(pipelineFile: string, options: SetOptions): P
   } finally {
     await session.close();
   }
+}
+
+function createUnquotedError(cron: string, args: readonly string[]): Error {
+  if (/^(?:@every|[\d*,/-]+)$/.test(cron)) {
+    return usageError(`--cron got only "${cron}", because the quotes around its times are missing.`, {
+      field: 'cron',
+      hint: 'Put the times in quotes, as in: --cron "0 2 * * *"',
+    });
+  }
+  return usageError(`A schedule has one pipeline, but ${args.length} were given: ${args.join(', ')}.`, {
+    hint: 'Show all arguments and options with: mandate schedule set --help',
+  });
+}
+
+/** Returns the name of this machine's time zone. A rule such as TZ=CEST-2 has none. */
+function requireLocalZone(): string {
+  const zone = Intl.DateTimeFormat().resolvedOptions().timeZone as string | undefined;
+  if (zone !== undefined && zone !== 'Etc/Unknown') return zone;
+  const given = process.env['TZ'] ?? '';
+  if (['', 'UTC0', 'GMT0'].includes(given) && new Date().getTimezoneOffset() === 0) return 'UTC';
+  throw usageError(`The time zone of this machine${given && ` (TZ=${given})`} has no name such as Europe/Berlin.`, {
+    field: 'timeZone',
+    hint: 'Name the zone of the schedule, as in: --time-zone Europe/Berlin',
+  });
 }
 
 async function printSchedules({ json = false }: Shown): Promise<void> {

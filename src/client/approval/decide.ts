@@ -17,6 +17,7 @@ import { findLargeInteger } from '../../contract/large-integer.ts';
 import { GRPC, getGrpcCode } from '../../temporal/status-codes.ts';
 import { approveSignal, decideUpdate, rejectSignal } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
+import { explainMissingServer } from '../unavailable.ts';
 import { lookUpRequest, findRequestWorkflow } from './look-up-request.ts';
 
 /**
@@ -35,6 +36,9 @@ interface DecisionTimeouts {
 
 const DEFAULT_TIMEOUTS: DecisionTimeouts = { answerMs: 5_000, lookMs: 5_000 };
 
+// Without a limit, Temporal's client would try a missing server for 20 seconds.
+const FOUND_WITHIN_MS = 5_000;
+
 // Random delays spread retries, because Temporal rejects more than ten parallel updates per workflow.
 const MAX_RETRY_DELAY_MS = 300;
 
@@ -48,10 +52,14 @@ export async function sendDecision(
   // The same id for the update and the signal, so that the decision counts once.
   const decisionId = decision.decisionId ?? newId();
   const fetchInboxItem = (): Promise<InboxItem> => lookUpRequest(client, requestId);
-  const request = await findRequestWorkflow(client, requestId).catch((error: unknown) => {
-    if (error instanceof MandateError && error.type === 'UnknownRequest') return undefined;
-    throw error;
-  });
+  const request = await client
+    .withDeadline(Date.now() + FOUND_WITHIN_MS, () => findRequestWorkflow(client, requestId))
+    .catch((error: unknown) => {
+      if (error instanceof MandateError && error.type === 'UnknownRequest') return undefined;
+      throw (
+        explainMissingServer(error, 'Your decision was not recorded. Check the server, then decide again.') ?? error
+      );
+    });
   // Temporal deletes ended workflows after the retention of the namespace. The database keeps their requests.
   if (request === undefined) return createClosedRequestAnswer(await fetchInboxItem());
   const sent = { ...decision, decisionId };

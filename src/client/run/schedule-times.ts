@@ -3,6 +3,7 @@ import type { CalendarSpec, ScheduleSpec } from '@temporalio/client';
 import { Cron } from 'croner';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { createFault } from '../../contract/issues.ts';
+import { ownValue } from '../../contract/own-value.ts';
 import { createInvalidInputError } from '../error.ts';
 import { listClockChanges } from './clock-changes.ts';
 
@@ -20,9 +21,9 @@ const FIELDS = ['minute', 'hour', 'day of month', 'month', 'day of week'];
 
 /** Converts a crontab line to Temporal's format. Throws `InvalidInput` if it is invalid or never matches. */
 export function parseScheduleTimes(cron: string, timeZone = 'UTC', now = new Date()): ScheduleSpec {
-  // `@every` is an extension by Temporal.
-  if (cron.startsWith('@every ')) return { cronExpressions: [cron] };
   const zone = parseTimeZone(timeZone);
+  // `@every` is an extension by Temporal, which drops its text. A calendar in the past keeps the text.
+  if (cron.startsWith('@every ')) return { cronExpressions: [cron], calendars: [{ year: 2000, comment: cron }] };
   const fields = parseCronFields(cron);
   const runs = parseCron(fields, cron, zone);
   if (runs.nextRun(now) === null)
@@ -43,7 +44,7 @@ function parseCronFields(cron: string): readonly string[] {
   if (zone !== null) {
     throw createCronError(`a crontab line must not set the time zone; write "${zone[2]}" and --time-zone ${zone[1]}`);
   }
-  const fields = (NICKNAMES[cron.trim().toLowerCase()] ?? cron).trim().split(/\s+/);
+  const fields = (ownValue(NICKNAMES, cron.trim().toLowerCase()) ?? cron).trim().split(/\s+/);
   if (fields.length !== FIELDS.length) {
     const message = `a crontab line must have 5 fields (${FIELDS.join(', ')}), given ${JSON.stringify(cron)}`;
     throw createCronError(

@@ -99,10 +99,12 @@ function toScheduleOptions(request: RunRequest, terms: ScheduleTerms, token: str
 }
 
 function toSchedule({ scheduleId: id, spec, state, info }: ScheduleSummary | ScheduleDescription): Schedule {
+  const everyMs = spec?.intervals?.[0]?.every;
   const last = info.recentActions.at(-1)?.action.workflow.workflowId;
   return {
     name: scheduleNameOf(id) ?? id,
-    cron: spec?.calendars?.[0]?.comment ?? '',
+    // Earlier versions did not keep the text of an interval.
+    cron: spec?.calendars?.[0]?.comment ?? (everyMs === undefined ? '' : `@every ${everyMs / 1_000}s`),
     timeZone: spec?.timezone || 'UTC',
     ...omitUndefined({
       paused: state.paused ? (state.note ?? '') : undefined,

@@ -97,7 +97,7 @@ export function validateProofTime(
     return `The signature of the ${messageType} is dated more than ${SLACK_MINUTES} minutes after it arrived at ${formatTime(arrivedAtMs)}. Correct the clock of the signing machine, then sign again with: mandate prove`;
   }
   if (timeMs < arrivedAtMs - PROOF_LIFE_MS) {
-    return `The ${messageType} arrived at ${formatTime(arrivedAtMs)}, but its signature was valid for only ${PROOF_LIFE_HOURS} hours. Sign again with: mandate prove`;
+    return `The ${messageType} arrived at ${formatTime(arrivedAtMs)}, but its signature was valid for only ${PROOF_LIFE_HOURS} hours. Correct the clock of the signing machine if it is wrong, then sign again with: mandate prove`;
   }
   return undefined;
 }

@@ -8,7 +8,7 @@ const REFUSALS: Readonly<Partial<Record<ReplyRefusal, string>>> = {
   not_an_approver: 'You are not an approver of this request. Nothing was decided. Ask an approver to decide.',
   not_shown: 'This message does not show the whole request. Nothing was decided. Read and approve it on the page.',
   bad_token:
-    'This message is outdated. Nothing was decided. Decide on the page, or answer a newer message about the request.',
+    'This message is outdated. Nothing was decided. Decide on the page, or answer a newer message about the request. If the message is new, another installation of Mandate may share this app or server.',
 };
 
 /**

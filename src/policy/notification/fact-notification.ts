@@ -129,8 +129,15 @@ const ACROSS_RUNS: ReadonlySet<NotificationClass> = new Set([
   'order_refused',
 ]);
 
-/** Returns the same key for notifications that are combined if they follow each other shortly. */
-export function similarityKey({ class: its, run, severity }: NewNotification): string {
+// Changes of state would be outdated after a delay.
+const STATES: ReadonlySet<NotificationClass> = new Set(['everything_stopped', 'executor_missing', 'executor_returned']);
+
+/**
+ * Returns the same key for notifications that are combined if they follow each other shortly. Returns undefined for
+ * those that are always sent at once.
+ */
+export function similarityKey({ class: its, run, agent, severity }: NewNotification): string | undefined {
+  if (severity === 'critical' || STATES.has(its) || (its === 'run_paused' && agent === null)) return undefined;
   return `${ACROSS_RUNS.has(its) ? '' : run}/${its}/${severity}`;
 }
 

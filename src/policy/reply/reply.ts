@@ -30,13 +30,32 @@ export function parseMailVerdictAndReason(body: string, contentType: ReplyType =
   return { verdict: 'reject', reason: reason === '' ? 'no reason given' : reason };
 }
 
+// Outlook draws a line, other programs write a title between dashes. A signature starts with two dashes.
+const SEPARATOR = /^(?:--$|[_=-]{5,}$|-{2,} ?\p{L}[^-]*-{2,}$)/u;
+// The first header of a quoted mail, in the common languages of mail programs.
+const FROM = /^\*?(?:from|von|de|da|van|från|fra|od|от|差出人|发件人|寄件者|보낸 사람) ?[:：]/iu;
+const HEADER = /^\*?[\p{L} ]{1,20}[:：]/u;
+const ADDRESS = /\S@\S/;
+
+/** Returns whether the quoted mail or a signature starts at the first of these lines. */
+function isQuotationStart([line = '', next = '', third = '']: readonly string[]): boolean {
+  if (line.startsWith('>') || SEPARATOR.test(line)) return true;
+  if (FROM.test(line)) return ADDRESS.test(line) || HEADER.test(next);
+  // "On Monday, Mandate <approvals@example.org> wrote:" may be wrapped once.
+  const isAttribution = (text: string): boolean => ADDRESS.test(text) && /[:：]$/.test(text);
+  if (isAttribution(line) || (line.endsWith(':') && next.startsWith('>'))) return true;
+  const isWrapped = /^(?:On|Am|Le|El|Il|Op|Em) .*\d/.test(line) && (third === '' || third.startsWith('>'));
+  return isWrapped && isAttribution(`${line} ${next}`);
+}
+
 /** Returns the trimmed lines of the first unquoted paragraph, without a signature. */
 function readFirstUnquotedParagraph(text: string): string[] {
   const lines = text.split(/\r\n|\n|\r/).map((line) => line.trim());
-  const isParagraphEnd = (line: string): boolean => line === '' || line === '--' || line.startsWith('>');
   const start = lines.findIndex((line) => line !== '' && !line.startsWith('>'));
   if (start === -1) return [];
-  const end = lines.findIndex((line, index) => index > start && isParagraphEnd(line));
+  const end = lines.findIndex(
+    (line, index) => index > start && (line === '' || isQuotationStart(lines.slice(index, index + 3))),
+  );
   return lines.slice(start, end === -1 ? undefined : end);
 }
 

@@ -4,6 +4,7 @@ import { bodyLimit } from 'hono/body-limit';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { streamSSE } from 'hono/streaming';
 import { MandateError } from '../../client/error.ts';
+import { explainMissingServer } from '../../client/unavailable.ts';
 import { OPERATIONS } from '../../contract/api.ts';
 import type { ApiError, Operation } from '../../contract/api.ts';
 import { summarizeFaults, listFaults } from '../../contract/issues.ts';
@@ -156,9 +157,13 @@ const STATUS: Readonly<Record<MandateError['type'], ContentfulStatusCode>> = {
 };
 
 function sendErrorResponse(context: Context, thrown: unknown): Response {
-  const message =
-    'The server failed to answer. If you were changing something, the change may have been made: check the current state before you try again.';
-  const error = thrown instanceof MandateError ? thrown : new MandateError('Unavailable', message, { cause: thrown });
+  const advice =
+    'If you were changing something, the change may have been made: check the current state before you try again.';
+  const error =
+    thrown instanceof MandateError
+      ? thrown
+      : (explainMissingServer(thrown, advice) ??
+        new MandateError('Unavailable', `The server failed to answer. ${advice}`, { cause: thrown }));
   const { type, faults } = error;
   if (type === 'NotSignedIn') context.header('WWW-Authenticate', 'Bearer');
   const where = faults.length === 0 ? {} : { field: faults[0]?.path ?? '', faults: [...faults] };

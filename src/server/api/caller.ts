@@ -45,7 +45,7 @@ export async function authenticateCaller(
   if (proof !== undefined && proof.timeMs < now - LIFE_MS) {
     throw new MandateError(
       'NotSignedIn',
-      'The proof of identity in the Authorization header is older than 15 minutes and has expired. Create a new proof with: mandate prove access',
+      `The proof of identity in the Authorization header is older than 15 minutes and has expired: it is dated ${new Date(proof.timeMs).toISOString()}, and the server's clock shows ${new Date(now).toISOString()}. If the proof is new, correct the clock of your machine or of the server. Otherwise create a new proof with: mandate prove access`,
     );
   }
   const author = await authenticateByTokenOrName(

@@ -16,7 +16,8 @@ import { targetSpecifiedOrAllTools } from '../../policy/pause.ts';
 import type { CallsTarget } from '../../policy/pause.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { askForSignedInRequester, requestGrantForVerifiedRequester } from '../ask-as.ts';
-import { createCursor, INBOX_ORDER, splitCursorIfAny, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
+import { createCursor, splitCursorIfAny, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
+import { readInboxPage } from '../inbox-pages.ts';
 import type { Store } from '../../store/open.ts';
 import type { ServerOptions } from '../routes.ts';
 import { stopEverythingOrResumeNextStep } from '../run/global-stop.tsx';
@@ -77,11 +78,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
   return {
     me: ({ caller }) => caller,
 
-    async inbox({ input: { after, limit, ...filters } }) {
-      const begin = omitUndefined({ after: splitCursorIfAny(after, INBOX_ORDER) });
-      const rows = await store.requests.listInbox({ ...filters, limit: limit + 1, ...begin });
-      return createPageFromLimitPlusOneRows(rows, limit, (last) => createCursor(last, INBOX_ORDER));
-    },
+    inbox: ({ input: { after, ...query } }) => readInboxPage(store, query, after),
     async ask({ caller, input: { requestId, ...request } }) {
       // Requests that name a run appear in its record, and some approvals extend the rights of agents. Both need an
       // operator.

@@ -4,10 +4,11 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { DecidedQuery } from '../../store/approval/request-pages.ts';
-import { createCursor, DECIDED_ORDER, INBOX_ORDER, splitCursorIfAny } from '../cursor.ts';
+import { createCursor, DECIDED_ORDER, splitCursorIfAny } from '../cursor.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
+import { readInboxPage } from '../inbox-pages.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import type { Decided } from './decided-row.tsx';
@@ -104,13 +105,15 @@ export function addInboxAndBatchDecisionRoutes(app: Page, { store, mandate }: Se
           search,
           after: splitCursorIfAny(after, DECIDED_ORDER),
         })
-      : await listOpenRequests({
-          who: tab === 'mine' ? viewer.person : undefined,
-          search,
-          priority: only === 'critical' ? 'P0' : undefined,
-          overdue: only === 'overdue',
-          after: splitCursorIfAny(after, INBOX_ORDER),
-        });
+      : await listOpenRequests(
+          {
+            who: tab === 'mine' ? viewer.person : undefined,
+            search,
+            priority: only === 'critical' ? 'P0' : undefined,
+            overdue: only === 'overdue',
+          },
+          after,
+        );
     const next = new URLSearchParams({ tab, q, only: only ?? '', after: end ?? '' });
     const mayDecide = !viewer.areDecisionsStopped && !viewer.isAuditor;
     return context.html(
@@ -132,10 +135,12 @@ export function addInboxAndBatchDecisionRoutes(app: Page, { store, mandate }: Se
     );
   }
 
-  async function listOpenRequests(query: Omit<InboxQuery, 'limit'>): Promise<PageOfRequests> {
-    const rows = await store.requests.listInbox({ ...query, limit: PAGE });
-    const last = rows[PAGE - 1];
-    return { rows, end: last && createCursor(last, INBOX_ORDER) };
+  async function listOpenRequests(
+    filters: Omit<InboxQuery, 'after' | 'limit'>,
+    after?: string,
+  ): Promise<PageOfRequests> {
+    const { rows, next } = await readInboxPage(store, { ...filters, waitingFirst: true, limit: PAGE }, after);
+    return { rows, end: next };
   }
 
   async function listClosedRequests(query: Omit<DecidedQuery, 'limit'>): Promise<PageOfRequests> {

@@ -1,3 +1,4 @@
+import { ownValue } from '../../contract/own-value.ts';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { AGENT_CALL_KIND } from '../../contract/agent/agent-call.ts';
 import { getReversibility } from '../../contract/dispatch/kinds.ts';
@@ -33,7 +34,7 @@ const ICONS: Readonly<Record<string, IconName>> = {
 };
 
 export function getKindIcon(kind: string): IconName {
-  return ICONS[kind] ?? 'command';
+  return ownValue(ICONS, kind) ?? 'command';
 }
 
 /** Summarizes a request. Unknown properties are left out. */

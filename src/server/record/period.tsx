@@ -1,6 +1,9 @@
+import { isCalendarDay } from '../../contract/date.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Period } from '../../store/agent/actions.ts';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
+import { Notice } from '../frame/message.tsx';
 
 /** The period that a page shows. Without `from` or `to`, it has no start or no end. */
 export interface ShownPeriod {
@@ -11,6 +14,8 @@ export interface ShownPeriod {
   readonly text: string;
   /** The same period as parameters for links and forms. */
   readonly query: Readonly<Record<'period' | 'from' | 'to', string>>;
+  /** Says which parameter was invalid and is ignored. */
+  readonly problem?: string | undefined;
 }
 
 const HOUR = 3_600_000;
@@ -29,6 +34,7 @@ export function parsePeriodQuery(
   { nowMs, zone }: Clock,
   defaultLength: Length | '' = '',
 ): ShownPeriod {
+  const problem = findProblem(period, from, to);
   const [first, last] = [getDayStart(from, zone), getDayStart(nextDayOrEmpty(to), zone)];
   if (first !== undefined || last !== undefined) {
     const dates = { from: first === undefined ? '' : from, to: last === undefined ? '' : to };
@@ -37,12 +43,26 @@ export function parsePeriodQuery(
       ...(last !== undefined && { to: last }),
       text: [dates.from && `from ${dates.from}`, dates.to && `to ${dates.to}`].filter(Boolean).join(' '),
       query: { period: '', ...dates },
+      problem,
     };
   }
-  const length = period in LENGTHS ? (period as Length) : period === 'all' ? '' : defaultLength;
+  const length = Object.hasOwn(LENGTHS, period) ? (period as Length) : period === 'all' ? '' : defaultLength;
   const query = { period: length, from: '', to: '' };
-  if (length === '') return { text: '', query };
-  return { from: new Date(nowMs - LENGTHS[length]).toISOString(), text: `in the last ${LABELS[length]}`, query };
+  if (length === '') return { text: '', query, problem };
+  return {
+    from: new Date(nowMs - LENGTHS[length]).toISOString(),
+    text: `in the last ${LABELS[length]}`,
+    query,
+    problem,
+  };
+}
+
+function findProblem(period: string, from: string, to: string): string | undefined {
+  const date = [from, to].find((each) => each !== '' && !isCalendarDay(each));
+  if (date !== undefined) return `The date ${quoteInvalidValue(date)} does not exist. Enter a day such as 2026-12-24.`;
+  const periods = [...Object.keys(LENGTHS), 'all'];
+  if (period === '' || periods.includes(period)) return undefined;
+  return `The period ${quoteInvalidValue(period)} is unknown. Use one of: ${periods.join(', ')}.`;
 }
 
 /** Returns a period with values for the missing start or end. */
@@ -68,18 +88,21 @@ export function PeriodTabs({ action, shown, others = {}, hasAll = false }: Picke
     return `${action}?${new URLSearchParams(given).toString()}`;
   };
   return (
-    <nav class="tabs" aria-label="Period">
-      {hasAll && (
-        <a href={createPeriodUrl('all')} aria-current={isCurrentPeriod('') ? 'page' : undefined}>
-          All time
-        </a>
-      )}
-      {Object.entries(LABELS).map(([length, label]) => (
-        <a href={createPeriodUrl(length)} aria-current={isCurrentPeriod(length) ? 'page' : undefined}>
-          {label}
-        </a>
-      ))}
-    </nav>
+    <>
+      {shown.problem !== undefined && <Notice isBad>{`${shown.problem} This filter was ignored.`}</Notice>}
+      <nav class="tabs" aria-label="Period">
+        {hasAll && (
+          <a href={createPeriodUrl('all')} aria-current={isCurrentPeriod('') ? 'page' : undefined}>
+            All time
+          </a>
+        )}
+        {Object.entries(LABELS).map(([length, label]) => (
+          <a href={createPeriodUrl(length)} aria-current={isCurrentPeriod(length) ? 'page' : undefined}>
+            {label}
+          </a>
+        ))}
+      </nav>
+    </>
   );
 }
 
@@ -97,14 +120,13 @@ export function DateFields({ shown: { query } }: Pick<PickerProps, 'shown'>): Ht
 }
 
 function nextDayOrEmpty(date: string): string {
-  const ms = Date.parse(`${date}T00:00:00Z`);
-  return Number.isNaN(ms) ? '' : new Date(ms + DAY).toISOString().slice(0, 10);
+  return isCalendarDay(date) ? new Date(Date.parse(`${date}T00:00:00Z`) + DAY).toISOString().slice(0, 10) : '';
 }
 
 /** Returns the start of a day such as `2026-12-24` in a time zone, or undefined for other text. */
 function getDayStart(date: string, zone: string | undefined): string | undefined {
-  const utcMs = /^\d{4}-\d\d-\d\d$/.test(date) ? Date.parse(`${date}T00:00:00Z`) : Number.NaN;
-  if (Number.isNaN(utcMs)) return undefined;
+  if (!isCalendarDay(date)) return undefined;
+  const utcMs = Date.parse(`${date}T00:00:00Z`);
   // The offset may change between midnight in UTC and midnight in the zone.
   const guess = utcMs - getUtcOffsetMs(utcMs, zone);
   return new Date(utcMs - getUtcOffsetMs(guess, zone)).toISOString();

@@ -21,7 +21,9 @@ export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): 
   app.get('/agents/:id', (context) => showAgent(context));
   app.get('/agents/:id/actions.csv', (context) => {
     const agent = context.req.param('id');
-    const period = toPeriodWithBounds(parsePeriodQuery(context.req.query(), context.get('viewer').clock, '7d'));
+    const shown = parsePeriodQuery(context.req.query(), context.get('viewer').clock, '7d');
+    if (shown.problem !== undefined) return context.text(shown.problem, 400);
+    const period = toPeriodWithBounds(shown);
     const origin = options.page?.url ?? new URL(context.req.url).origin;
     return streamCsvFile(context, CSV_HEAD, listActionCsvRows(store, { agent, period, origin }));
   });

@@ -38,7 +38,7 @@ const LINK_MS = 10 * MINUTE_MS;
 
 /** Returns the valid session of a request, and records its use. */
 export async function findSessionAndRecordVisit(context: Context, store: SessionStore): Promise<Session | undefined> {
-  const token = getCookie(context, COOKIE, getCookiePrefix(context));
+  const token = getCookie(context, getCookieName(context, COOKIE), getCookiePrefix(context));
   const owner = token === undefined ? undefined : await findTokenOwner(token, store);
   if (token === undefined || owner === undefined) return undefined;
   const session = await store.sessions.get(owner.tokenId);
@@ -97,12 +97,27 @@ export async function replaceSession(
   const { token, id } = await issueToken(person, SESSION_LABEL, expiresMs, store);
   const usedAt = new Date(now).toISOString();
   await store.sessions.saveLoginSession({ token: id, person, openedWith: openedWith?.tokenId ?? null, usedAt });
-  setCookie(context, COOKIE, token, {
+  setCookie(context, getCookieName(context, COOKIE), token, {
     ...getCookieOptions(context),
     // With `Strict`, a link in webmail would lead to the sign-in. Forms of other sites fail without their token.
     sameSite: 'Lax',
     maxAge: Math.floor((expiresMs - now) / 1_000),
   });
+}
+
+/** Returns an id that all page servers of one database share. */
+export async function createInstallationId({ addresses }: Pick<Store, 'addresses'>): Promise<string> {
+  const secret = await addresses.getOrCreateSigningSecret();
+  return createHash('sha256').update(`installation ${secret}`).digest('hex').slice(0, 8);
+}
+
+/**
+ * Returns the name of a cookie. Browsers share cookies between all ports of a host, so it names the installation, except
+ * on the one standard port for TLS.
+ */
+export function getCookieName(context: Context, name: string): string {
+  const isAlone = context.get('isSecure') === true && new URL(context.req.url).port === '';
+  return isAlone ? name : `${name}_${context.get('installation')}`;
 }
 
 /** Returns the options of all cookies: hidden from scripts, and with TLS only for this host. */
@@ -120,7 +135,7 @@ export async function revokeSession(id: string, revokedBy: string, { tokens }: S
 }
 
 export function deleteSessionCookie(context: Context): void {
-  deleteCookie(context, COOKIE, getCookieOptions(context));
+  deleteCookie(context, getCookieName(context, COOKIE), getCookieOptions(context));
 }
 
 /** Creates the token of a link that signs a person in once, within ten minutes. */

@@ -6,6 +6,7 @@ import type { PageEvent } from '../log.ts';
 import { getClientAddressOrNetwork } from './rate-limits.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import {
+  getCookieName,
   getCookieOptions,
   revokeSession,
   deleteSessionCookie,
@@ -78,7 +79,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       const there = await provider.createSignInUrl(begun);
       // The provider sends the browser back from another site.
       const cookie = { ...getCookieOptions(context), sameSite: 'Lax', maxAge: BEGUN_SECONDS } as const;
-      setCookie(context, BEGUN, JSON.stringify(begun), cookie);
+      setCookie(context, getCookieName(context, BEGUN), JSON.stringify(begun), cookie);
       return context.redirect(there.href, 303);
     } catch (error) {
       return showSignInFaultOrRethrow(context, error, next);
@@ -86,8 +87,8 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
   });
 
   app.get('/sign-in/callback', async (context) => {
-    const begun = parsePendingSignIn(getCookie(context, BEGUN, getCookiePrefix(context)));
-    deleteCookie(context, BEGUN, getCookieOptions(context));
+    const begun = parsePendingSignIn(getCookie(context, getCookieName(context, BEGUN), getCookiePrefix(context)));
+    deleteCookie(context, getCookieName(context, BEGUN), getCookieOptions(context));
     if (begun === undefined) {
       const fault = 'This sign-in has expired or was started in another browser. Sign in again.';
       return logAndShowSignInFault(context, fault, getSafeNextPath(undefined), 'nothing begun');

@@ -170,7 +170,8 @@ export function createNotificationStoreAndHook(
         `${sha256Hex(entry.entryId).slice(0, 32)}-${told.class}`,
         Date.parse(entry.time),
       );
-      await insertAndSendDue(tx, [await toGroupedOrDelayedRow(tx, row, similarityKey(told))]);
+      const alike = similarityKey(told);
+      await insertAndSendDue(tx, [alike === undefined ? row : await toGroupedOrDelayedRow(tx, row, alike)]);
     }
   });
 

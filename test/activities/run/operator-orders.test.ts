@@ -59,6 +59,19 @@ describeOnEachDatabase('an order that had no effect', (fresh) => {
     expect(await store.notifications.listDueIds({ before: later, limit: 10 })).toEqual([notices[0]?.id]);
   });
 
+  it('is recorded with the name of its author, if a token proves it', async () => {
+    const activities = createOrderActivities({ store, trustNamespace: false, operators: [{ id: 'gus' }] });
+    for (const given of [
+      proveStandstill(token, { order: 'stop', reason: 'a fire' }),
+      { order: 'stop', reason: 'a fire', orderId: 'claimed', by: 'gus' },
+    ])
+      await new MockActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities.orderAll(given));
+
+    const entries = await store.ledger.listEntries({ type: 'message.refused' });
+    expect(entries.map(({ body }) => body['by'])).toEqual(['olga', undefined]);
+    expect((await store.notifications.listAbout('operators'))[0]?.message).toContain('olga');
+  });
+
   it('resumes after a stop although the clock of the Temporal server is slow', async () => {
     await order('orderAll', proveStandstill(token, { order: 'stop', reason: 'a fire' }));
     const slowNow = Date.now() - 60_000;

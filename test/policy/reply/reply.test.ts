@@ -80,3 +80,24 @@ describe('a long message', () => {
     expect(process.cpuUsage(started).user).toBeLessThan(4_000_000);
   });
 });
+
+describe('the reason in plain text', () => {
+  const FROM = 'Mandate <approvals@mandate.example>';
+  it.each([
+    ['a line of underscores', `${'_'.repeat(32)}\nFrom: ${FROM}\nSent: Monday`],
+    ['a title between dashes', `-----Original Message-----\nFrom: ${FROM}`],
+    ['a title in German', `-------- Ursprüngliche Nachricht --------\nVon: ${FROM}`],
+    ['headers alone', 'From: Mandate\nSent: Monday, 2 March 2026 10:00'],
+    ['an attribution', `On Mon, 2 Mar 2026, ${FROM} wrote:\n\n> Code`],
+    ['an attribution without an address', 'On Monday Mandate wrote:\n> Code'],
+    ['a wrapped attribution', 'On Mon, 2 Mar 2026 at 10:00, Mandate <\napprovals@mandate.example> wrote:\n\n> Code'],
+  ])('ends at %s', (_what, quotation) => {
+    const { reason } = parseMailVerdictAndReason(`REJECT: the notes\nare wrong\n${quotation}`);
+
+    expect(reason).toBe('the notes are wrong');
+  });
+
+  it.each(['from: the old branch', 'On 2 March we ask ben@example.org', '--force is missing'])('keeps "%s"', (line) => {
+    expect(parseMailVerdictAndReason(`REJECT: no,\n${line}`).reason).toBe(`no, ${line}`);
+  });
+});

@@ -1,0 +1,46 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { openCli } from '../support/mandate-cli.ts';
+import type { Cli } from '../support/mandate-cli.ts';
+
+let cli: Cli;
+let file: string;
+beforeAll(async () => {
+  cli = await openCli();
+  file = join(cli.folder, 'pipeline.yaml');
+  const agent = '{ id: reader, command: [sh], objective: Read it., minConfidence: 0.8 }';
+  await writeFile(file, `name: read\nstages:\n  - { kind: agent, name: read, agent: ${agent} }\n`);
+});
+afterAll(async () => cli.remove());
+
+it('refuses the command "constructor" like other unknown ones', async () => {
+  expect(await cli.run(['constructor'])).toMatchObject({
+    exitCode: 2,
+    stderr: expect.stringContaining("unknown command 'constructor'") as string,
+  });
+});
+
+it('refuses a day that the calendar does not have', async () => {
+  const { exitCode, stderr } = await cli.run('agents promote bot T2 --reason x --until 2999-02-31T00:00:00Z'.split(' '));
+
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('no such day')]);
+});
+
+it('asks for the zone of a schedule if that of the machine has no name', async () => {
+  const { exitCode, stderr } = await cli.run(['schedule', file, '--cron', '0 2 * * *'], { env: { TZ: 'CEST-2' } });
+
+  expect([exitCode, stderr]).toEqual([2, expect.stringMatching(/TZ=CEST-2[^]*--time-zone/)]);
+});
+
+it.each(['0 2 * * *', '@every 2h'])('names the missing quotes around %s', async (times) => {
+  const { exitCode, stderr } = await cli.run(['schedule', file, '--cron', ...times.split(' ')]);
+
+  expect([exitCode, stderr]).toEqual([2, expect.stringContaining('quotes')]);
+});
+
+it('warns of a minConfidence without an overseer', async () => {
+  const { exitCode, stderr } = await cli.run(['check', file]);
+
+  expect([exitCode, stderr]).toEqual([0, expect.stringMatching(/minConfidence.*overseer/)]);
+});

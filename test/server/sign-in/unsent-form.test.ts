@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { describeOnSqlite, openFresh } from '../../support/databases.ts';
+import { PageWorld } from '../../support/page-world.ts';
+
+const FORM = { form: 'old', verdict: 'reject', reason: 'wrong </textarea> campaign', 'edit.text': 'On Tuesday' };
+
+describeOnSqlite('a session of the page', (fresh) => {
+  async function open(): Promise<PageWorld> {
+    const world = new PageWorld(await openFresh(fresh));
+    await world.people('ana');
+    return world;
+  }
+
+  it.each([
+    ['has ended', false, 401],
+    ['was replaced in another tab', true, 403],
+  ])('that %s says that a decision was not recorded, and keeps its text', async (_what, isSignedIn, status) => {
+    const world = await open();
+    const id = await world.ask({});
+
+    const answer = await world.send(`/requests/${id}`, FORM, isSignedIn ? await world.signIn('ana') : '');
+
+    const page = await answer.text();
+    expect(answer.status).toBe(status);
+    expect(page).toContain('Your decision was not recorded');
+    expect(page).toContain('>wrong &lt;/textarea&gt; campaign</textarea>');
+    expect(page).toContain('>On Tuesday</textarea>');
+    expect(await world.votesOn(id)).toEqual([]);
+  });
+
+  it('has a cookie of its own for each installation', async () => {
+    const worlds = [await open(), await open()];
+    const cookies = await Promise.all(worlds.map((world) => world.signIn('ana')));
+    // A browser keeps one cookie of each name for all ports of a host.
+    const jar = [...new Map(cookies.map((cookie) => [cookie.split('=')[0], cookie])).values()].join('; ');
+
+    const answers = await Promise.all(worlds.map((world) => world.get('/me', jar)));
+
+    expect(answers.map(({ status }) => status)).toEqual([200, 200]);
+    expect((await new PageWorld(worlds[0]!.store).get('/me', jar)).status).toBe(200);
+  });
+});
