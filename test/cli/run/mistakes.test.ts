@@ -22,7 +22,9 @@ it('refuses the command "constructor" like other unknown ones', async () => {
 });
 
 it('refuses a day that the calendar does not have', async () => {
-  const { exitCode, stderr } = await cli.run('agents promote bot T2 --reason x --until 2999-02-31T00:00:00Z'.split(' '));
+  const { exitCode, stderr } = await cli.run(
+    'agents promote bot T2 --reason x --until 2999-02-31T00:00:00Z'.split(' '),
+  );
 
   expect([exitCode, stderr]).toEqual([2, expect.stringContaining('no such day')]);
 });
