@@ -23,7 +23,7 @@ export interface ClientToCheck {
   readonly settings: string;
 }
 
-const TIMEOUT_MS = 60_000;
+const TIMEOUT_MS = 120_000;
 const GRACE_MS = 3_000;
 // Harmless even if an administrator's settings keep the real model.
 const PROMPT = 'Reply with OK.';
