@@ -1,6 +1,6 @@
 import type { z } from 'zod';
 import { AGENT_PROMOTION } from '../contract/agent/trust.ts';
-import { BuiltInKind, setConfiguredKinds } from '../contract/dispatch/kinds.ts';
+import { BuiltInKind, REPLACEABLE_KINDS, setConfiguredKinds } from '../contract/dispatch/kinds.ts';
 import type { Kind } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT } from '../contract/grant.ts';
@@ -31,7 +31,7 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
   const names = kinds.map(({ name }) => name);
   for (const [index, name] of names.entries()) {
     const path = ['kinds', index, 'name'];
-    if (BuiltInKind.safeParse(name).success)
+    if (BuiltInKind.safeParse(name).success && !REPLACEABLE_KINDS.includes(name))
       addIssueAtPath(path, `${name} is the name of a built-in kind of action; choose another name`);
     else if (RESERVED.includes(name))
       addIssueAtPath(

@@ -9,6 +9,7 @@ import { readConfig } from '../../src/config/config.ts';
 import { loadKindsAndListCredentialNames, moveCredentialsOutOfEnvironment } from '../../src/config/kinds.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../src/contract/dispatch/kinds.ts';
 import { errorMessage } from '../../src/contract/text.ts';
+import { MinimumApprovalRules, minimumRuleFor } from '../../src/policy/approval/approval-rules.ts';
 
 // Schemas without a library, as `safeParse` and as Standard Schema.
 const KIND = `
@@ -119,6 +120,22 @@ describe('a kind of the configuration file', () => {
   ])('is refused by its name: %s', async (text, message) => {
     await expect(configOf(text)).rejects.toThrow(message);
   });
+
+  it.each(['git_push', 'github_pull_request'])(
+    'replaces the built-in kind %s, and gets none of its exceptions',
+    async (name) => {
+      await writeFile(path.join(folder, `${name}.mjs`), `${KIND} export { kind };`);
+      await loadKindsAndListCredentialNames(await configOf(`kinds: [{ name: ${name}, module: ./${name}.mjs }]`));
+
+      expect(parseActionWithItsKind({ kind: name, target: { order: '17' }, payload: {} })).toMatchObject({
+        summary: 'Refund 17',
+      });
+      const rules = MinimumApprovalRules.parse({});
+      expect(minimumRuleFor(rules, { kind: name, reversible: false })).toEqual(
+        minimumRuleFor(rules, { kind: 'webhook', reversible: false }),
+      );
+    },
+  );
 
   it('can have approval rules, limits and tiers', async () => {
     const text = `

@@ -1,7 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { EditAdmission } from '../../contract/approval/request.ts';
 import {
-  BuiltInKind,
+  findBuiltIn,
   isKnownKind,
   isFullyReversible,
   getReversibility,
@@ -36,7 +36,7 @@ export function checkActionForApproval(
   const read = parseActionWithItsKind(action);
   if (!read.ok) return read;
   const { summary, risk, nonDelegable } = read;
-  const undo = BuiltInKind.safeParse(action.kind).success ? undefined : getReversibility(action.kind);
+  const undo = findBuiltIn(action.kind) === undefined ? getReversibility(action.kind) : undefined;
   return {
     ok: true,
     reversible: isFullyReversible(action.kind),

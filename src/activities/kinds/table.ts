@@ -1,5 +1,6 @@
 import type { Action } from '../../contract/action.ts';
-import { BuiltInKind, listKindNames, setConfiguredKinds } from '../../contract/dispatch/kinds.ts';
+import { findBuiltIn, listKindNames, setConfiguredKinds } from '../../contract/dispatch/kinds.ts';
+import type { BuiltInKind } from '../../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { listRestrictedClasses } from '../../policy/classify/finding.ts';
@@ -61,8 +62,8 @@ export function replaceConfiguredKinds(kinds: readonly LoadedKind[]): void {
 
 /** Finds the kind of an action and parses its target and payload. Returns the reason if one of them is invalid. */
 export function parseActionWithItsKind(action: Action): ReturnType<ActionParser> {
-  const builtIn = BuiltInKind.safeParse(action.kind);
-  const read = builtIn.success ? BUILT_IN[builtIn.data] : configured.get(action.kind);
+  const builtIn = findBuiltIn(action.kind);
+  const read = builtIn === undefined ? configured.get(action.kind) : BUILT_IN[builtIn];
   if (read !== undefined) return read(action);
   const reason = `Unknown kind "${action.kind}"; known: ${listKindNames().join(', ')}. Add its module to "kinds" in the configuration file.`;
   return { ok: false, reason };

@@ -1,4 +1,5 @@
 import { open } from 'node:fs/promises';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { Action } from '../../contract/action.ts';
 import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import { Digest } from '../../contract/canonical.ts';
@@ -23,7 +24,7 @@ const PATCH_START = /^(diff --git |--- .*\r?\n\+\+\+ .*\r?\n@@ )/m;
 
 /** Reads the diff of a push, or the files of a request that are diffs. Verifies their digests. */
 export async function readPatches(action: Action, artifacts: Artifacts | undefined): Promise<Patch[]> {
-  if (action.kind === 'git_push') {
+  if (findBuiltIn(action.kind) === 'git_push') {
     const digest = Digest.safeParse(action.payload['diff']).data;
     const name = CHANGE_OUTPUTS.diff;
     if (digest !== undefined) return [await readPatch(name, digest, artifacts)];

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { Change, CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
@@ -49,7 +50,7 @@ export async function readReview(item: InboxItem, store: Records): Promise<Revie
     // Without a commit, a proposal is made in the middle of a round, which has no change yet.
     const commit = isGate ? undefined : (action.payload['commit'] ?? '');
     const evidence = await readEvidence(each, read, await findChange(run.runId, each.name, commit, store));
-    if (hasContent(evidence) || (action.kind === 'git_push' && each === worked[0])) stages.push(evidence);
+    if (hasContent(evidence) || (findBuiltIn(action.kind) === 'git_push' && each === worked[0])) stages.push(evidence);
   }
   const spec = findStageByPath(run.request.pipeline, stage.path);
   const mayRequestChanges = spec?.kind === 'agent' && maxRoundsOf(spec.agent) !== undefined;

@@ -1,3 +1,4 @@
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../client.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -37,7 +38,7 @@ export function promptText(view: RequestView, { isBrief, link, place }: PromptOp
     const warnings = [concern, found].flatMap((each) =>
       typeof each === 'string' ? [colors.yellow(escapeControls(each))] : [],
     );
-    if (item.kind === 'git_push')
+    if (findBuiltIn(item.kind) === 'git_push')
       return [reviewText(view, layout), '', ...warnings, `${pushQuestion(item)}   ${choices}`].join('\n');
   }
   return [

@@ -13,6 +13,9 @@ export const BuiltInKind = z.enum([
 ]);
 export type BuiltInKind = z.infer<typeof BuiltInKind>;
 
+/** These kinds were not always built in, so a configured kind of the same name replaces them. */
+export const REPLACEABLE_KINDS: readonly string[] = ['git_push', 'github_pull_request'] satisfies BuiltInKind[];
+
 /** The name of a built-in or configured kind. Whether it exists depends on the configuration. */
 export const Kind = z
   .string()
@@ -58,9 +61,14 @@ export function setConfiguredKinds(kinds: ReadonlyMap<Kind, Reversibility | unde
   configured = kinds;
 }
 
+/** Returns the built-in kind of this name, unless a configured kind replaces it. */
+export function findBuiltIn(kind: string): BuiltInKind | undefined {
+  return configured.has(kind) ? undefined : BuiltInKind.safeParse(kind).data;
+}
+
 /** Returns the names of all built-in and configured kinds. */
 export function listKindNames(): readonly Kind[] {
-  return [...BuiltInKind.options, ...configured.keys()];
+  return [...new Set([...BuiltInKind.options, ...configured.keys()])];
 }
 
 export function isKnownKind(kind: string): boolean {
@@ -69,8 +77,8 @@ export function isKnownKind(kind: string): boolean {
 
 /** Returns undefined for a kind whose definition is not loaded in this process. */
 export function getReversibility(kind: string): Reversibility | undefined {
-  const builtIn = BuiltInKind.safeParse(kind);
-  return builtIn.success ? parseReversibility(BUILT_IN_UNDO[builtIn.data]) : configured.get(kind);
+  const builtIn = findBuiltIn(kind);
+  return builtIn === undefined ? configured.get(kind) : parseReversibility(BUILT_IN_UNDO[builtIn]);
 }
 
 /** Returns whether the effects of a kind can be undone completely; false if unknown. */

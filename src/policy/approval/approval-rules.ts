@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import { KnownPersonOrGroup, MAX_APPROVERS, APPROVAL_TIMEOUT_SECONDS } from '../../contract/approval/terms.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
-import { Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
+import { findBuiltIn, Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
 import { createSecondsSchema } from '../../contract/duration.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { applyDueEscalationsAndDeadlines } from './deadline.ts';
@@ -109,7 +109,7 @@ export function minimumRuleFor(
 ): MinimumApprovalRule {
   const own = findRuleByName(rules, kind) ?? NO_RULE;
   // Its executor only opens a pull request that a completed push names, and the push had to satisfy the rules.
-  if (reversible || kind === 'github_pull_request') return own;
+  if (reversible || findBuiltIn(kind) === 'github_pull_request') return own;
   return combineToStricterRule(own, findRuleByName(rules, IRREVERSIBLE) ?? SOMEBODY);
 }
 

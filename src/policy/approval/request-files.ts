@@ -1,3 +1,4 @@
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { Action } from '../../contract/action.ts';
 import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import type { Artifact } from '../../contract/run/run.ts';
@@ -15,5 +16,7 @@ export function listNamedFiles({ payload }: Action): Pick<Artifact, 'name' | 'di
 
 /** Returns whether an action is about a change of code. Its payload has only the digest of the diff. */
 export function hasDiff(action: Action): boolean {
-  return action.kind === 'git_push' || listNamedFiles(action).some(({ name }) => name === CHANGE_OUTPUTS.diff);
+  return (
+    findBuiltIn(action.kind) === 'git_push' || listNamedFiles(action).some(({ name }) => name === CHANGE_OUTPUTS.diff)
+  );
 }

@@ -1,5 +1,6 @@
 import { parsePatch } from 'diff';
 import type { StructuredPatch, StructuredPatchHunk } from 'diff';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { Action } from '../../contract/action.ts';
 import { flagsOfPath, revealHidden } from './file-flags.ts';
 import type { FileFlag } from './file-flags.ts';
@@ -32,7 +33,7 @@ const TYPES: Readonly<Record<string, string>> = { 100755: 'executable', 120000: 
 
 /** Returns the diff in the payload of an action. A push has only its digest there. */
 export function readInlineDiff({ kind, payload: { diff } }: Action): string | undefined {
-  return kind !== 'git_push' && typeof diff === 'string' && diff !== '' ? diff : undefined;
+  return findBuiltIn(kind) !== 'git_push' && typeof diff === 'string' && diff !== '' ? diff : undefined;
 }
 
 /** Parses a unified diff. Keeps all text that it does not understand, so that an approver sees it. */

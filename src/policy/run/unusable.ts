@@ -1,3 +1,4 @@
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { createFault } from '../../contract/issues.ts';
 import type { Fault } from '../../contract/issues.ts';
 import type { ActionRule, AgentStage, ApprovalSettings, InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
@@ -55,10 +56,10 @@ function findMissingPrerequisiteOfRule(
   { agent, actions }: AgentStage,
   { kind }: ActionRule,
 ): string | undefined {
-  if (kind === 'git_push' && agent.adapter === 'command') {
+  if (findBuiltIn(kind) === 'git_push' && agent.adapter === 'command') {
     return 'only the work of a coding agent can be pushed; set the "adapter" of the agent, for example to claude';
   }
-  if (kind === 'github_pull_request' && !actions.some((rule) => rule.kind === 'git_push')) {
+  if (findBuiltIn(kind) === 'github_pull_request' && !actions.some((rule) => rule.kind === 'git_push')) {
     return 'a pull request needs a pushed branch; add a rule for git_push to the stage';
   }
   if (kind === 'ledger_done' && pipeline.items.length === 0) {

@@ -1,6 +1,7 @@
 import { findPatchProblem } from '../../activities/review/read-patches.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
 import type { Action } from '../../contract/action.ts';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -289,15 +290,15 @@ function RequestedAction({
 /** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
 function withoutShownFiles({ action, review, editable }: InboxItem): Action {
   // Only the requests of runs have evidence, so Mandate has written or checked these members.
-  const shown = review === undefined ? [] : (SHOWN_AS_FILES.get(action.kind) ?? []);
+  const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
   const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
   return { ...action, payload: Object.fromEntries(rest) };
 }
 
-const SHOWN_AS_FILES = new Map([
-  ['gate', ['artifacts']],
-  ['git_push', ['bundle', 'diff']],
-]);
+function listFieldsShownAsFiles(kind: string): readonly string[] {
+  if (kind === 'gate') return ['artifacts'];
+  return findBuiltIn(kind) === 'git_push' ? ['bundle', 'diff'] : [];
+}
 
 /** Shows the title and the reason that the agent wrote. */
 function AgentExplanation({ item }: { item: InboxItem }): Html {

@@ -21,7 +21,7 @@ const PLAN = { plan: { agent: true, approval: ANA } } as const;
 /** Tests what must hold for each client when people intervene or something dies. */
 export async function describeInterruptions(adapter: CodingAdapter): Promise<void> {
   const program = await installCodingAgent(CODING_AGENTS[adapter]);
-  describe.runIf(program !== undefined)(CLIENTS[adapter].name, () => {
+  describe.runIf(program !== undefined)(`${CLIENTS[adapter].name} in a run`, () => {
     let mandate: Mandate;
     beforeAll(async () => {
       mandate = await startMandate();

@@ -12,7 +12,6 @@ export function usageLimit(adapter: CodingAdapter, seconds: number): Refusal {
   const details = [
     { '@type': 'type.googleapis.com/google.rpc.QuotaFailure', violations: [{ quotaId: 'RequestsPerDay' }] },
   ];
-  const type = adapter === 'codex' ? 'usage_limit_reached' : 'rate_limit_error';
   return {
     status: 429,
     get headers() {
@@ -26,15 +25,13 @@ export function usageLimit(adapter: CodingAdapter, seconds: number): Refusal {
       };
     },
     get body() {
-      const error = {
-        type,
-        code: 429,
-        status: 'RESOURCE_EXHAUSTED',
-        message: 'limit reached',
-        resets_at: resetsAt(),
-        details,
+      const message = 'limit reached';
+      if (adapter === 'codex')
+        return { error: { type: 'usage_limit_reached', message, plan_type: 'plus', resets_at: resetsAt() } };
+      return {
+        type: 'error',
+        error: { type: 'rate_limit_error', code: 429, status: 'RESOURCE_EXHAUSTED', message, details },
       };
-      return { type: 'error', error };
     },
   };
 }
