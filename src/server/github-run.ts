@@ -4,7 +4,7 @@ import type { GithubEvent } from '../config/events.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { readEventPipeline } from '../pipeline/event-pipeline.ts';
-import { findCommit, listAuthors, readSubject } from '../policy/github/event.ts';
+import { findCommit, listLogins, readSubject } from '../policy/github/event.ts';
 import type { EventPayload } from '../policy/github/event.ts';
 import { renderEventInputs } from '../policy/github/inputs.ts';
 import { GITHUB_ISSUER, toGithubName } from '../policy/github/login.ts';
@@ -39,7 +39,7 @@ export async function startEventRun(
     sha: findCommit(event) ?? null,
     context: `mandate/${pipeline.name}`,
     page: page ?? null,
-    authors: listAuthors(event),
+    authors: listLogins(event),
     createdAt: new Date().toISOString(),
   });
   if (outdated !== undefined) return outdated;

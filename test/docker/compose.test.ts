@@ -61,8 +61,8 @@ describe('docker-compose.yml', () => {
 
   it('builds the image once, in the service that all roles wait for', () => {
     expect(services.filter(([, { build }]) => build !== undefined).map(([name]) => name)).toEqual(['mandate-migrate']);
-    for (const [name, { depends_on }] of roles)
-      if (name !== 'mandate-migrate') expect(depends_on).toHaveProperty('mandate-migrate');
+    for (const [, { depends_on }] of roles.filter(([, { build }]) => build === undefined))
+      expect(depends_on).toHaveProperty('mandate-migrate');
   });
 
   it.each(['mandate-worker', 'mandate-page'])('gives the command line the channels of %s', (name) => {

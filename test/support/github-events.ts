@@ -11,7 +11,7 @@ const anAccount = (login: string): object => ({ login, id: 2, type: login.endsWi
 /** Times of events count in seconds from here. */
 const START = 1_700_000_000;
 
-export interface PullRequestChanges {
+interface PullRequestChanges {
   readonly action?: string;
   readonly number?: number;
   readonly association?: string;

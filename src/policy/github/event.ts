@@ -52,7 +52,7 @@ export function findCommit(event: EventPayload): string | undefined {
 }
 
 /** Returns the logins of the sender and of the author of the pull request or issue. */
-export function listAuthors({ sender, pull_request, issue }: EventPayload): string[] {
+export function listLogins({ sender, pull_request, issue }: EventPayload): string[] {
   const author = (pull_request ?? issue)?.user ?? sender;
   return [...new Set([sender.login, author.login])];
 }

@@ -9,7 +9,7 @@ import type { Tables } from '../database/tables.ts';
 
 type Row = Tables['github_runs'];
 
-export interface NewGithubRun extends Pick<Row, 'run' | 'repo' | 'subject' | 'sha' | 'context' | 'page' | 'createdAt'> {
+interface NewGithubRun extends Pick<Row, 'run' | 'repo' | 'subject' | 'sha' | 'context' | 'page' | 'createdAt'> {
   readonly authors: readonly string[];
 }
 
