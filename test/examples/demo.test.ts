@@ -1,0 +1,72 @@
+import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { execa } from 'execa';
+import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { built } from '../cli/support/built.ts';
+import { until } from '../support/until.ts';
+
+const ROOT = fileURLToPath(new URL('../..', import.meta.url));
+
+let folder: string;
+beforeAll(() => built());
+beforeEach(() => {
+  folder = mkdtempSync(join(tmpdir(), 'demo-'));
+});
+afterEach(() => rmSync(folder, { recursive: true }));
+
+// Its type has the existing pipes.
+// oxlint-disable-next-line typescript/explicit-function-return-type
+function start() {
+  // The demo must ignore the user's settings.
+  const env = { TMPDIR: folder, MANDATE_DATA: join(folder, 'mandate-demo-user'), MANDATE_URL: 'no address' };
+  return execa('npm', ['start', '--silent'], { cwd: ROOT, env, all: true, reject: false });
+}
+
+/** Returns the folders and processes that the demo has left. */
+async function listLeftovers(): Promise<string[]> {
+  const { stdout } = await execa('ps', ['axeww']);
+  return [
+    ...readdirSync(folder).filter((name) => name.startsWith('mandate-demo-')),
+    ...stdout.split('\n').filter((line) => line.includes(folder)),
+  ];
+}
+
+describe('npm start', () => {
+  it('shows a denied call, two checks and the diff, and pushes after the approval', async () => {
+    const demo = start();
+    demo.stdin.end('approve\n');
+
+    const { exitCode, all } = await demo;
+
+    expect(all).toMatch(
+      /scripted agent.*git push --force.*npm test failed.*npm test passed.*100\) \/ 100.*Pushed mandate\/cart-total-.*mandate do "/s,
+    );
+    expect(all.match(/Claude Code/g)).toHaveLength(1);
+    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
+  });
+
+  it.each(['closed', 'silent'])('ends without a push if its input is %s', async (input) => {
+    const demo = start();
+    if (input === 'closed') demo.stdin.end();
+
+    const { exitCode, stdout } = await demo;
+
+    expect(stdout).toMatch(/Nothing was pushed:\n.*main.*\n.*echo approve \| npm start/);
+    expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
+  });
+
+  it('cleans up if npm is killed', async () => {
+    const demo = start();
+    let said = '';
+    demo.stderr.on('data', (part: Buffer) => (said += part.toString()));
+    await until('the task has started', () => said.includes('You can leave'));
+
+    demo.kill('SIGKILL');
+    await demo;
+
+    await until('nothing is left', async () => (await listLeftovers()).length === 0);
+    expect(said).not.toContain('The demo failed');
+  });
+});
