@@ -6,8 +6,8 @@ import type { HookServer } from './hook-server.ts';
 const FIRST_LOOK_MS = 300;
 const LOOK_EVERY_MS = 2_000;
 const SIGN_OF_LIFE_MS = 2_000;
-// A waiting call loses nothing if the server is slow for a while.
-const WAITING_SIGN_OF_LIFE_MS = 15_000;
+// A call that needs a person gains nothing by leaving a slow server.
+const PATIENT_SIGN_OF_LIFE_MS = 20_000;
 
 export interface ServerQuestion {
   readonly client: AgentClient;
@@ -16,6 +16,8 @@ export interface ServerQuestion {
   readonly isAttended: boolean;
   /** Whether a suspended server may be continued. */
   readonly mayWake: boolean;
+  /** Whether the hook already knows that the call needs a person. */
+  readonly isPatient: boolean;
   readonly onWaiting: (notice: WaitingNotice) => void;
 }
 
@@ -24,12 +26,12 @@ type ServerAnswer = { readonly text: string } | 'busy' | 'gone';
 
 /** Sends the message of a hook, and waits for the answer as long as the server gives signs of life. */
 export async function askServer(server: HookServer, question: ServerQuestion): Promise<ServerAnswer> {
-  const { client, message, sessionFolder = '', isAttended, mayWake, onWaiting } = question;
+  const { client, message, sessionFolder = '', isAttended, mayWake, isPatient, onWaiting } = question;
   const ended = new AbortController();
   let isWaiting = false;
   const look = async (): Promise<void> => {
     if (mayWake) wakeServer(server);
-    const isAlive = await isAnswering(server, isWaiting ? WAITING_SIGN_OF_LIFE_MS : SIGN_OF_LIFE_MS);
+    const isAlive = await isAnswering(server, isPatient || isWaiting ? PATIENT_SIGN_OF_LIFE_MS : SIGN_OF_LIFE_MS);
     if (!isAlive) ended.abort();
     else if (!ended.signal.aborted) timer = setTimeout(() => void look(), LOOK_EVERY_MS);
   };

@@ -48,6 +48,7 @@ const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot'
 const text = readFileSync(0, 'utf8');
 const sessionFolder = client === 'codex' ? process.cwd() : client === 'claude' ? env['CLAUDE_PROJECT_DIR'] : undefined;
 let gonePid: number | undefined;
+let isServerBusy = false;
 
 void answerHook().then(printAnswer);
 
@@ -90,7 +91,7 @@ function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
 }
 
 /** Returns the answer of the running Mandate, or undefined if there is none. */
-async function fetchAnswer(): Promise<string | undefined> {
+async function fetchAnswer(isPatient = false): Promise<string | undefined> {
   const server = findRunningHookServer(hookFolder);
   if (server === undefined) return undefined;
   const answer = await askServer(server, {
@@ -99,8 +100,10 @@ async function fetchAnswer(): Promise<string | undefined> {
     sessionFolder,
     isAttended: env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor',
     mayWake: mayStartServer(hookFolder),
+    isPatient,
     onWaiting: announceWait,
   });
+  isServerBusy = answer === 'busy';
   if (answer === 'gone') gonePid = server.pid;
   return typeof answer === 'string' ? undefined : answer.text;
 }
@@ -144,17 +147,21 @@ async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: nu
     process.exit();
   };
   setTimeout(giveUp, LONGEST_HOOK_MS - process.uptime() * 1_000).unref();
-  const beganAt = Date.now();
+  // Also where hooks may not start Mandate, it may only have been slow.
+  const lateAnswer = isServerBusy ? await fetchAnswer(true) : undefined;
+  if (lateAnswer !== undefined) return lateAnswer;
+  const waitsUntil = Date.now() + waitSeconds * 1_000;
+  let giveUpAt = Date.now() + START_TIMEOUT_MS;
   let firstPid: number | undefined;
   while (ensureServerStartsInBackground(hookFolder, gonePid)) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     const pid = findStartingServerPid(hookFolder);
     firstPid ??= pid;
-    const answer = await fetchAnswer();
-    if (answer !== undefined) return answer;
     // A slow start is worth the wait of the rules, a failing one is not.
-    const limitMs = Math.max(START_TIMEOUT_MS, pid !== undefined && pid === firstPid ? waitSeconds * 1_000 : 0);
-    if (Date.now() - beganAt > limitMs) {
+    if (pid !== undefined && pid === firstPid && Date.now() < waitsUntil) giveUpAt = Date.now() + START_TIMEOUT_MS;
+    const answer = await fetchAnswer(true);
+    if (answer !== undefined) return answer;
+    if (Date.now() > giveUpAt) {
       const log = getBackgroundLogPath(dirname(hookFolder));
       return refuse(
         `Mandate is still starting and cannot ask a person yet. ${again} If Mandate is still starting then, tell the person who runs you to read ${log}`,
@@ -162,6 +169,6 @@ async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: nu
     }
   }
   return refuse(
-    'Mandate is not running and cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate dev".',
+    `Mandate ${isServerBusy ? 'does not answer' : 'is not running'} and cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate dev".`,
   );
 }
