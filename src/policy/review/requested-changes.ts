@@ -6,7 +6,7 @@ interface Vote {
   readonly reason?: string | undefined;
 }
 
-export interface VoteWords {
+interface VoteWords {
   readonly verb: 'approved' | 'rejected' | 'requested changes';
   readonly reason: string | undefined;
 }
