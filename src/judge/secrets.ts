@@ -11,9 +11,9 @@ const SECRET_FILE = new RegExp(
     String.raw`(?:^|/)\.env(?:\.(?!test$)[\w.-]+)?$`,
     String.raw`(?:^|/)[\w-]+\.env$`,
     String.raw`(?:^|/)\.envrc$`,
-    String.raw`(?:^|/)\.(?:ssh|gnupg|aws|kube)(?:/(?!config\.d|known_hosts).*)?$`,
+    String.raw`(?:^|/)\.(?:ssh|gnupg)(?:/(?!config\.d|known_hosts).*)?$`,
     // Projects have folders of these names too.
-    String.raw`(?:^~|^/root|/(?:home|Users)/[^/]+)/\.(?:azure|docker)(?:/.*)?$|(?:^|/)\.docker/config\.json$`,
+    String.raw`(?:^~|^/root|/(?:home|Users)/[^/]+)/\.(?:aws|azure|docker|kube)(?:/.*)?$|(?:^|/)\.(?:aws|kube|docker/config\.json|kube/config|aws/config)$`,
     String.raw`(?:^|/)\.(?:netrc|pgpass|git-credentials|npmrc|pypirc|my\.cnf|vault-token|htpasswd|bash_history|zsh_history)$`,
     String.raw`(?:^|/)\.config/(?:gcloud|gh|op|doctl|hub|rclone)(?:/.*)?$`,
     String.raw`(?:^|/)id_(?:rsa|dsa|ecdsa|ed25519)(?:_\w+)?$`,

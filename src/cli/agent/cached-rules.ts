@@ -8,7 +8,7 @@ import type { RuleSet } from '../../judge/rule-set.ts';
 export const RULES_CACHE = 'rules.json';
 
 interface CachedRules {
-  /** The rules file, with its size and the time of its last change. */
+  /** The rules file, with its size, the time of its last change, and the built-in rules that it may extend. */
   readonly source: string;
   readonly rules: RuleSet;
 }
@@ -21,7 +21,7 @@ export function loadRulesThroughCache(project: string, hookFolder: string): Rule
   const cache = join(hookFolder, RULES_CACHE);
   if (file === undefined) return DEFAULT_RULES;
   const { size, mtimeMs, ino } = statSync(file);
-  const source = [file, size, mtimeMs, ino].join(' ');
+  const source = [file, size, mtimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
   const cached = readCache(cache);
   if (cached?.source === source) return cached.rules;
   const { rules } = loadCodingAgentRules(project);

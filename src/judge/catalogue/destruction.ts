@@ -47,6 +47,7 @@ export const DESTRUCTION: readonly Entry[] = [
       'tmutil delete|deletelocalsnapshots',
       'bq rm',
       'pg_dropcluster',
+      'mongorestore --drop',
       'kafka-topics|kafka-topics.sh --delete',
       'rabbitmqctl|rabbitmqadmin delete_*|purge_queue|delete|purge|reset|force_reset',
       'etcdctl del --prefix',

@@ -6,7 +6,7 @@ import type { Entry, Expression } from './entry.ts';
 import { RELEASES } from './releases.ts';
 
 /** An entry of the catalogue that matches a command. */
-export interface Match extends Omit<Entry, 'commands'> {
+interface Match extends Omit<Entry, 'commands'> {
   readonly does?: string | undefined;
 }
 

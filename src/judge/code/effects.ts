@@ -82,6 +82,7 @@ export function findRisksInCode(source: Source, language: string, scope: Scope):
       .flatMap(({ args, at }) => evaluate(args[0] ?? '', source, at, scope));
   const connections = [
     ...firstValues(CONNECTS),
+    ...source.strings.flatMap(({ text }) => (text.endsWith(':memory:') ? [text] : [])),
     ...(/\b(?:duckdb\.connect|Database)\(\)/.test(source.code) ? [':memory:'] : []),
   ];
   const target = classifyDatabase(

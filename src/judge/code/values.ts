@@ -47,7 +47,7 @@ export function evaluate(expression: string, source: Source, at: number, scope: 
           ),
     );
     return combine(expanded, (left, right) => left + right).map((value) =>
-      value.replace(/^(?:~|\$HOME)(?=\/|$)/, () => scope.getVariableOrPlaceholder('HOME')),
+      value.replace(/^(?:~|\$HOME|\$ENV\{HOME\})(?=\/|$)/, () => scope.getVariableOrPlaceholder('HOME')),
     );
   }
   if (HOME.test(text)) return [scope.getVariableOrPlaceholder('HOME')];

@@ -2,7 +2,7 @@ import { createRuleFinding } from '../rules.ts';
 import type { Finding } from '../rules.ts';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { listOperands, listOptionValues, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
-import { listRuntimePlaceholders } from '../shell/marks.ts';
+import { hasPlaceholder, listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 import { isLocalOrTestAddress } from './request.ts';
 
@@ -81,8 +81,9 @@ function listFilesSentToForge(args: readonly string[]): readonly string[] {
 }
 
 function findRequestHost(args: readonly string[]): string {
-  const address = args.find((arg) => /^https?:\/\//i.test(arg)) ?? '';
-  return address.replace(/^https?:\/\/(?:[^/@]*@)?([^/:?#]*).*$/is, '$1').toLowerCase();
+  const startsWithVariable = (arg: string): boolean => hasPlaceholder(arg.slice(0, 1)) && arg.includes('/');
+  const address = args.find((arg) => /^https?:\/\//i.test(arg)) ?? args.find(startsWithVariable) ?? '';
+  return address.replace(/^(?:https?:\/\/)?(?:[^/@]*@)?([^/:?#]*).*$/is, '$1').toLowerCase();
 }
 
 // These words do not show which service a secret belongs to.
@@ -138,7 +139,8 @@ function maySendSecretToHost(name: string, host: string, isLogin: boolean): bool
   );
   const isWellKnown =
     /^(?:AWS|GITHUB|GH|GITLAB|NPM|OPENAI|ANTHROPIC|STRIPE|GOOGLE|GCP|AZURE|SLACK|HF|CLOUDFLARE)_/i.test(name);
-  return isOwn || (!isWellKnown && isLogin) || owners.length === 0;
+  // A host from a variable is most likely the one that the key is for.
+  return isOwn || (isLogin && (!isWellKnown || hasPlaceholder(host))) || owners.length === 0;
 }
 
 /** Finds a token in the URL of a git remote that belongs to another service. */

@@ -58,8 +58,9 @@ export function findProductionChange({ words, scope }: Invocation): readonly Fin
     args,
     '-n --namespace --context --kube-context -a --app --profile --region -e --env --exclude --include',
   );
-  // A download changes nothing in its bucket.
+  // A download changes nothing at its source.
   if (name === 'aws' && /^(?:cp|sync)$/.test(names[1] ?? '') && names[3]?.startsWith('s3:') === false) return [];
+  if (name === 'kubectl' && names[0] === 'cp' && names[2]?.includes(':') === false) return [];
   const change = Object.hasOwn(CHANGES, name) ? CHANGES[name] : undefined;
   const commands = /^(?:kubectl|oc|helm)$/.test(name) ? names.slice(0, 1) : names.slice(0, 4);
   const changes =

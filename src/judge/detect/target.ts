@@ -17,7 +17,7 @@ const CLOUDS = /^(?:KUBECONFIG|AWS_PROFILE|AWS_ENDPOINT_URL|TF_WORKSPACE|WORKSPA
 const PLAIN_CLIENTS = /^(?:psql|pg\w+|dropdb|mysql\w*|mariadb|mongo\w*|redis-cli|sqlite3|duckdb)$/;
 // Options whose values are users, files, tables and messages.
 const OTHER_OPTIONS =
-  /^(?:-[UuoL]|--(?:user(?:name)?|role|password|pass|file|output|log-file|table|schema|set|variable|tag|reason|message|defaults-file|seeder|class|use-list))$/;
+  /^(?:-[UuoL]|--(?!env-file)[\w-]*(?:user|username|role|password|pass|file|path|dir|output|log|tee|table|schema|set|variable|tag|reason|message|seeder|class|list))$/;
 const OTHER_OPTIONS_OF: Readonly<Record<string, RegExp>> = {
   psql: /^-[fvcPF]$/,
   'redis-cli': /^-a$/,
@@ -54,6 +54,8 @@ export function classifyDatabase(program: string, args: readonly string[], scope
     const isPath = /^[./~]|\.(?:sql|dump|gz|csv|json|log|js)$/.test(value);
     return isPath && !isFile && !/^--(?:config|env-file|settings|data-?source)$/i.test(option) ? [] : [value];
   });
+  // Without a file, the database is in memory.
+  if (isFile && args.length === 0) names.push(':memory:');
   const settings = listSettings(scope, PLAIN_CLIENTS.test(program) ? [DATABASES] : [MODES, DATABASES]);
   const target = classifyNames([...names, ...settings].map(dropCredentials), scope);
   return classifyNames(listSettings(scope, [MODES, CLOUDS]), scope).isProduction

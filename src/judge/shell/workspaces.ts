@@ -26,7 +26,7 @@ export function listEnclosingPackages(folder: string, files: Files): readonly Pa
 /** Returns the workspaces that filters select by name, folder or pattern. Without filters, returns all. */
 export function selectWorkspaces(folder: string, filters: readonly string[], files: Files): readonly Package[] {
   const root = listEnclosingPackages(folder, files).find(({ workspaces }) => workspaces.length > 0);
-  if (root === undefined) return [];
+  if (root === undefined) return filters.flatMap((filter) => readPackage(resolvePath(folder, filter), files) ?? []);
   const all = [...new Set(root.workspaces.flatMap((glob) => expandFolders(root.folder, glob.split('/'), files)))]
     .slice(0, MAX_PACKAGES)
     .flatMap((each) => (each === root.folder ? [] : (readPackage(each, files) ?? [])));

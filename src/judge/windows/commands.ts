@@ -91,7 +91,8 @@ export function translateCommand(program: Argument, args: readonly Argument[], i
   const operands: string[] = [];
   for (let index = 0; index < args.length; index += 1) {
     const { text = '', words = [] } = args[index] ?? {};
-    if (!FLAG.test(text)) operands.push(...words);
+    if (/^-(?:literal)?path:./i.test(text)) operands.push(...words.map((word) => word.replace(/-\w+:/, '')));
+    else if (!FLAG.test(text)) operands.push(...words);
     else named.push([text.toLowerCase(), WITH_VALUE.test(text) ? (args[(index += 1)]?.words ?? []) : []]);
   }
   const has = (name: RegExp): boolean => named.some(([each]) => name.test(each));

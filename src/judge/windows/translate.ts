@@ -2,7 +2,7 @@ import { translateCommand } from './commands.ts';
 import type { Argument } from './commands.ts';
 import { toVariableName, translateMethod, translateText, translateVariable } from './values.ts';
 
-export type WindowsShell = 'powershell' | 'cmd';
+type WindowsShell = 'powershell' | 'cmd';
 
 interface Token extends Argument {
   /** The shell script for `{ … }`. */
