@@ -50,7 +50,10 @@ export async function startCheckModel(): Promise<CheckModel> {
   let settle: (isHooked: boolean) => void = () => undefined;
   const isHooked = new Promise<boolean>((resolve) => (settle = resolve));
   const answer = (path: string, body: string): readonly Event[] | undefined => {
-    if (body.includes(CHECK_COMMAND)) return void settle(body.includes(CHECK_ANSWER));
+    if (body.includes(CHECK_COMMAND)) {
+      settle(body.includes(CHECK_ANSWER));
+      return undefined;
+    }
     const [, tool] = SHELL_TOOL.exec(body) ?? [];
     const write = Object.entries(ANSWERS).find(([end]) => path.endsWith(end))?.[1];
     // Requests without tools ask for titles.
