@@ -26,7 +26,7 @@ const MAX_HERE_DOCUMENTS = 100;
 const MAX_DEPTH = 200;
 const MAX_CALLERS = 30;
 // After this many commands, loops run only for their first and last value, and functions and files are read only once.
-const THOROUGH_COMMANDS = 3_000;
+const THOROUGH_COMMANDS = 500;
 
 class Unreadable extends Error {}
 
