@@ -1,5 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { readRegularFile } from '../../config/read-file.ts';
 import { keepSessionProject } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
@@ -87,7 +88,7 @@ function isInsideRun(): boolean {
 function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
   if (sender === hookClient || sender === 'claude') return false;
   const file = getUserHookFile(sender, process.getBuiltinModule('node:os').homedir(), env);
-  return existsSync(file) && containsMandateHook(readFileSync(file, 'utf8'));
+  return existsSync(file) && containsMandateHook(readRegularFile(file).toString());
 }
 
 /** Returns the answer of the running Mandate, or undefined if there is none. */
