@@ -111,7 +111,7 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
 /** Describes why an agent starts again or waits. Its calls and messages would be too many lines. */
 function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined {
   const { data: event } = WorkEvent.safeParse(body);
-  const where = stages.length > 1 ? `${String(body['stage'])}: ` : '';
+  const where = stages.length > 1 && typeof body['stage'] === 'string' ? `${body['stage']}: ` : '';
   if (event?.event === 'waiting')
     return colors.yellow(
       escapeControls(`${where}waits until ${formatLocalAndRelativeTime(event.until)}: ${event.message}`),

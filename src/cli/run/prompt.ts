@@ -52,7 +52,8 @@ export function promptText(view: RequestView, { isBrief, link, place }: PromptOp
 function pushQuestion({ action: { target, payload } }: InboxItem): string {
   const title = (payload['pullRequest'] as JsonObject | undefined)?.['title'];
   const pull = payload['pullRequest'] === undefined ? '' : `, and open the pull request ${JSON.stringify(title ?? '')}`;
-  return escapeControls(`Push ${String(target['branch'])} to ${String(target['remote'])}${pull}?`);
+  const { branch, remote } = target as Readonly<Record<string, string>>;
+  return escapeControls(`Push ${branch} to ${remote}${pull}?`);
 }
 
 function listChoices({ item, problem }: RequestView): { readonly word: string; readonly usage: string }[] {
