@@ -19,7 +19,7 @@ export function listTypedMembers(): string[] {
   };
   const api = new API({ cwd: toPath('') });
   try {
-    const [project] = api.updateSnapshot({ openProject: toPath('tsconfig.build.json') }).getProjects();
+    const [project] = api.updateSnapshot({ openProjects: [toPath('tsconfig.build.json')] }).getProjects();
     if (project === undefined) throw new Error('TypeScript did not open the project.');
     const members = new Members(project.checker);
     const library = Object.entries(exports).flatMap(([entry, { default: built }]) =>

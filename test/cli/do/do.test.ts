@@ -174,9 +174,13 @@ describe('a task', () => {
   });
 });
 
-describe('before anything starts, it refuses', () => {
-  afterEach(() => expect(hasStarted()).toBe(false));
+async function earlyRefusal(args: readonly string[], call?: Call): Promise<Record<string, unknown>> {
+  const refused = await refusal(args, call);
+  expect(hasStarted()).toBe(false);
+  return refused;
+}
 
+describe('before anything starts, it refuses', () => {
   it.each([
     ['an empty task', [' \n'], 'task'],
     ['a task that is too long', ['x'.repeat(10_001)], 'task'],
@@ -186,16 +190,16 @@ describe('before anything starts, it refuses', () => {
     ['dollars for a client without prices', ['x', '--agent', 'codex', '--budget', '5'], 'budget'],
     ['a missing program', ['x', '--program', 'none'], 'program'],
   ])('%s', async (_, args, field) => {
-    expect(await refusal(['do', ...args])).toMatchObject({ exitCode: 2, type: 'Usage', field });
+    expect(await earlyRefusal(['do', ...args])).toMatchObject({ exitCode: 2, type: 'Usage', field });
   });
 
   it('a folder outside a repository, a base that is not pushed, and a repository without a remote', async () => {
-    const outside = await refusal(TASK, { cwd: join(root, 'home') });
+    const outside = await earlyRefusal(TASK, { cwd: join(root, 'home') });
     gitIn(shop.checkout, 'branch', 'draft');
-    const unpushed = await refusal([...TASK, '--base', 'draft']);
+    const unpushed = await earlyRefusal([...TASK, '--base', 'draft']);
     gitIn(shop.checkout, 'remote', 'remove', 'origin');
 
-    expect([outside, unpushed, await refusal(TASK)]).toMatchObject(
+    expect([outside, unpushed, await earlyRefusal(TASK)]).toMatchObject(
       ['git init', 'git push -u origin draft', 'git remote add'].map((fix) => ({
         type: 'GitError',
         message: expect.stringContaining(fix),
@@ -206,15 +210,15 @@ describe('before anything starts, it refuses', () => {
   it('a machine without a client or without its login', async () => {
     const claude = '[ "$1" = --version ] && echo 2.1.349';
 
-    const none = await refusal(['do', 'x'], { env: { PATH: pathWith() } });
-    const loggedOut = await refusal(['do', 'x'], { env: { PATH: pathWith({ claude }) } });
+    const none = await earlyRefusal(['do', 'x'], { env: { PATH: pathWith() } });
+    const loggedOut = await earlyRefusal(['do', 'x'], { env: { PATH: pathWith({ claude }) } });
 
     expect(none).toMatchObject({ type: 'NoClient', hint: expect.stringContaining('npm install') });
     expect(loggedOut).toMatchObject({ type: 'NoClient', message: expect.stringContaining('not logged in') });
   });
 
   it.runIf(process.platform === 'linux')('a missing sandbox without a confirmation', async () => {
-    expect(await refusal(['do', 'x', '--program', SCRIPTED_AGENT], { env: { PATH: pathWith() } })).toMatchObject({
+    expect(await earlyRefusal(['do', 'x', '--program', SCRIPTED_AGENT], { env: { PATH: pathWith() } })).toMatchObject({
       type: 'NoSandbox',
       message: expect.stringMatching(/bubblewrap.*approve its own work/s),
       hint: expect.stringContaining('--no-sandbox'),
