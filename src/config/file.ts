@@ -13,7 +13,7 @@ import { errorMessage } from '../contract/text.ts';
 import { TierRules } from '../policy/agent/tier.ts';
 import { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import { EnforcementSettings, PlugIn } from '../policy/enforcement/settings.ts';
-import { Events } from './events.ts';
+import { Events } from '../contract/github-events.ts';
 import { validateKindNames } from './kind-names.ts';
 import { PageSettings } from './page.ts';
 import { decodeTextFile } from './decode-text.ts';

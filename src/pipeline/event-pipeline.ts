@@ -1,5 +1,5 @@
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import type { GithubEvent } from '../config/events.ts';
+import type { GithubEvent } from '../contract/github-events.ts';
 import type { Pipeline } from '../contract/run/pipeline.ts';
 import { validateEventInputs } from '../policy/github/inputs.ts';
 import { readValidPipeline } from './load-pipeline.ts';

@@ -1,13 +1,13 @@
 import path from 'node:path';
 import { MandateError } from '../client/error.ts';
-import type { GithubEvent } from '../config/events.ts';
+import type { GithubEvent } from '../contract/github-events.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { readEventPipeline } from '../pipeline/event-pipeline.ts';
 import { findCommit, listLogins, readSubject } from '../policy/github/event.ts';
 import type { EventPayload } from '../policy/github/event.ts';
 import { renderEventInputs } from '../policy/github/inputs.ts';
-import { GITHUB_ISSUER, toGithubName } from '../policy/github/login.ts';
+import { GITHUB_ISSUER, toGithubName } from '../contract/github-login.ts';
 import type { Store } from '../store/open.ts';
 import type { GithubEvents } from './signed-requests.ts';
 

@@ -1,6 +1,6 @@
 import type { InteractionHandler } from '../activities/notification/slack/interaction.ts';
 import type { Mandate } from '../client.ts';
-import type { GithubEvent } from '../config/events.ts';
+import type { GithubEvent } from '../contract/github-events.ts';
 
 /** Handles button presses that Slack sends to the page. */
 export interface SlackRequests extends InteractionHandler {

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createMandate, proveDecision } from '../../src/client.ts';
-import { GITHUB_ISSUER } from '../../src/policy/github/login.ts';
+import { GITHUB_ISSUER } from '../../src/contract/github-login.ts';
 import { requestRunGrant } from '../../src/server/ask-as.ts';
 import { aSha, pullRequestEvent, pushEvent } from '../support/github-events.ts';
 import { startGithubWorld } from '../support/github-world.ts';

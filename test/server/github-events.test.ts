@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
-import { Events } from '../../src/config/events.ts';
+import { Events } from '../../src/contract/github-events.ts';
 import { createApp } from '../../src/server/app.tsx';
 import { createSlackAndGithubOptions } from '../../src/server/incoming.ts';
 import { aSha, NO_SHA, pullRequestEvent, pushEvent } from '../support/github-events.ts';

@@ -2,7 +2,7 @@ import { digestOf, canCanonicalize } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { createFailure } from '../../failures.ts';
 import { parseTokenProof } from '../../policy/approval/token.ts';
-import { GITHUB_ISSUER, readLogin, toGithubName } from '../../policy/github/login.ts';
+import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
 import { authenticateByTokenOrName } from './author.ts';

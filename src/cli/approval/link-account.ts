@@ -1,7 +1,7 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
-import { GITHUB_ISSUER, GithubLogin } from '../../policy/github/login.ts';
+import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
 import { requireOperatorIfOneHasAccess } from '../access/operator.ts';

@@ -7,7 +7,7 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Fact } from '../approval/request-changes.ts';
-import { formatAmount } from './budget.ts';
+import { formatAmount } from './amount.ts';
 import { mergeConductOfStages, applyFactToConduct } from './conduct.ts';
 import type { ConductFact, Judgement } from './conduct.ts';
 import { findApprovalSettingsForFinding } from './next.ts';

@@ -64,14 +64,6 @@ export function recordUsage(changing: AgentLifecycle): void {
   changing.addFact('agent.event', { phase: changing.agent.phase, event: 'usage', ...usageOf(changing.agent) });
 }
 
-const UNITS = { maxRounds: 'rounds', maxTokens: 'tokens', maxCalls: 'calls' } as const;
-
-/** Returns an amount with its unit: `$5.00` or `3 rounds`. */
-export function formatAmount(budget: BudgetName, amount: number): string {
-  if (budget === 'maxUsd') return `$${amount.toFixed(2)}`;
-  return `${amount.toLocaleString('en-US')} ${amount === 1 ? UNITS[budget].slice(0, -1) : UNITS[budget]}`;
-}
-
 function roundUsd(amount: number): number {
   return Math.ceil(Number((amount * 100).toFixed(6))) / 100;
 }

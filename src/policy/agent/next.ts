@@ -4,7 +4,7 @@ import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ApprovalSettings, ErrorBudget } from '../../contract/run/pipeline.ts';
 import { keepLastBytes, truncate, truncateAndSanitizeTitle } from '../../contract/text.ts';
-import { formatAmount } from './budget.ts';
+import { formatAmount } from './amount.ts';
 import { diffPlans } from './plan.ts';
 import { ABANDONED } from './program.ts';
 import { isAgentEndedOrEnding } from './record.ts';

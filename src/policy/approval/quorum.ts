@@ -1,6 +1,6 @@
 import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
 import { listAgentsGainingRights } from '../../contract/grant.ts';
-import { mayBeSamePerson } from '../github/login.ts';
+import { mayBeSamePerson } from '../../contract/github-login.ts';
 import type { ApprovalState } from './state.ts';
 
 /** The missing approvals of different people, of one group or of all approvers. */

@@ -1,4 +1,4 @@
-import type { GithubEvent } from '../../config/events.ts';
+import type { GithubEvent } from '../../contract/github-events.ts';
 import { matchesGlob } from '../grant/target-pattern.ts';
 import { isDeletion } from './event.ts';
 import type { EventPayload } from './event.ts';
@@ -61,10 +61,11 @@ function explainBranch({ branches, tags }: GithubEvent, event: EventPayload): st
   return isEmpty ? `${pushed} was created without new commits; name it in branches to allow it` : undefined;
 }
 
-function explainTag({ tags }: GithubEvent, event: EventPayload): string | undefined {
+function explainTag({ branches, tags }: GithubEvent, event: EventPayload): string | undefined {
   const tag = readRef('tags', event);
   if (tag === undefined) return undefined;
-  return tags === undefined ? `${tag} is a tag; name it in tags to allow it` : explainMismatch(tag, tags);
+  if (tags !== undefined) return explainMismatch(tag, tags);
+  return branches === undefined ? undefined : `${tag} is a tag, and the rule names only branches`;
 }
 
 function explainMismatch(name: string, patterns: readonly string[]): string | undefined {

@@ -9,7 +9,7 @@ import type { ApprovalSettings, Pipeline } from '../../contract/run/pipeline.ts'
 import { Title } from '../../contract/text.ts';
 import { minimumRuleFor, findRuleViolation } from '../approval/approval-rules.ts';
 import type { MinimumApprovalRules } from '../approval/approval-rules.ts';
-import { mayBeSamePerson } from '../github/login.ts';
+import { mayBeSamePerson } from '../../contract/github-login.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
 import type { RunName } from './inputs.ts';
 import { createTemplateContext } from './template-context.ts';

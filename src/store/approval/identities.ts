@@ -2,7 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { sql } from 'kysely';
 import type { Kysely, Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
-import { GITHUB_ISSUER } from '../../policy/github/login.ts';
+import { GITHUB_ISSUER } from '../../contract/github-login.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';

@@ -1,6 +1,6 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { GITHUB_ISSUER } from '../../../src/policy/github/login.ts';
+import { GITHUB_ISSUER } from '../../../src/contract/github-login.ts';
 import { openStore } from '../../../src/store/open.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { openCli } from '../support/mandate-cli.ts';

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { Events } from '../../../src/config/events.ts';
+import { Events } from '../../../src/contract/github-events.ts';
 import { EventPayload, findCommit } from '../../../src/policy/github/event.ts';
 import { listDrops } from '../../../src/policy/github/filters.ts';
 import { aSha, commentEvent, NO_SHA, pullRequestEvent, pushEvent } from '../../support/github-events.ts';
@@ -26,6 +26,7 @@ it.each<[what: string, event: object, rule?: object]>([
   ['a push', pushEvent('refs/heads/fix/cart')],
   ['a push to a named branch', pushEvent('refs/heads/release/1/a'), { branches: ['main', 'release/**'] }],
   ['a named new branch', NEW_BRANCH, { branches: ['release/*'] }],
+  ['a tag', pushEvent('refs/tags/v1.0')],
   ['a named tag', pushEvent('refs/tags/v1.0'), { tags: ['v*'] }],
   ['a comment that quotes Mandate', commentEvent('> <!-- mandate:draft:a -->\n\nWhy?')],
 ])('lets %s pass', (_what, event, rule = {}) => {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { Name, Text } from '../contract/text.ts';
-import { GithubLogin } from '../policy/github/login.ts';
+import { GithubLogin } from './github-login.ts';
+import { Name, Text } from './text.ts';
 
 // Only events that name their author's association with the repository, or that require write access.
 const On = z
@@ -28,7 +28,7 @@ const GithubEvent = z.strictObject({
   bots: z.array(GithubLogin).max(100).default([]),
   /** Patterns for the branch of a push, or the base of a pull request. */
   branches: Patterns.optional(),
-  /** Patterns for pushed tags. Default: none. */
+  /** Patterns for pushed tags. Default: all, unless the rule names branches. */
   tags: Patterns.optional(),
   /** Whether a run is cancelled when its subject is closed or gets a newer commit. */
   cancelOutdated: z.boolean().default(true),

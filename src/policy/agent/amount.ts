@@ -1,0 +1,9 @@
+import type { BudgetName } from './record.ts';
+
+const UNITS = { maxRounds: 'rounds', maxTokens: 'tokens', maxCalls: 'calls' } as const;
+
+/** Returns an amount with its unit: `$5.00` or `3 rounds`. */
+export function formatAmount(budget: BudgetName, amount: number): string {
+  if (budget === 'maxUsd') return `$${amount.toFixed(2)}`;
+  return `${amount.toLocaleString('en-US')} ${amount === 1 ? UNITS[budget].slice(0, -1) : UNITS[budget]}`;
+}
