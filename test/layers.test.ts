@@ -14,6 +14,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   'code-folder': [OUTSIDE, TEMPORAL],
   contract: [OUTSIDE, TEMPORAL],
   policy: [OUTSIDE, TEMPORAL],
+  files: [TEMPORAL, /^zod$/],
   // It starts for each call of an agent, so it loads as little as possible.
   judge: [TEMPORAL, /^zod$/],
   failures: [],

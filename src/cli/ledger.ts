@@ -1,7 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { LedgerProofs } from '../activities/approval/ledger-proofs.ts';
-import { describeReadError, RefusedFile, toStreamablePath } from '../config/read-file.ts';
+import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
 import { parseLinesOrYieldErrors, verifyLedger } from '../policy/verify-ledger.ts';

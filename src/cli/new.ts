@@ -5,7 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { stringify } from 'yaml';
-import { expandHome } from '../config/home.ts';
+import { expandHome } from '../files/home.ts';
 import { Name } from '../contract/text.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../policy/plain-text.ts';
 import { CommandError, usageError } from './errors.ts';

@@ -6,7 +6,7 @@ import type { RuleLine, RuleSet } from '../judge/rule-set.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { decodeTextFile } from './decode-text.ts';
-import { readRegularFile, RefusedFile } from './read-file.ts';
+import { readRegularFile, RefusedFile } from '../files/read-file.ts';
 import { parseYaml } from './yaml.ts';
 
 export { findRulesFile, RULES_FILE };

@@ -1,6 +1,6 @@
 import { homedir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { expandHome } from './home.ts';
+import { expandHome } from '../files/home.ts';
 
 /** Returns where downloads and builds are cached: MANDATE_CACHE, or `mandate` in the user's cache folder. */
 export function getCacheFolder(env: NodeJS.ProcessEnv): string {

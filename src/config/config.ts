@@ -19,8 +19,8 @@ import {
 } from './configuration-errors.ts';
 import { readConfigFile, getDefaultFileSettings } from './file.ts';
 import type { ConfigFile } from './file.ts';
-import { expandHome } from './home.ts';
-import { describeReadError, readUserFile } from './read-file.ts';
+import { expandHome } from '../files/home.ts';
+import { describeReadError, readUserFile } from '../files/read-file.ts';
 import type { LogLevel, LogSettings } from './log.ts';
 import { MAIL_VARIABLES } from './mail.ts';
 

@@ -17,8 +17,8 @@ import { Events } from '../contract/github-events.ts';
 import { validateKindNames } from './kind-names.ts';
 import { PageSettings } from './page.ts';
 import { decodeTextFile } from './decode-text.ts';
-import { expandHome } from './home.ts';
-import { describeReadError, readUserFile } from './read-file.ts';
+import { expandHome } from '../files/home.ts';
+import { describeReadError, readUserFile } from '../files/read-file.ts';
 import { parseYaml } from './yaml.ts';
 
 const Approvals = z.strictObject({

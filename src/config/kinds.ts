@@ -3,7 +3,7 @@ import { replaceConfiguredKinds } from '../activities/kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { Config } from './config.ts';
 import { BadConfiguration } from './configuration-errors.ts';
-import { describeReadError, readUserFile } from './read-file.ts';
+import { describeReadError, readUserFile } from '../files/read-file.ts';
 
 /**
  * Loads the modules of the configured kinds, which workers of all roles need. Returns the names of the environment

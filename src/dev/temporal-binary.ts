@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { errorMessage } from '../contract/text.ts';
-import { expandHome } from '../config/home.ts';
+import { expandHome } from '../files/home.ts';
 import { createFileOnce } from './make-once.ts';
 import { listInstallMethodsToTry } from './temporal-install.ts';
 import type { InstallMethod, InstallOptions } from './temporal-install.ts';

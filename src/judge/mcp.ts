@@ -9,7 +9,8 @@ import { createRuleFinding } from './rules.ts';
 import type { Finding, RuleName } from './rules.ts';
 import { quoteForShell } from './shell/arguments.ts';
 import { Scope } from './shell/scope.ts';
-import type { ToolCall } from './tools.ts';
+
+type Input = Readonly<Record<string, unknown>>;
 
 // Words in a tool's name, and their rule. The first match counts.
 const TOOL_WORDS: readonly (readonly [RuleName, RegExp])[] = [
@@ -53,7 +54,11 @@ const INTERPRETERS: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** Judges a call of an MCP server, or of a tool that is not known, by its name and the names of its fields. */
-export function judgeMcpCall({ tool, input }: ToolCall, context: Context): readonly JudgedCommand[] {
+export function judgeMcpCall(
+  tool: string,
+  input: Readonly<Record<string, unknown>>,
+  context: Context,
+): readonly JudgedCommand[] {
   const parts = /^mcp__(.+?)__(.+)$/.exec(tool) ?? /^mcp_(.+?)_(.+)$/.exec(tool) ?? /^MCP:()(.+)$/.exec(tool);
   const [, server = '', own = tool] = parts ?? [];
   const words = own
@@ -85,16 +90,16 @@ export function judgeMcpCall({ tool, input }: ToolCall, context: Context): reado
 }
 
 /** Returns the texts in the fields with such a name, also from lists and from the objects in these. */
-function listTexts(input: ToolCall['input'], field: RegExp): readonly string[] {
+function listTexts(input: Input, field: RegExp): readonly string[] {
   return Object.entries(input).flatMap(([key, value]) =>
     (field.test(key) ? [value].flat() : []).flatMap((each: unknown) => {
       if (typeof each === 'string') return [each];
-      return typeof each === 'object' && each !== null ? listTexts(each as ToolCall['input'], field) : [];
+      return typeof each === 'object' && each !== null ? listTexts(each as Input, field) : [];
     }),
   );
 }
 
-function listCommands(toolWords: string, input: ToolCall['input']): readonly string[] {
+function listCommands(toolWords: string, input: Input): readonly string[] {
   const [language = toolWords] = listTexts(input, /^(?:language|lang|runtime)$/);
   const interpreter = INTERPRETERS.find(([names]) => names.test(language.toLowerCase()))?.[1];
   const runsCode = RUNS_CODE.test(toolWords) && (interpreter !== undefined || language === toolWords);
@@ -111,7 +116,7 @@ function listCommands(toolWords: string, input: ToolCall['input']): readonly str
 }
 
 /** Returns the shell commands with the same effect as a file tool. Tools that only read have none. */
-function listFileCommands(toolWords: string, input: ToolCall['input']): readonly string[] {
+function listFileCommands(toolWords: string, input: Input): readonly string[] {
   const paths = listTexts(input, /^(?:path|file_?path|relative_path|source)$/i).map(quoteForShell);
   if (/\b(?:delete|remove)\b/.test(toolWords)) return paths.map((path) => `rm -rf ${path}`);
   if (/\bwrite\b/.test(toolWords)) return paths.map((path) => `: > ${path}`);

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
-import { readRegularFile } from '../config/read-file.ts';
+import { readRegularFile } from '../files/read-file.ts';
 import type { Repository } from './context.ts';
 
 /** Name of the file with a project's rules for coding agents. */

@@ -52,7 +52,7 @@ export function judgeToolCall({ tool, input }: ToolCall, session: Context): read
   }
   if (!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) return [{ words: [tool], findings: [] }];
   if (![WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool)))
-    return judgeMcpCall({ tool, input }, context);
+    return judgeMcpCall(tool, input, context);
   const scope = new Scope(context.folder, context.home);
   return listChangedFiles(tool, input).map(({ path, how }) => ({
     words: [tool, path],

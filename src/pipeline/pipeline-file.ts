@@ -1,5 +1,5 @@
 import { decodeTextFile } from '../config/decode-text.ts';
-import { readUserFile, RefusedFile } from '../config/read-file.ts';
+import { readUserFile, RefusedFile } from '../files/read-file.ts';
 import { parseYaml } from '../config/yaml.ts';
 import type { ParsedYaml } from '../config/yaml.ts';
 import { createFault, describeUnknownField, joinFaultLines, listFaults, formatPath } from '../contract/issues.ts';

@@ -3,7 +3,7 @@ import { truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
-import { readUserFile, RefusedFile, toStreamablePath } from '../../src/config/read-file.ts';
+import { readUserFile, RefusedFile, toStreamablePath } from '../../src/files/read-file.ts';
 import { createFolder } from '../judge/project.ts';
 
 it('refuses devices, pipes, folders and huge files', () => {

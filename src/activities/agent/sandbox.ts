@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -85,7 +86,7 @@ export async function withSandbox<T>(
     const tmp = path.join(scratch, 'tmp');
     await Promise.all([mkdir(tmp), mkdir(confinement.cache, { recursive: true })]);
     const home = launch.env['HOME'] ?? homedir();
-    const registry = launch.env['npm_config_registry'] ?? (await readNpmRegistry(home));
+    const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(home);
     const declared = typeof agent.sandbox === 'object' ? agent.sandbox.hosts : [];
     const hosts = [...confinement.hosts, ...declared, ...listHosts([registry])];
     const settings = path.join(scratch, 'settings.json');
@@ -154,8 +155,8 @@ async function listSockets(): Promise<string[]> {
 }
 
 /** The file itself is hidden, because it may hold a token for publishing. */
-async function readNpmRegistry(home: string): Promise<string | undefined> {
-  const text = await readFile(path.join(home, '.npmrc'), 'utf8').catch(() => '');
+function readNpmRegistry(home: string): string | undefined {
+  const text = readOptionalText(path.join(home, '.npmrc'));
   return /^\s*registry\s*=\s*"?([^\s"@]+)"?\s*$/m.exec(text)?.[1];
 }
 

@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, statSync } from 'node:fs';
 import { link, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { readRegularFile } from '../../config/read-file.ts';
+import { readRegularFile } from '../../files/read-file.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
 import { writeAndFlushFile } from '../durable-file.ts';
 import { DraftKeySet } from './draft-keys.ts';

@@ -1,7 +1,8 @@
 import { constants, existsSync } from 'node:fs';
-import { cp, mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
+import { readOptionalText } from '../../files/read-file.ts';
 import type { Base } from '../../contract/agent/change.ts';
 import { askGit, git, GitError } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
@@ -127,7 +128,7 @@ async function readExcludes(checkout: GitCall): Promise<string> {
     global ?? path.join(XDG_CONFIG_HOME || path.join(HOME, '.config'), 'git', 'ignore'),
     await findGitPath('info/exclude', checkout),
   ];
-  return (await Promise.all(files.map((file) => readFile(file, 'utf8').catch(() => '')))).join('\n');
+  return files.map(readOptionalText).join('\n');
 }
 
 function findGitPath(name: string, checkout: GitCall): Promise<string> {

@@ -1,6 +1,6 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { readRegularFile } from '../../config/read-file.ts';
+import { readRegularFile } from '../../files/read-file.ts';
 import { keepSessionProject } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';

@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { readLines } from '../../config/read-file.ts';
+import { readLines } from '../../files/read-file.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';

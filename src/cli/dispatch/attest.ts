@@ -3,7 +3,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { formatFounderKey } from '../../activities/dispatch/founder-keys.ts';
-import { expandHome } from '../../config/home.ts';
+import { expandHome } from '../../files/home.ts';
 import { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';

@@ -2,7 +2,7 @@ import { text as readAll } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { readConfig } from '../../config/config.ts';
-import { describeReadError, readUserFile } from '../../config/read-file.ts';
+import { describeReadError, readUserFile } from '../../files/read-file.ts';
 import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';

@@ -9,8 +9,8 @@ import {
 } from '../../activities/dispatch/founder-keys.ts';
 import { newId } from '../../activities/new-id.ts';
 import { readConfig } from '../../config/config.ts';
-import { expandHome } from '../../config/home.ts';
-import { describeReadError, readUserFile } from '../../config/read-file.ts';
+import { expandHome } from '../../files/home.ts';
+import { describeReadError, readUserFile } from '../../files/read-file.ts';
 import { Digest } from '../../contract/canonical.ts';
 import { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Attestation } from '../../contract/dispatch/non-delegable.ts';

@@ -4,7 +4,7 @@ import path from 'node:path';
 import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
-import { expandHome } from '../../config/home.ts';
+import { expandHome } from '../../files/home.ts';
 import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
 import { createFault, formatPath } from '../../contract/issues.ts';
 import type { Fault } from '../../contract/issues.ts';

@@ -3,26 +3,8 @@ import { classifyPath, isBelow } from '../detect/place.ts';
 import { getOptionValue, listOptionValues } from '../shell/arguments.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
 import { resolvePath } from '../shell/scope.ts';
-import type { Scope } from '../shell/scope.ts';
+import type { Checkout, Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
-
-/** A checkout of a repository, and what the call has done to it so far. */
-export interface Checkout {
-  readonly root: string;
-  /** Whether the call has created it, so that it holds no earlier work. */
-  readonly isNew: boolean;
-  /** Whether it counts as having uncommitted work when git gives no answer. */
-  readonly isDirty: boolean;
-  branch: string | undefined;
-  /** Work that the call has stashed or committed: `all` includes new files. */
-  saved: 'nothing' | 'tracked' | 'all';
-  /** Whether the call has staged all changes for the next commit. */
-  isStaged: boolean;
-  /** Whether the call has made changes that git cannot see yet, as `git stash pop` does. */
-  hasUnseenChanges: boolean;
-  /** Stashes that the call has made, and whose changes it has applied again. */
-  spareStashes: number;
-}
 
 /** The files that a command would replace or delete. */
 export interface Loss {

@@ -1,7 +1,24 @@
 import type { Function as ShellFunction } from 'unbash';
 import { posix } from 'node:path';
-import type { Checkout } from '../git/checkout.ts';
 import { createPlaceholder } from './marks.ts';
+
+/** A checkout of a repository, and what the call has done to it so far. */
+export interface Checkout {
+  readonly root: string;
+  /** Whether the call has created it, so that it holds no earlier work. */
+  readonly isNew: boolean;
+  /** Whether it counts as having uncommitted work when git gives no answer. */
+  readonly isDirty: boolean;
+  branch: string | undefined;
+  /** Work that the call has stashed or committed: `all` includes new files. */
+  saved: 'nothing' | 'tracked' | 'all';
+  /** Whether the call has staged all changes for the next commit. */
+  isStaged: boolean;
+  /** Whether the call has made changes that git cannot see yet, as `git stash pop` does. */
+  hasUnseenChanges: boolean;
+  /** Stashes that the call has made, and whose changes it has applied again. */
+  spareStashes: number;
+}
 
 /** Another machine or a container that commands run in. */
 export interface Place {

@@ -23,7 +23,7 @@ export interface Client {
   /** Returns why a version cannot be governed. */
   refuseVersion?(version: string): string | undefined;
   /** Returns why the settings in a clone would turn the hook off. */
-  refuseProject?(tree: string): Promise<string | undefined>;
+  refuseProject?(tree: string): string | undefined;
   start(turn: ClientTurn): Promise<ClientStart>;
   /** Returns the reader for the lines of one process. */
   createReader(): (line: unknown) => readonly ClientEvent[];

@@ -68,7 +68,7 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
     await createClone({ folder, base, tree, gitFolder }, options);
-    const refusal = agent.adapter === 'command' ? undefined : await CLIENTS[agent.adapter].refuseProject?.(tree);
+    const refusal = agent.adapter === 'command' ? undefined : CLIENTS[agent.adapter].refuseProject?.(tree);
     if (refusal !== undefined) return { fault: refusal };
     const results = await runChecksIn(tree, 'PREFLIGHT', spec, deps, signal);
     const startDigest = await treeDigest({ tree, gitFolder }, options);

@@ -1,5 +1,6 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
+import { readOptionalText } from '../../../files/read-file.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { limitOf, usageOf } from '../../../policy/agent/budget.ts';
@@ -78,7 +79,7 @@ async function prepareLaunch(
   const client = CLIENTS[adapter];
   const { tree, home } = foldersOf(spec, deps);
   // The agent may have written these settings in an earlier turn.
-  const refusal = await client.refuseProject?.(tree);
+  const refusal = client.refuseProject?.(tree);
   if (refusal !== undefined) throw new Error(refusal);
   const given = renderCommand(spec.stage.agent.command, createCommandContext(spec, spec.artifacts));
   const command = given.length > 0 ? given : [client.program];
@@ -109,14 +110,14 @@ async function prepareLaunch(
       ...confinement,
       write: isPlan ? start.write : [tree, ...start.write],
       read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? [])],
-      hosts: [...client.hosts, ...(await listModelHosts(client, env))],
+      hosts: [...client.hosts, ...listModelHosts(client, env)],
     },
   };
 }
 
 /** Returns the hosts that the user has configured for models, in variables and settings. */
-async function listModelHosts(client: Client, env: Env): Promise<string[]> {
-  const files = await Promise.all(client.listSettings(env).map((file) => readFile(file, 'utf8').catch(() => '')));
+function listModelHosts(client: Client, env: Env): string[] {
+  const files = client.listSettings(env).map(readOptionalText);
   const text = [...files, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)].join('\n');
   return listHosts([...text.matchAll(/base_?url["']?\s*[=:]\s*["']?(https?:[^\s"']+)/gi)].map(([, url]) => url));
 }

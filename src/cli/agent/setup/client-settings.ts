@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
-import { readRegularFile } from '../../../config/read-file.ts';
+import { readRegularFile } from '../../../files/read-file.ts';
 import { CLIENTS } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
 import { containsMandateHook, getClientFolder, getUserHookFile } from './client-folders.ts';

@@ -1,6 +1,7 @@
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
+import { readOptionalText } from '../../../../files/read-file.ts';
 import { quoteForShell } from '../../../../policy/plain-text.ts';
 import { HOOK_SECONDS } from '../client.ts';
 import type { Client, ClientEvent, ClientTurn, Env, Problem } from '../client.ts';
@@ -43,7 +44,7 @@ export const codex: Client = {
   listSettings: (env) => [path.join(folderOf(env), 'config.toml')],
 
   async hasLogin(env, succeeds) {
-    const settings = await readFile(path.join(folderOf(env), 'config.toml'), 'utf8').catch(() => '');
+    const settings = readOptionalText(path.join(folderOf(env), 'config.toml'));
     const hasOwnProvider =
       /^\s*model_provider\s*=/m.test(settings) && !/requires_openai_auth\s*=\s*true/.test(settings);
     return Boolean(env['CODEX_API_KEY']) || hasOwnProvider || succeeds(['login', 'status']);

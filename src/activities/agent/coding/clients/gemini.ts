@@ -39,8 +39,8 @@ const EXIT_CODES = new Map<number | null, Problem['cause']>([
 ]);
 
 const folderOf = (env: Env): string => path.join(userFolder(env, 'GEMINI_CLI_HOME'), '.gemini');
-const readFrom = async (folder: string): Promise<z.infer<typeof Settings>> =>
-  Settings.parse(await readSettings(path.join(folder, 'settings.json')));
+const readFrom = (folder: string): z.infer<typeof Settings> =>
+  Settings.parse(readSettings(path.join(folder, 'settings.json')));
 
 export const gemini: Client = {
   name: 'Gemini CLI',
@@ -62,11 +62,11 @@ export const gemini: Client = {
 
   async hasLogin(env) {
     if (LOGIN_VARIABLES.some((name) => env[name])) return true;
-    return (await readFrom(folderOf(env))).security?.auth?.selectedType !== undefined;
+    return readFrom(folderOf(env)).security?.auth?.selectedType !== undefined;
   },
 
-  async refuseProject(tree) {
-    const { enabled, disabled = [] } = (await readFrom(path.join(tree, '.gemini'))).hooksConfig ?? {};
+  refuseProject(tree) {
+    const { enabled, disabled = [] } = readFrom(path.join(tree, '.gemini')).hooksConfig ?? {};
     if (enabled !== false && !disabled.includes(HOOK_NAME)) return undefined;
     return 'The file .gemini/settings.json turns hooks off, so Mandate could not judge the calls of Gemini CLI. Remove hooksConfig from the file, or choose another agent.';
   },
@@ -86,7 +86,7 @@ export const gemini: Client = {
     const hooks = { hooksConfig: { enabled: true }, hooks: { BeforeTool: [{ matcher: '.*', hooks: [hook] }] } };
     await replaceFile(
       path.join(mirror, 'settings.json'),
-      JSON.stringify({ ...(await readFrom(own)), ...hooks, mcpServers: {} }),
+      JSON.stringify({ ...readFrom(own), ...hooks, mcpServers: {} }),
     );
     return {
       args: [

@@ -1,8 +1,9 @@
-import { copyFile, mkdir, readdir, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { constants } from 'node:fs';
 import { parse } from 'jsonc-parser';
+import { readOptionalText } from '../../../../files/read-file.ts';
 import type { Env } from '../client.ts';
 
 /** Returns the folder that a variable names, or else a folder in the user's home. */
@@ -11,8 +12,8 @@ export function userFolder(env: Env, variable: string, ...inHome: readonly strin
 }
 
 /** Returns the settings in a JSON file that may have comments, or an empty object. */
-export async function readSettings(file: string): Promise<unknown> {
-  return (parse(await readFile(file, 'utf8').catch(() => '')) as unknown) ?? {};
+export function readSettings(file: string): unknown {
+  return (parse(readOptionalText(file)) as unknown) ?? {};
 }
 
 /**

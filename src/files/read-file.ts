@@ -73,3 +73,12 @@ function readLimited(file: string, flags: number, maxBytes: number): Buffer {
     closeSync(descriptor);
   }
 }
+
+/** Returns the text of a settings file that need not exist, or an empty text for anything that cannot be read. */
+export function readOptionalText(file: string): string {
+  try {
+    return readRegularFile(file).toString();
+  } catch {
+    return '';
+  }
+}
