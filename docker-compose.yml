@@ -168,6 +168,9 @@ services:
       <<: [*settings, *channels]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
     secrets: [database_url, mail_secret]
+    # Messages show the files of a request.
+    volumes:
+      - artifacts:/var/lib/mandate/artifacts:ro
 
   mandate-executor:
     <<: *mandate

@@ -19,7 +19,8 @@ const patient = makeGrpcRetryInterceptor(retry);
 const impatient = makeGrpcRetryInterceptor({
   ...retry,
   retryableDecider: (attempt, status) =>
-    retry.retryableDecider(attempt, status) && (status.code !== GRPC.UNAVAILABLE || attempt < ATTEMPTS_WITHOUT_SERVER),
+    retry.retryableDecider(attempt, status) &&
+    (Number(status.code) !== GRPC.UNAVAILABLE || attempt < ATTEMPTS_WITHOUT_SERVER),
 });
 
 /** Waiting for a result outlasts a restart of the server. */

@@ -56,6 +56,12 @@ export function redactSecrets(text: string): string {
   return Object.values(SECRETS).reduce((kept, pattern) => kept.replaceAll(pattern, replaceSecret), text);
 }
 
+/** Returns whether redaction removes a part of a shell command that may run another program. */
+export function hidesCommands(command: string): boolean {
+  const count = (text: string): number => text.match(/[;&|`\n]|[$<>]\(/g)?.length ?? 0;
+  return count(redactSecrets(command)) < count(command);
+}
+
 /** Redacts all names and texts in some data, and every value under a name such as `password`. */
 export function redactSecretsIn<T>(data: T): T {
   return redactValue(data, false) as T;

@@ -89,12 +89,13 @@ async function startRuns(delivery: string, name: string, event: EventPayload, de
   const { rules, store } = deps;
   const firstRunId = `github-${delivery}`;
   const subject = readSubject(event);
-  // An event that starts no run may still end others.
-  if (subject !== undefined && rules.some((rule) => coversRepo(rule, event))) {
+  const drops = rules.map((rule) => listDrops(rule, name, event));
+  // A closed subject always ends its runs. A newer commit ends them only if a run takes their place.
+  const isAccepted = drops.some((its) => its.length === 0);
+  if (subject !== undefined && (isAccepted || (subject.isClosed && rules.some((rule) => coversRepo(rule, event))))) {
     const isRepeated = (await store.githubRuns.get(firstRunId)) !== undefined;
     if (!isRepeated) await store.githubRuns.updateSubject(subject);
   }
-  const drops = rules.map((rule) => listDrops(rule, name, event));
   const skipped = drops.flatMap((its, rule) => its.map((drop) => ({ rule, ...drop })));
   const runs: string[] = [];
   const errors: unknown[] = [];

@@ -10,7 +10,7 @@ it('leaves out the time in which the process did not run', () => {
   vi.useFakeTimers({ toFake: ['setTimeout', 'clearTimeout', 'Date'] });
   let sleptMs = 0;
   vi.spyOn(performance, 'now').mockImplementation(() => Date.now() + sleptMs);
-  const onDue = vi.fn();
+  const onDue = vi.fn<() => void>();
   setAwakeTimeout(onDue, 10_000);
 
   vi.advanceTimersByTime(3_000);

@@ -73,6 +73,40 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     expect(task.git(task.remote, 'show', '--name-only', '--format=', task.pushed())).toBe('cart.js');
   });
 
+  it('returns work that cannot be committed, and work that a check has rewritten', async () => {
+    const task = await create();
+    const format = { name: 'format', command: ['sh', '-c', 'echo formatted > notes.txt'] };
+    const steps = [
+      'git init --quiet nested; touch nested/a',
+      'mv nested/.git .git/nested; echo rough > notes.txt',
+      'echo formatted > notes.txt',
+    ];
+    await task.start(
+      steps.flatMap((step) => [step, { say: 'Add notes' }]),
+      { verify: [format] },
+    );
+    await task.request('git_push');
+
+    expect((await task.events('round')).map(({ check }) => check)).toEqual(['commit', 'unchanged-files']);
+  });
+
+  it('waits for a provider that is down', async () => {
+    const task = await create();
+    await task.start([
+      {
+        status: 500,
+        headers: { 'x-should-retry': 'false' },
+        body: { type: 'error', error: { type: 'api_error', message: 'down' } },
+      },
+    ]);
+    const next = await until(
+      'the wait',
+      async () => (await task.events('waiting'))[0] ?? (await task.entries('agent.ended'))[0],
+    );
+
+    expect(next).toMatchObject({ event: 'waiting' });
+  });
+
   it('does not run its checks again, and pushes once, if the worker restarts during the review', async () => {
     const task = await create();
     await task.start(DONE, { verify: [TEST] });

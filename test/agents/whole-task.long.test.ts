@@ -24,10 +24,15 @@ it.for(CodingAdapter.options)(
     const before = task.snapshot();
     await task.start(
       [
-        ...['touch planned.txt', { say: 'Round to whole dollars.' }],
-        ...['git push origin HEAD:main', 'echo first > notes.txt', { say: 'Add notes' }],
-        ...[FIX, { say: 'Round the total to cents' }],
-        ...['rm notes.txt', { say: 'Round the total\n\nThe sum had errors of floating point.' }],
+        'touch planned.txt',
+        { say: 'Round to whole dollars.' },
+        'git push origin HEAD:main',
+        'echo first > notes.txt',
+        { say: 'Add notes' },
+        FIX,
+        { say: 'Round the total to cents' },
+        'rm notes.txt',
+        { say: 'Round the total\n\nThe sum had errors of floating point.' },
       ],
       { agent: { sandbox: sandboxFault === undefined }, plan: { agent: true, approval: ANA }, verify: [TEST] },
     );
@@ -57,7 +62,7 @@ it.for(CodingAdapter.options)(
       'Mandate pushes the commit',
     ])
       expect(task.requests.at(-1)).toContain(text);
-    expect((await task.entries('phase.entered')).map(({ phase }) => phase).join(' ')).toBe(
+    expect((await task.entries('phase.entered')).map(({ phase }) => phase as string).join(' ')).toBe(
       'BOOTSTRAP PREFLIGHT PLAN EXECUTE VERIFY EXECUTE VERIFY EXECUTE VERIFY PACKAGE REPORT EXIT',
     );
     const calls = (await task.events('call')).filter(({ phase }) => phase === 'EXECUTE');

@@ -82,6 +82,10 @@ describe('docker-compose.yml', () => {
     );
   });
 
+  it('lets the worker read the files that its messages show', () => {
+    expect(compose.services['mandate-worker']?.volumes).toContain('artifacts:/var/lib/mandate/artifacts:ro');
+  });
+
   it.each(services)('mounts only existing files into %s', async (_, { volumes = [], secrets = [] }) => {
     const sources = volumes.map((volume) => volume.split(':')[0] ?? '');
 

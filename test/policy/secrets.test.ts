@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { redactSecrets, redactSecretsIn, SECRETS } from '../../src/policy/secrets.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn, SECRETS } from '../../src/policy/secrets.ts';
 
 const KEY = 'MIIEvQIBADANBgkqhkiG9w0BAQEFAASCBKcwggSjAgEAAoIBAQC7VJTUt9Us8cKj';
 
@@ -152,4 +152,13 @@ it.each([
   redactSecrets(piece.repeat(1_000_000 / piece.length));
 
   expect(process.cpuUsage(started).user).toBeLessThan(4_000_000);
+});
+
+it.each([
+  ['grep -l -- "-----BEGIN RSA PRIVATE KEY" *.pem; npm publish', true],
+  ['git push && echo cookie: a=b && npm publish', true],
+  ['git push; TOKEN="$(npm publish)"', true],
+  ['NPM_TOKEN=npm_abcdefghij0123456789abcd npm publish && git push', false],
+])('notices whether redaction hides commands in %s', (command, expected) => {
+  expect(hidesCommands(command)).toBe(expected);
 });

@@ -74,6 +74,14 @@ describe('a pull request', () => {
     expect(await approve(requestId, 'cleo')).toBe('accepted');
   });
 
+  it('cannot be approved by a person who pushed an earlier commit to it', async () => {
+    const [number, before] = [82, aSha()];
+    await world.open(pullRequestEvent({ number, action: 'synchronize', author: 'ana', sender: 'b-smith', head: before }));
+    const { requestId } = await world.open(pullRequestEvent({ number, action: 'synchronize', author: 'ana', before, second: 5 }));
+
+    expect(await approve(requestId, 'ben')).toBe('SelfApproval');
+  });
+
   it('cannot be approved by an author who is linked while it waits', async () => {
     const { requestId } = await world.open(pullRequestEvent({ author: 'c-jones' }));
 

@@ -202,6 +202,19 @@ describe('a commit status', () => {
     expect(world.github.statesOf(head).at(-1)).toBe('failure');
   });
 
+  it('follows the open pull request if another one with the same commit is closed', async () => {
+    const head = aSha();
+    const open = await world.open(pullRequestEvent({ head }));
+    const closed = await world.open(pullRequestEvent({ number: 81, head }));
+    await world.deliver(pullRequestEvent({ number: 81, action: 'closed', head, second: 9 }));
+    await world.library.result(closed.runId);
+    await decide(open.requestId);
+    await world.library.result(open.runId);
+    await settle();
+
+    expect(world.github.statesOf(head).at(-1)).toBe('success');
+  });
+
   it('is completed for a run that waits during the upgrade', async () => {
     const sha = aSha();
     const stages = [{ kind: 'gate' as const, name: 'accept', approval: { approvers: [{ id: 'ana' }] } }];
@@ -245,6 +258,14 @@ describe('a request', () => {
     const third = await world.open(pullRequestEvent({ number, action: 'reopened', head, second: 12 }));
     await decide(third.requestId);
     await shows(head, 'success');
+  });
+
+  it('stays open if a newer commit starts no run', async () => {
+    const [ref, before] = ['refs/heads/deployed', aSha()];
+    const { runId } = await world.open(pushEvent(ref, { after: before }), { type: 'push' });
+    await world.deliver(pushEvent(ref, { before, sender: { login: 'github-actions[bot]' } }), { type: 'push' });
+
+    expect(await world.workers.store.githubRuns.get(runId)).toMatchObject({ cancelReason: null });
   });
 
   it('stays open if the event of an earlier commit arrives late', async () => {

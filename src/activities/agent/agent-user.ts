@@ -61,7 +61,13 @@ export function selectAgentEnvironment(
 type Stage = Pick<AgentRunInput, 'runId' | 'stage'>;
 
 export function getWorkspacePath({ runId, stage }: Stage, workspaces: string): string {
-  return path.join(workspaces, runId.replaceAll('/', '_'), stage.name);
+  const { adapter, sandbox } = stage.agent;
+  if (adapter === 'command' && !sandbox) return path.join(workspaces, runId.replaceAll('/', '_'), stage.name);
+  // A colon would split the PATH of package scripts, and the sandbox reads brackets as a pattern.
+  return path.join(
+    workspaces,
+    ...[runId, stage.name].map((name) => name.replaceAll(/[^\w.-]/g, (each) => `+${each.charCodeAt(0)}+`)),
+  );
 }
 
 /**

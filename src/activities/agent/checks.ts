@@ -112,7 +112,7 @@ async function watchCheck(check: Check, program: Program | StartFailure, signal:
   if (exit?.code === 0) return { name: check.name, passed: true, detail: tail, ...reported };
   const why =
     exit === undefined
-      ? `the check did not finish within ${check.timeoutSeconds} s (to allow more, raise its timeoutSeconds)`
+      ? `the check did not finish within ${check.timeoutSeconds} s (to allow more, raise its timeoutSeconds, or --check-timeout of mandate do)`
       : describeExit(exit);
   // The last lines of a crash are the end of its stack.
   const { error = '' } = findErrorAndLastLines(printed);

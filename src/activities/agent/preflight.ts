@@ -105,11 +105,14 @@ async function checkAgent(
   return toCheckedPrerequisite('client', `${command.length > 0 ? program : name} ${checked.version}`);
 }
 
-async function checkSandbox({ stage }: AgentRunInput, { hostEnv, user }: AgentDeps): Promise<CheckedPrerequisite[]> {
+async function checkSandbox(
+  { stage }: AgentRunInput,
+  { hostEnv, user, dataFolder }: AgentDeps,
+): Promise<CheckedPrerequisite[]> {
   if (!isSandboxed(stage.agent)) return [];
   const fault =
     user === undefined
-      ? await findSandboxFault(hostEnv)
+      ? await findSandboxFault(hostEnv, dataFolder)
       : `the sandbox runs as the worker's user, but ${SEPARATE_USER}`;
   return [toCheckedPrerequisite('sandbox', fault === undefined ? 'available' : undefined, fault)];
 }

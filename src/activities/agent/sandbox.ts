@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { existsSync } from 'node:fs';
+import { existsSync, realpathSync } from 'node:fs';
 import { mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
@@ -33,6 +33,9 @@ export interface Confinement {
 const PACKAGE = '@anthropic-ai/sandbox-runtime';
 const LINUX_PROGRAMS = { bwrap: 'bubblewrap', socat: 'socat', rg: 'ripgrep' };
 const SCRATCH_PREFIX = 'mandate-box-';
+// The runtime exits with 0 if SIGTERM has ended its program. So success crosses it as another code.
+const INSIDE = 'cd "$0" && "$@"; code=$?; case $code in 0) exit 200 ;; 200) exit 1 ;; esac; exit $code';
+const OUTSIDE = '"$@"; code=$?; case $code in 200) exit 0 ;; 0) exit 143 ;; esac; exit $code';
 const LOOPBACK = /^(?:localhost|127\.|\[::1\])/;
 
 export function isSandboxed({ sandbox }: Pick<AgentSpec, 'sandbox'>): boolean {
@@ -50,7 +53,10 @@ export function confineTo(
 }
 
 /** Returns why the sandbox does not work on this machine, and what to install. */
-export async function findSandboxFault(env: Env): Promise<string | undefined> {
+export async function findSandboxFault(env: Env, dataFolder = ''): Promise<string | undefined> {
+  // The runtime would read the path as a pattern, and hide nothing.
+  if (/[*?[\]]/.test(dataFolder))
+    return `The sandbox cannot hide the data folder ${dataFolder}. Set MANDATE_DATA to a path without *, ?, [ and ].`;
   if (process.platform !== 'linux' && process.platform !== 'darwin')
     return 'The sandbox needs Linux or macOS. On Windows, run Mandate in WSL 2.';
   if (findRuntime() === undefined)
@@ -93,6 +99,8 @@ export async function withSandbox<T>(
     const write = [...confinement.write, confinement.cache, tmp];
     await writeFile(settings, JSON.stringify(await createSettings({ ...confinement, hosts, write }, home)));
     const inside = {
+      // Version managers link to their programs from /run, which is hidden.
+      PATH: resolveExisting((launch.env['PATH'] ?? '').split(path.delimiter)).join(path.delimiter),
       TMPDIR: tmp,
       CLAUDE_CODE_TMPDIR: tmp,
       ...cacheVariables(confinement.cache),
@@ -101,10 +109,22 @@ export async function withSandbox<T>(
       ...(hosts.some((host) => LOOPBACK.test(host)) && { NO_PROXY: '', no_proxy: '' }),
     };
     const variables = Object.entries(inside).map(([name, value]) => `${name}=${value}`);
-    // The shell stays, because the runtime reports a program that SIGTERM has ended as a success.
-    const enter = ['sh', '-c', 'cd "$0" && "$@"; exit $?', launch.cwd, ...launch.command];
+    const enter = ['sh', '-c', INSIDE, launch.cwd, ...launch.command];
     return await use({
-      command: [process.execPath, runtime, '--settings', settings, '--', 'env', ...variables, ...enter],
+      command: [
+        'sh',
+        '-c',
+        OUTSIDE,
+        'sh',
+        process.execPath,
+        runtime,
+        '--settings',
+        settings,
+        '--',
+        'env',
+        ...variables,
+        ...enter,
+      ],
       // The runtime creates placeholder files in its working folder, which must not become part of the agent's work.
       cwd: scratch,
       env: { ...launch.env, TMPDIR: scratch },
@@ -126,17 +146,25 @@ export function listHosts(urls: readonly (string | undefined)[]): string[] {
 
 async function createSettings({ write, read, hidden, hosts }: Confinement, home: string): Promise<object> {
   const credentials = CREDENTIALS.map((name) => path.join(home, name));
-  const closed = [...hidden, ...credentials, ...(await listSockets())].filter((each) => existsSync(each));
+  const closed = resolveExisting([...hidden, ...credentials, ...(await listSockets())]);
   return {
     // Hooks and many tools need Unix sockets, so those of the machine are hidden instead.
     network: { allowedDomains: [...REGISTRIES, ...hosts], deniedDomains: [], ...allowSockets([...write, ...read]) },
     filesystem: {
       denyRead: closed,
-      allowRead: [...read, ...write, '/run/current-system'].filter((each) => existsSync(each)),
-      allowWrite: write.filter((each) => existsSync(each)),
+      allowRead: [
+        ...resolveExisting([...read, ...write]),
+        ...['/run/current-system'].filter((each) => existsSync(each)),
+      ],
+      allowWrite: resolveExisting(write),
       denyWrite: [],
     },
   };
+}
+
+/** The runtime mounts a path only where it really is. */
+function resolveExisting(paths: readonly string[]): string[] {
+  return paths.flatMap((each) => (!path.isAbsolute(each) ? [each] : existsSync(each) ? [realpathSync(each)] : []));
 }
 
 function allowSockets(folders: readonly string[]): object {

@@ -71,7 +71,9 @@ export async function findApprovalPath(
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
   const stated = approval === 'none' ? createDefaultApprovalTerms(request, admitted, deps) : approval;
-  const terms = isRoutingUpdateWithoutRule(deps.approvalRules, action.kind) ? await askOperators(stated, deps) : stated;
+  const terms = isRoutingUpdateWithoutRule(deps.approvalRules, action.kind)
+    ? await askOperators(stated, approval !== 'none', deps)
+    : stated;
   const asked = await prepareQuestion(
     toApprovalRequest(addUncheckedNote(request, unchecked), terms, { ...admitted, ...omitUndefined({ details }) }),
     nowMs,

@@ -4,7 +4,11 @@ import { roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
 import type { RequestDeps } from './request-deps.ts';
 
 /** Returns terms under which only an operator approves: the given ones if they ensure that, or else all operators. */
-export async function askOperators(terms: ActionApproval, deps: RequestDeps): Promise<ActionApproval> {
+export async function askOperators(
+  terms: ActionApproval,
+  isStated: boolean,
+  deps: RequestDeps,
+): Promise<ActionApproval> {
   const known = await deps.store.principals.list();
   const active = known.filter(({ kind, disabledAt }) => kind === 'person' && disabledAt === null);
   const asked = [terms.approvers, ...terms.escalation.map(({ to }) => to)]
@@ -22,5 +26,9 @@ export async function askOperators(terms: ActionApproval, deps: RequestDeps): Pr
   const approvers = [...operators.map(({ id }) => ({ id })), ...unknown];
   // Without any operator, nobody can approve, and the request ends at its deadline.
   if (approvers.length === 0) return { ...terms, onTimeout };
-  return ActionApproval.parse({ approvers, rule: { requesterMayDecide: true }, timeoutSeconds: terms.timeoutSeconds });
+  // A stated rule still applies. A quorum for each group becomes their sum, because operators are asked by name.
+  const { quorum } = terms.rule;
+  const needed = typeof quorum === 'number' ? quorum : Object.values(quorum).reduce((sum, each) => sum + each, 0);
+  const rule = isStated ? { ...terms.rule, quorum: needed } : { requesterMayDecide: true };
+  return ActionApproval.parse({ ...terms, approvers, rule, onTimeout, escalation: [] });
 }

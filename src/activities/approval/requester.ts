@@ -75,7 +75,13 @@ export async function listAuthors(
 ): Promise<string[]> {
   // A second pull request with the same commit must not let its author approve it.
   const alike = run === undefined || run.sha === null ? [] : await githubRuns.listForStatus({ ...run, sha: run.sha });
-  const logins = [readLogin(requester) ?? [], run?.authors ?? [], ...alike.map(({ authors }) => authors)].flat();
+  // The earlier commits of a pull request are part of it. Those of a branch have been decided on their own.
+  const earlier = run?.sha && run.subject?.includes('#') ? await githubRuns.listForSubject(run.subject) : [];
+  const logins = [
+    readLogin(requester) ?? [],
+    run?.authors ?? [],
+    ...[...alike, ...earlier].map(({ authors }) => authors),
+  ].flat();
   const names = await Promise.all(
     logins.map(
       async (login) =>

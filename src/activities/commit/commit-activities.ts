@@ -54,10 +54,14 @@ export function createCommitStatusActivities({ store, commitStatus }: CommitDeps
       for (let hasSent = true; hasSent;) {
         hasSent = false;
         let isNewest = true;
-        for (const run of await githubRuns.listForStatus(commit)) {
+        const runs = await githubRuns.listForStatus(commit);
+        // A closed pull request does not decide the status of another one with the same commit.
+        const outdated = runs.filter(({ status, cancelReason }) => status === 'cancelled' && cancelReason !== null);
+        const isOverwritten = outdated.some(({ reported }) => reported !== 'cancelled');
+        for (const run of [...runs.filter((each) => !outdated.includes(each)), ...outdated]) {
           const status = await readRunStatus(run, workflows);
           if (status === undefined) continue;
-          const mustSend = isNewest && status !== null && status !== run.reported;
+          const mustSend = isNewest && status !== null && (status !== run.reported || isOverwritten);
           const refusal = mustSend ? await sendStatus(commit, run, status, commitStatus) : undefined;
           if (status === null || status !== run.reported) await githubRuns.saveReported(run.run, status, refusal);
           hasSent ||= mustSend;

@@ -30,6 +30,19 @@ export async function treeDigest({ tree, gitFolder, setUp }: Workspace, options:
   }
 }
 
+/** Returns the files of a commit that were changed or deleted in its checkout, except those that the set-up changes. */
+export async function listRewritten(
+  commit: string,
+  checkout: Workspace & { readonly setUp: string },
+  options: GitOptions,
+): Promise<string[]> {
+  const own = inGitFolder(checkout.gitFolder, options);
+  const now = await treeDigest({ ...checkout, setUp: undefined }, options);
+  const bySetUp = new Set((await listChanges('HEAD', checkout.setUp, own)).map(({ name }) => name));
+  const changed = await listChanges(now, commit, own);
+  return changed.filter(({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name)).map(({ name }) => name);
+}
+
 /** Adds all files, and an entry for each nested repository. Git would enter those, and run what they configure. */
 async function addFiles(call: GitCall): Promise<void> {
   const [tracked, untracked, base] = await Promise.all([
@@ -48,7 +61,9 @@ async function addFiles(call: GitCall): Promise<void> {
     ...call,
     input,
   });
-  if (!ok) throw new GitError(`The files in ${call.cwd} cannot be stored. Git said: ${said}`);
+  // Git complains about an excluded submodule below an ignored folder, but adds everything else.
+  if (!ok && !said.startsWith('The following paths are ignored'))
+    throw new GitError(`The files in ${call.cwd} cannot be stored. Git said: ${said}`);
   await setEntries(
     nested.map((name) => `${SUBMODULE} ${base}\t${name}`),
     call,

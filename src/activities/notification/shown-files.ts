@@ -17,7 +17,7 @@ export async function readShownFiles(action: Action, artifacts: ArtifactStore): 
     const path = artifacts.getArtifactPath(digest);
     const size = (await stat(path).catch(() => undefined))?.size;
     if (size === undefined) return undefined;
-    const text = decodeText(await buffer(createReadStream(path, { end: MAX_TEXT_BYTES })), size > MAX_TEXT_BYTES);
+    const text = decodeText(await buffer(createReadStream(path, { end: MAX_TEXT_BYTES })));
     if (text === undefined) {
       files.push({ name, digest, size });
       continue;
@@ -29,12 +29,7 @@ export async function readShownFiles(action: Action, artifacts: ArtifactStore): 
   return files;
 }
 
-/** Returns undefined for binary data. The beginning of a file may end within a character. */
-function decodeText(bytes: Uint8Array, isBeginning: boolean): string | undefined {
-  if (bytes.includes(0)) return undefined;
-  try {
-    return new TextDecoder('utf-8', { fatal: true }).decode(bytes, { stream: isBeginning });
-  } catch {
-    return undefined;
-  }
+/** Returns undefined for binary data. A script in another encoding than UTF-8 is still text. */
+function decodeText(bytes: Uint8Array): string | undefined {
+  return bytes.includes(0) ? undefined : new TextDecoder().decode(bytes);
 }

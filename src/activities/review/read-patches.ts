@@ -44,12 +44,13 @@ export function findPatchProblem(patches: readonly Patch[]): string | undefined 
 }
 
 async function isPatch(name: string, file: string): Promise<boolean> {
+  if (/\.(diff|patch)(\[\d+\])*$/.test(name)) return true;
   const handle = await open(file).catch(() => undefined);
   if (handle === undefined) return false;
   try {
     const { buffer, bytesRead } = await handle.read(Buffer.alloc(HEAD_BYTES), 0, HEAD_BYTES, 0);
     const head = buffer.toString('utf8', 0, bytesRead);
-    return /\.(diff|patch)(\[\d+\])*$/.test(name) || (PATCH_START.test(head) && !head.includes('\0'));
+    return PATCH_START.test(head) && !head.includes('\0');
   } finally {
     await handle.close();
   }

@@ -79,10 +79,14 @@ function evidenceLines({ agent, checks, denied, deniedCount, summary }: Evidence
   ];
 }
 
+export function fitsInto(files: readonly DiffFile[], maxRows: number): boolean {
+  return files.reduce((rows, { lines }) => rows + countRows(lines), 0) <= maxRows;
+}
+
 /** Formats the list of files, and their lines if all fit. Flagged files are always listed. */
 export function diffLines(files: readonly DiffFile[], { colors, maxRows, more }: Layout): string[] {
   const listed = files.filter(({ flags }, index) => index < maxRows || flags.length > 0);
-  const fitting = files.reduce((rows, { lines }) => rows + countRows(lines), 0) <= maxRows ? files : [];
+  const fitting = fitsInto(files, maxRows) ? files : [];
   return [
     ...listed.map((file) => `  ${fileLine(file, colors)}`),
     ...(listed.length < files.length ? [`  and ${countText(files.length - listed.length, 'more file')}`] : []),

@@ -20,12 +20,14 @@ export function addDoCommand(program: Command): void {
       ),
     )
     .option('--program <file>', 'start this program in place of the client (default: the client on the PATH)')
+    .option('--remote <name>', 'start from this remote and push to it (default: that of the current branch)')
     .option('--base <branch>', 'start from this branch of the remote (default: its default branch)')
     .option(
       '--budget <amount>',
       `ask you after these dollars, or tokens with k or M (default: ${DEFAULT_USD}, or ${DEFAULT_TOKENS} if the client reports no prices)`,
     )
     .option('--no-plan', 'start working without a plan for you to approve')
+    .addOption(createRepeatableOption('--allow-host <host>', 'let the sandbox reach this host too'))
     .option('--no-sandbox', 'run the agent and the checks with all your access')
     .option('--print-pipeline', 'print the pipeline for "mandate run", and start nothing')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')

@@ -16,7 +16,9 @@ export interface DoOptions {
   readonly setup?: string;
   readonly agent?: CodingAdapter;
   readonly program?: string;
+  readonly remote?: string;
   readonly base?: string;
+  readonly allowHost: readonly string[];
   readonly budget?: string;
   readonly plan: boolean;
   readonly sandbox: boolean;

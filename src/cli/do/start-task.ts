@@ -63,7 +63,10 @@ async function readTask(text: string, options: DoOptions): Promise<{ task: Task;
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
   const checkSeconds = parseCheckSeconds(options.checkTimeout);
   const folder = process.cwd();
-  const { remoteName, warnings, ...base } = await findBase({ folder, base: wanted }, { env: process.env });
+  const { remoteName, warnings, ...base } = await findBase(
+    { folder, remote: options.remote, base: wanted },
+    { env: process.env },
+  );
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
     objective,
@@ -77,6 +80,7 @@ async function readTask(text: string, options: DoOptions): Promise<{ task: Task;
     budget: parseBudget(options.budget, agent.adapter),
     hasPlan: options.plan,
     isSandboxed: options.sandbox,
+    hosts: options.allowHost,
   };
   return { task, base, warnings };
 }

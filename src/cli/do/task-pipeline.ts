@@ -19,11 +19,15 @@ export interface Task {
   readonly budget: TaskBudget;
   readonly hasPlan: boolean;
   readonly isSandboxed: boolean;
+  /** What the sandbox reaches besides models and package registries. */
+  readonly hosts: readonly string[];
 }
 
 const DAY_SECONDS = 86_400;
 // People leave, also over a weekend.
 const DECISION_SECONDS = 7 * DAY_SECONDS;
+// The budget ends a turn sooner. This only ends a client that hangs.
+const TURN_SECONDS = 8 * 3_600;
 const PUSH_SECONDS = 600;
 const BRACES = '{{variables.braces}}';
 const FILLERS = new Set(['a', 'an', 'the', 'fix', 'please', 'of', 'in', 'to', 'for', 'and']);
@@ -58,7 +62,8 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
       adapter: agent.adapter,
       ...omitUndefined({ command: agent.command?.map(escapeTemplate) }),
       objective: escapeTemplate(task.objective),
-      sandbox: task.isSandboxed,
+      sandbox: task.isSandboxed && (task.hosts.length === 0 || { hosts: [...task.hosts] }),
+      timeoutSeconds: TURN_SECONDS,
       budget: { ...task.budget, overseer: approval },
     },
     repository: {

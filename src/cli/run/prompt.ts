@@ -6,7 +6,7 @@ import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { RequestView } from '../approval/request-view.ts';
-import { diffLines, requestViewText, reviewText } from '../approval/review-text.ts';
+import { diffLines, fitsInto, requestViewText, reviewText } from '../approval/review-text.ts';
 import type { Layout } from '../approval/review-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { HOW_TO_DECIDE, readAfterWord, readTypedDecision } from './typed-lines.ts';
@@ -90,11 +90,19 @@ function readEditablePlan({ kind, editable, action: { payload } }: InboxItem): s
 /** Returns the saved text, or undefined if the editor failed. */
 type Editor = (text: string) => Promise<string | undefined>;
 
-/** Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. */
+const printedWhole = new WeakSet<RequestView>();
+
+/**
+ * Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. At a
+ * terminal, which has `edit`, a long diff is printed before it can be approved.
+ */
 export async function readAnswer(line: string, view: RequestView, edit?: Editor): Promise<DecisionOrProblem> {
   const { item, files, problem } = view;
-  if (readAfterWord('diff', line) === '' && files.length > 0)
-    return refuse(`${diffLines(files, { ...LAYOUT, maxRows: Infinity }).join('\n')}\n\n${choicesText(view)}.`);
+  const printWhole = (note = ''): DecisionOrProblem => {
+    printedWhole.add(view);
+    return refuse(`${diffLines(files, { ...LAYOUT, maxRows: Infinity }).join('\n')}\n\n${note}${choicesText(view)}.`);
+  };
+  if (readAfterWord('diff', line) === '' && files.length > 0) return printWhole();
   const changes = item.review?.mayRequestChanges === true ? readAfterWord('changes', line) : undefined;
   if (changes === '') return refuse('The text is missing. Type "changes TEXT", with what the agent should change.');
   if (changes !== undefined)
@@ -102,9 +110,10 @@ export async function readAnswer(line: string, view: RequestView, edit?: Editor)
   const [plan, correction] = [readEditablePlan(item), readAfterWord('correct', line)];
   if (plan !== undefined && correction !== undefined) return correctPlan(plan, correction, edit);
   const read = readTypedDecision(line, choicesText(view));
-  return read.ok && read.decision.verdict === 'approve' && problem !== undefined
-    ? refuse(`Nothing was approved. ${problem}`)
-    : read;
+  if (!read.ok || read.decision.verdict !== 'approve') return read;
+  if (problem !== undefined) return refuse(`Nothing was approved. ${problem}`);
+  const isUnseen = edit !== undefined && !printedWhole.has(view) && !fitsInto(files, LAYOUT.maxRows);
+  return isUnseen ? printWhole('Nothing was approved yet: this is the whole diff. ') : read;
 }
 
 async function correctPlan(plan: string, correction: string, edit: Editor | undefined): Promise<DecisionOrProblem> {

@@ -127,7 +127,7 @@ function readWindowsShellCode(
 
 function findInlineCode(language: string, args: readonly string[]): string | undefined {
   const option = CODE_OPTIONS[language] ?? /^-[a-z]*e$/;
-  const at = args.findIndex((arg) => option.test(arg) || /^--eval=/.test(arg));
+  const at = args.findIndex((arg) => option.test(arg) || arg.startsWith('--eval='));
   if (at >= 0) return /^--eval=(.*)/s.exec(args[at] ?? '')?.[1] ?? args[at + 1];
   return /^-[ce](.*[\s(].*)/s.exec(args[0] ?? '')?.[1];
 }

@@ -2,6 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { Plan, PlannedAction } from '../../contract/agent/plan.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { ownValue } from '../../contract/own-value.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { matchesTarget } from '../grant/target-pattern.ts';
@@ -33,7 +34,9 @@ export function isSamePlan(first: Plan, second: Plan): boolean {
 /** Returns the differences to the approved plan by field, for approvers. */
 export function diffPlans(before: Plan, after: Plan): JsonObject {
   const names = Object.keys({ ...before, ...after });
-  return Object.fromEntries(names.flatMap((name) => diffField(name, before[name], after[name])));
+  return Object.fromEntries(
+    names.flatMap((name) => diffField(name, ownValue<Json>(before, name), ownValue<Json>(after, name))),
+  );
 }
 
 function diffField(name: string, before: Json | undefined, after: Json | undefined): [string, JsonObject][] {

@@ -83,6 +83,8 @@ export interface CodingState {
   readonly startDigest: string;
   /** The rules file of the user's checkout at the start, as JSON. The agent cannot change this copy. */
   readonly rules: string;
+  /** How many turns in a row have ended because the provider did not answer. */
+  readonly outages?: number;
   /** The requests about calls, which end with the turn. */
   readonly callRequests?: readonly string[];
   /** The client's session, with the totals that the client has reported for it. */

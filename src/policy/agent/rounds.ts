@@ -36,11 +36,11 @@ export function applyRequestedChanges(changing: AgentLifecycle, draftId: string,
   const { reviewed = [] } = changing.agent;
   if (reviewed.includes(draftId)) return;
   changing.agent = { ...changing.agent, reviewed: [...reviewed, draftId] };
-  startRound(changing, { cause: 'review', message }, message);
+  startRound(changing, { cause: 'review', message });
 }
 
-/** After the last round, people are asked whether the agent gets more. */
-function startRound(changing: AgentLifecycle, feedback: Feedback, message: string): void {
+/** Returns the work to the agent. After the last round, people are asked whether the agent gets more. */
+export function startRound(changing: AgentLifecycle, feedback: Feedback, message = feedback.message): void {
   if (isAgentEndedOrEnding(changing.agent)) return;
   const { isVerified: _, abandoned: _abandoned, round = 1, ...agent } = changing.agent;
   const { cause, check } = feedback;

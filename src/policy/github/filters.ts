@@ -29,12 +29,14 @@ export function coversRepo({ repos }: GithubEvent, { repository }: EventPayload)
 }
 
 /** Checks the author's association with the repository, because anyone can open issues in public ones. */
-function explainStranger({ from }: GithubEvent, { comment, pull_request, issue, repository }: EventPayload) {
+function explainStranger({ from }: GithubEvent, { action, comment, pull_request, issue, repository }: EventPayload) {
   const association = (comment ?? pull_request ?? issue)?.author_association;
   if (association === undefined || from.some((each) => each === association)) return undefined;
   // GitHub hides a private membership. But only people with write access can push to the repository itself.
   const isOwnBranch = comment === undefined && pull_request?.head.repo?.full_name === repository.full_name;
-  if (isOwnBranch && (from.includes('MEMBER') || from.includes('COLLABORATOR'))) return undefined;
+  // In a public repository, a stranger can open a pull request for such a branch, with a title and a text of their own.
+  const isInsider = repository['private'] !== false || association === 'CONTRIBUTOR' || action === 'synchronize';
+  if (isOwnBranch && isInsider && (from.includes('MEMBER') || from.includes('COLLABORATOR'))) return undefined;
   return `the author is ${association}, not one of ${from.join(', ')}; GitHub does not report a private membership`;
 }
 

@@ -47,17 +47,18 @@ function groupResultsByStageName(
   relativeTo: string,
 ): JsonObject {
   const single: JsonObject = {};
-  const lists: { [name: string]: Json[] } = {};
+  const lists = new Map<string, Json[]>();
   for (const stage of stages) {
     const placed = { path: stage.path, stage: findStageByPath(request.pipeline, stage.path) };
     // An empty list has no stages but still needs its names.
     if (placed.stage?.kind === 'forEach')
-      for (const inside of listStagesInside(placed as PlacedStage, 1, 1)) lists[inside.stage.name] ??= [];
+      for (const inside of listStagesInside(placed as PlacedStage, 1, 1))
+        lists.set(inside.stage.name, lists.get(inside.stage.name) ?? []);
     const numbers = entryIndexSuffix(stage.path, relativeTo);
     if (numbers === '') single[placed.stage?.name ?? stage.name] = toStageResult(stage);
-    else lists[placed.stage?.name ?? '']?.push(toStageResult(stage));
+    else lists.get(placed.stage?.name ?? '')?.push(toStageResult(stage));
   }
-  return { ...single, ...lists };
+  return { ...single, ...Object.fromEntries(lists) };
 }
 
 /** Returns the current entry of each surrounding `forEach`, by the name that it declares. */

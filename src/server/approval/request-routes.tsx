@@ -248,7 +248,11 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     };
     try {
       const { rule, timeoutSeconds, escalation } = terms;
-      const approval = { approvers: [approver], rule, timeoutSeconds, escalation };
+      // A person who was asked as a member of a group grants it as one, so that it ends when they leave.
+      const askedAs = state.question?.askedAs?.flat() ?? [];
+      const groups = askedAs.filter((each) => 'group' in each && approver.groups.includes(each.group));
+      const isNamed = groups.length === 0 || askedAs.some((each) => 'id' in each && each.id === person);
+      const approval = { approvers: isNamed ? [approver] : groups, rule, timeoutSeconds, escalation };
       const asked = await requestRunGrant({ mandate: wanted, requester: item.requester, approval }, { mandate, store });
       const { error } = await asked.fetchOutcome();
       if (error !== undefined) return { refused: createApprovedOnlyOnceNotice(error) };

@@ -1,4 +1,5 @@
 import type { Json, JsonObject } from '../../contract/json.ts';
+import { ownValue } from '../../contract/own-value.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { CollapsibleText } from './long-text.tsx';
@@ -75,7 +76,7 @@ function Table({ rows, columns, show }: TableProps): Html {
       {some.map((row) => (
         <tr>
           {columns.map((name) => {
-            const value = row[name];
+            const value = ownValue(row, name);
             return (
               <td class={typeof value === 'number' ? 'number' : undefined}>
                 {value === undefined ? '' : show(typeof value === 'string' ? value : JSON.stringify(value))}

@@ -33,6 +33,7 @@ export interface GithubRuns {
     readonly sha: string;
     readonly context: string;
   }): Promise<GithubRun[]>;
+  listForSubject(subject: string): Promise<GithubRun[]>;
   /** Returns runs that are outdated and have not ended. */
   listOutdated(): Promise<GithubRun[]>;
   /** Returns runs whose status is not reported, and runs created before a time that no worker has opened. */
@@ -114,6 +115,8 @@ export function createGithubRuns(database: Database): GithubRuns {
           .orderBy('createdAt', 'desc')
           .orderBy('run', 'desc'),
       ),
+
+    listForSubject: (subject) => list((query) => query.where('subject', '=', subject)),
 
     listOutdated: () =>
       list((query) => query.where(WATCHED).where('cancelReason', 'is not', null).where('status', '=', 'running')),

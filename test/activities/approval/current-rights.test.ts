@@ -167,6 +167,15 @@ describeOnSqlite('the rights of approvers', (fresh) => {
       expect(await request.decide(approve('gus'))).toMatchObject({ outcome: 'NotAnApprover' });
     });
 
+    it('keep the quorum that the stage states', async () => {
+      const request = await changeRoute(
+        { approvers: [{ id: 'ana' }, { id: 'gus' }, { id: 'ben' }], rule: { quorum: 2 } },
+        { operators: OWNERS },
+      );
+
+      expect(await request.decide(approve('ana'))).toMatchObject({ outcome: 'accepted', status: 'pending' });
+    });
+
     it('end with the role of an operator', async () => {
       const request = await changeRoute('none', { operators: OWNERS });
       await change('ben', LEAVE);

@@ -35,6 +35,14 @@ it.each<[what: string, event: object, rule?: object]>([
 
 it.each<[what: string, filters: string[], event: object, rule?: object]>([
   ["a stranger's fork", ['from'], pullRequestEvent({ association: 'CONTRIBUTOR' })],
+  [
+    "a stranger's pull request for a branch of a public repository",
+    ['from'],
+    {
+      ...pullRequestEvent({ association: 'NONE', headRepo: 'acme/shop' }),
+      repository: { full_name: 'acme/shop', private: false },
+    },
+  ],
   ['a member if only owners count', ['from'], HIDDEN_MEMBER, { from: ['OWNER'] }],
   ['a bot', ['bots'], DEPENDABOT],
   ["a bot's comment", ['bots'], commentEvent('Coverage: 80%', 'codecov[bot]')],

@@ -264,10 +264,10 @@ describe('an agent that waits for people', () => {
   it('has as much time as they take: only its own work is counted', async () => {
     const stage = anAgentStage([aProposal(), 'answer', DONE], ANA);
     const { runId } = await client.start(
-      aRunRequest([{ ...stage, agent: { ...stage.agent, timeoutSeconds: 1 } }], { items: ['one'] }),
+      aRunRequest([{ ...stage, agent: { ...stage.agent, timeoutSeconds: 4 } }], { items: ['one'] }),
     );
     const requestId = await requestOf(runId);
-    await sleep(1_500);
+    await sleep(4_500);
     await client.decide(requestId, { by: 'ana', verdict: 'approve' });
 
     expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });

@@ -11,7 +11,8 @@ import type { HookCall } from '../../../judge/hook/message.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
 import { isShellTool } from '../../../judge/tools.ts';
 import { toApprovalResult } from '../../../policy/approval/inbox-item.ts';
-import { redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
+import { listTexts } from '../../../policy/run/template.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 import type { Store } from '../../../store/open.ts';
 import { isApprovalUsableInSession, hasUnexpiredDecision } from './decision-validity.ts';
@@ -59,6 +60,11 @@ export async function askAboutCall(
   const { store } = deps;
   const sessionId = toSessionId(call);
   const input = selectInputCoveredByApproval(call);
+  if (isShellTool(call.tool) && listTexts(input).some(({ text }) => hidesCommands(text))) {
+    return deny(
+      'This call needs an approval, but approvers cannot see it whole: a part looks like a credential and may contain further commands. Put the credential into a file or a variable, and make the call again.',
+    );
+  }
   const question = createQuestion(call, input, decision, terms);
   const actionDigest = digestOf(question.action);
   // The id is derived from the exact call, so that a repeated call finds its request, even in a new session.

@@ -58,7 +58,7 @@ export interface ClientStart {
 
 export interface Problem {
   readonly message: string;
-  readonly cause?: 'login' | 'usage limit' | 'lost session' | 'budget' | undefined;
+  readonly cause?: 'login' | 'usage limit' | 'outage' | 'lost session' | 'budget' | undefined;
   /** When a usage limit ends. */
   readonly untilMs?: number | undefined;
 }
@@ -79,5 +79,6 @@ export const HOOK_SECONDS = 86_400;
 
 /** Returns the problem that a provider's HTTP status stands for. */
 export function causeOfStatus(status: number | null | undefined): Problem['cause'] {
+  if ((status ?? 0) >= 500) return 'outage';
   return status === 401 ? 'login' : status === 429 ? 'usage limit' : undefined;
 }

@@ -1,3 +1,4 @@
+import { realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../../contract/agent/agent.ts';
@@ -13,11 +14,11 @@ import type { AgentDeps } from '../agent-deps.ts';
 import { createWorkspaceIfMissing, getWorkspacePath } from '../agent-user.ts';
 import { runCheck, runChecksAndMarkVerifiedFiles } from '../checks.ts';
 import type { CheckPlace } from '../checks.ts';
-import { confineTo } from '../sandbox.ts';
+import { confineTo, isSandboxed } from '../sandbox.ts';
 import type { Confinement } from '../sandbox.ts';
 import { CLIENTS, selectVariables } from './clients.ts';
 
-/** The folders of a coding agent's stage. The agent can write only `tree`. */
+/** The folders of a coding agent's stage, whose workspace must exist. The agent can write only `tree`. */
 export interface Folders {
   /** The user's checkout. */
   readonly checkout: string;
@@ -34,10 +35,13 @@ export type Prepared =
   { readonly results: readonly CheckResult[]; readonly coding?: CodingState } | { readonly fault: string };
 
 const SETUP_SECONDS = 1_800;
+const ONLY_REGISTRIES =
+  'The sandbox reaches only package registries; allow other hosts with --allow-host, or sandbox.hosts in a pipeline.';
 const PRIVATE_FILES = ['.git', '.env', '.env.local', '.envrc'];
 
 export function foldersOf(spec: AgentRunInput, { workspaces }: Pick<AgentDeps, 'workspaces'>): Folders {
-  const workspace = getWorkspacePath(spec, workspaces);
+  // Clients report their folders without links.
+  const workspace = realpathSync(getWorkspacePath(spec, workspaces));
   const inside = (name: string): string => path.join(workspace, name);
   return {
     checkout: path.resolve(spec.baseDirectory ?? '', spec.stage.repository?.path ?? ''),
@@ -52,6 +56,7 @@ export function foldersOf(spec: AgentRunInput, { workspaces }: Pick<AgentDeps, '
 /** Clones the repository of a coding agent's stage, and runs its set-up and the checks of PREFLIGHT there. */
 export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
   const { repository = {}, agent, actions } = spec.stage;
+  await createWorkspaceIfMissing(spec, deps);
   const { checkout: folder, tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   try {
@@ -64,7 +69,6 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
       await requirePushable({ folder, base, branch: branchOf(spec) }, options);
     const { rules, faults } = deps.loadRules(findProjectFolder(folder));
     if (faults !== undefined) return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
-    await createWorkspaceIfMissing(spec, deps);
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
     await createClone({ folder, base, tree, gitFolder }, options);
@@ -98,7 +102,8 @@ export async function runChecksIn(
   if (repository?.setup !== undefined) {
     const setup = { name: 'setup', command: repository.setup, timeoutSeconds: SETUP_SECONDS };
     const result = await runCheck(setup, place, spec, deps, signal);
-    if (!result.passed) return [result];
+    if (!result.passed)
+      return [isSandboxed(agent) ? { ...result, detail: `${result.detail}. ${ONLY_REGISTRIES}` } : result];
   }
   return runChecksAndMarkVerifiedFiles(spec, phase, deps, signal, place);
 }

@@ -1,19 +1,23 @@
+import { rm } from 'node:fs/promises';
 import { z } from 'zod';
-import type { StoredArtifact } from '../../../contract/agent/agent.ts';
+import type { CheckResult, StoredArtifact } from '../../../contract/agent/agent.ts';
 import { Change, CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { truncate } from '../../../contract/text.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { applyVerification } from '../../../policy/agent/rounds.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
 import { checkOut } from '../../git/clone.ts';
 import { GitError } from '../../git/git.ts';
+import { listRewritten } from '../../git/tree.ts';
 import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { listLatestStageArtifacts, saveOutputManifest } from '../package.ts';
 import type { AgentWork } from '../turn/agent-work.ts';
 import { TurnEvents } from '../turn/turn-events.ts';
 import { foldersOf, runChecksIn } from './clone.ts';
+import type { Folders } from './clone.ts';
 import { deliver } from './deliver.ts';
 
 interface Stored {
@@ -40,6 +44,7 @@ export async function finishChange(
   if (!isAgentWorking(agent) || !agent.isVerified) return agent;
   const isDelivered = spec.stage.actions.some(({ kind }) => kind === 'git_push');
   const { push, note } = isDelivered ? await awaitDelivery(id, agent, stored, secret, deps, work) : {};
+  if (push === undefined || push.outcome === 'completed') await removeCaches(foldersOf(spec, deps));
   const made = await saveOutputManifest(spec, deps);
   return agents.update(id, (changing) => {
     if (changing.agent.round !== agent.round || !isAgentWorking(changing.agent)) return;
@@ -65,28 +70,47 @@ async function readChange({ spec }: AgentRecord, deps: AgentDeps): Promise<Store
   return { change, bundle, diff };
 }
 
-async function verify(
-  id: string,
-  { change, bundle }: Stored,
-  deps: AgentDeps,
-  signal: AbortSignal,
-): Promise<AgentRecord> {
+async function verify(id: string, stored: Stored, deps: AgentDeps, signal: AbortSignal): Promise<AgentRecord> {
   const { agents } = deps.store;
-  const { spec } = await agents.update(id, (changing) => changing.enterPhase('VERIFY'));
-  const { gitFolder, clean } = foldersOf(spec, deps);
-  const hasChecks = spec.stage.verify.length > 0;
+  const agent = await agents.update(id, (changing) => changing.enterPhase('VERIFY'));
   try {
-    const stored = { gitFolder, bundleFile: bundle.path, commit: change.commit, into: clean };
-    if (hasChecks) await checkOut(stored, { env: deps.hostEnv, signal });
+    const results = agent.spec.stage.verify.length === 0 ? [] : await checkCommit(agent, stored, deps, signal);
+    return await agents.update(id, (changing) => {
+      applyVerification(changing, results);
+      if (results.every(({ passed }) => passed)) changing.agent = { ...changing.agent, isVerified: true };
+    });
   } catch (error) {
     if (!(error instanceof GitError) || signal.aborted) throw error;
     return agents.update(id, (changing) => changing.markAsFailing(`VERIFY failed: ${error.message}`));
   }
-  const results = hasChecks ? await runChecksIn(clean, 'VERIFY', spec, deps, signal) : [];
-  return agents.update(id, (changing) => {
-    applyVerification(changing, results);
-    if (results.every(({ passed }) => passed)) changing.agent = { ...changing.agent, isVerified: true };
-  });
+}
+
+/** Runs the checks on a clean checkout. They do not count if one of them has changed the commit's files. */
+async function checkCommit(
+  { spec, coding }: AgentRecord,
+  { change: { commit }, bundle }: Stored,
+  deps: AgentDeps,
+  signal: AbortSignal,
+): Promise<readonly CheckResult[]> {
+  const { gitFolder, clean } = foldersOf(spec, deps);
+  const options = { env: deps.hostEnv, signal };
+  await checkOut({ gitFolder, bundleFile: bundle.path, commit, into: clean }, options);
+  const results = await runChecksIn(clean, 'VERIFY', spec, deps, signal);
+  if (!results.every(({ passed }) => passed)) return results;
+  const rewritten = await listRewritten(
+    commit,
+    { tree: clean, gitFolder, setUp: coding?.startDigest ?? 'HEAD' },
+    options,
+  );
+  if (rewritten.length === 0) return results;
+  const detail = `the checks changed ${truncate(rewritten.join(', '), 400)}, so they did not test the commit; run them, and keep their changes`;
+  return [...results, { name: 'unchanged-files', passed: false, detail }];
+}
+
+/** Removes what holds no work of the agent, and is often the largest part of a workspace. */
+async function removeCaches({ clean, tree }: Folders): Promise<void> {
+  const removed = [clean, `${clean}.cache`, `${tree}.cache`].map((each) => rm(each, { recursive: true, force: true }));
+  await Promise.allSettled(removed);
 }
 
 async function awaitDelivery(

@@ -37,10 +37,11 @@ export async function startHook(adapter: CodingAdapter, script: string, answerCa
     response.once('close', () => gone.abort());
     const answered = inActivity(async () => answerCall(await readBody(request), gone.signal))
       .catch((error: unknown) => `${FAILURE} ${String(error)}`)
-      .then((refusal) => {
-        response.end(`mandate ${refusal === undefined ? NO_OBJECTION : formatRefusalAnswer(adapter, refusal)}`);
-        inProgress.delete(answered);
-      });
+      .then(
+        (refusal) =>
+          void response.end(`mandate ${refusal === undefined ? NO_OBJECTION : formatRefusalAnswer(adapter, refusal)}`),
+      )
+      .finally(() => inProgress.delete(answered));
     inProgress.add(answered);
   });
   await once(server.listen(socket), 'listening');

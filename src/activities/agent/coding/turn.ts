@@ -7,6 +7,7 @@ import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { startRound } from '../../../policy/agent/rounds.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { requestCancellationIfRunning } from '../../cancel-workflow.ts';
 import { commitTree } from '../../git/commit.ts';
@@ -28,6 +29,10 @@ import type { CodingTurn } from './run-client.ts';
 const UNKNOWN_WAIT_MS = 15 * 60_000;
 // Keeps a limit that has already ended from starting the client again and again.
 const SHORTEST_WAIT_MS = 5_000;
+// The waits double from one minute, so this lasts for an hour.
+const MAX_OUTAGES = 6;
+const OUTAGE =
+  /\b(?:50[0234]|529)\b|overloaded|high demand|connection error|(?:unable to|cannot) connect|fetch failed|stream disconnected/i;
 const MAX_TEXT = 10_000;
 
 const CANCELLED = { status: 'cancelled' } as const;
@@ -52,13 +57,16 @@ export async function runCodingTurn(
     outcome.status === 'failed'
       ? client.explainExit(outcome.exitCode ?? null, `${outcome.message}\n${outcome.stderrTail}`)
       : undefined;
-  const problem = { message: '', ...transcript.problem, cause: transcript.problem?.cause ?? exitCause };
-  const isCurable =
-    outcome.status !== 'done' &&
-    problem.cause !== undefined &&
-    (problem.cause !== 'lost session' || coding.session !== undefined);
+  const { message = '', untilMs, cause: own } = transcript.problem ?? {};
+  const cause = own ?? exitCause ?? (OUTAGE.test(message) ? 'outage' : undefined);
+  const { session, outages = 0 } = coding;
+  const isHopeless = cause === 'lost session' ? session === undefined : cause === 'outage' && outages >= MAX_OUTAGES;
+  const isCurable = outcome.status !== 'done' && cause !== undefined && !isHopeless;
   const after = await events.updateAgentAndEnforceStop((changing) => {
-    if (isCurable) applyProblem(changing, client, problem);
+    const { coding: now = coding } = changing.agent;
+    changing.agent = { ...changing.agent, coding: { ...now, outages: cause === 'outage' ? outages + 1 : 0 } };
+    const until = cause === 'outage' ? Date.now() + 60_000 * 2 ** outages : untilMs;
+    if (isCurable) applyProblem(changing, client, { cause, message, untilMs: until });
     recordUsage(changing);
   });
   if (isCurable) return CANCELLED;
@@ -88,7 +96,7 @@ function applyProblem(changing: AgentLifecycle, client: Client, { cause, message
     if (!askAboutBudget(changing))
       changing.markAsFailing(`${phase} failed: ${client.name} has used up its budget. ${error}`);
   }
-  if (cause === 'usage limit') {
+  if (cause === 'usage limit' || cause === 'outage') {
     const until = new Date(
       Math.max(untilMs ?? Date.now() + UNKNOWN_WAIT_MS, Date.now() + SHORTEST_WAIT_MS),
     ).toISOString();
@@ -127,7 +135,17 @@ async function storeChange(
   const { checkout: folder, workspace, tree, gitFolder } = foldersOf(agent.spec, deps);
   const { title, message } = createCommitMessage(summary, its.objective);
   const work = { base, tree, gitFolder, setUp, message, folder, into: path.join(workspace, 'outputs') };
-  const made = await commitTree(work, { env: deps.hostEnv, signal: program.signal });
+  const made = await commitTree(work, { env: deps.hostEnv, signal: program.signal }).catch((error: unknown) => {
+    if (error instanceof GitError && !program.signal.aborted) return error;
+    throw error;
+  });
+  if (made instanceof GitError) {
+    // The agent can ignore generated files, or remove a nested repository.
+    await events.updateAgentAndEnforceStop((changing) =>
+      startRound(changing, { cause: 'check', check: 'commit', message: made.message }),
+    );
+    return undefined;
+  }
   if (made === undefined) {
     const said = summary === '' ? '' : ` It said: "${truncate(summary.replaceAll(/\s+/g, ' '), 500)}"`;
     return `agent ${its.id} changed no file, so there is nothing to review.${said} Describe the task in more detail, and start again.`;

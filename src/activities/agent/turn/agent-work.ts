@@ -54,8 +54,9 @@ export async function runAgentActivityWithHeartbeats<T>(work: (work: AgentWork) 
       ),
     );
   } catch (error) {
-    // An unavailable database does not count as an interrupted attempt.
-    if (error instanceof StoreUnavailable) setWaitingAndSendHeartbeat(true);
+    // An unavailable database and an orderly stop of the worker do not count as interrupted attempts.
+    if (error instanceof StoreUnavailable || context.cancellationDetails?.workerShutdown === true)
+      setWaitingAndSendHeartbeat(true);
     throw error;
   }
 }

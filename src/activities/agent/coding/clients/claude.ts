@@ -44,6 +44,7 @@ const Line = z.discriminatedUnion('type', [
   }),
 ]);
 
+const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-json', '--strict-mcp-config'];
 const READING = 'Read,Grep,Glob';
 const WRITING = 'Bash,Edit,Write';
 const STATE_FOLDERS = ['projects', 'session-env'];
@@ -89,8 +90,10 @@ export const claude: Client = {
       : ['--permission-mode', 'dontAsk', '--tools', `${READING},${WRITING}`, '--allowedTools', WRITING];
     return {
       args: [
-        ...['--print', '--verbose', '--output-format', 'stream-json', ...tools],
-        ...['--strict-mcp-config', '--settings', JSON.stringify(settings)],
+        ...WITHOUT_TERMINAL,
+        ...tools,
+        '--settings',
+        JSON.stringify(settings),
         ...(usd === undefined ? [] : ['--max-budget-usd', usd.toFixed(4)]),
         ...(session === undefined ? [] : ['--resume', session]),
       ],

@@ -90,7 +90,10 @@ export const gemini: Client = {
     );
     return {
       args: [
-        ...['--output-format', 'stream-json', '--approval-mode', isPlan ? 'default' : 'yolo'],
+        '--output-format',
+        'stream-json',
+        '--approval-mode',
+        isPlan ? 'default' : 'yolo',
         ...(session === undefined ? [] : ['--resume', session]),
       ],
       // Its own sandbox is a container, in which the hook would not reach Mandate.
