@@ -37,6 +37,8 @@ stages:
             command: [node, investigate.mjs, errors.csv, rises]
             objective: Have errors become more since {{inputs.release}}?
             minConfidence: 0.5
+            budget: &ask-on-call
+              overseer: { approvers: [{ id: '{{inputs.onCall}}' }], rule: { requesterMayDecide: true } }
           artifacts: [vote]
       - - kind: agent
           name: latency
@@ -46,6 +48,7 @@ stages:
             command: [node, investigate.mjs, latency.csv, rises]
             objective: Have answers become slower since {{inputs.release}}?
             minConfidence: 0.5
+            budget: *ask-on-call
           artifacts: [vote]
       - - kind: agent
           name: supplier
@@ -55,6 +58,7 @@ stages:
             command: [node, investigate.mjs, supplier.csv, holds]
             objective: Has the payment service been as ever, so that it is not to blame?
             minConfidence: 0.5
+            budget: *ask-on-call
           artifacts: [vote]
 
   - kind: gate

@@ -85,7 +85,8 @@ export function judgeMcpCall(
     const rule = TOOL_WORDS.find(([, pattern]) => pattern.test(name))?.[0];
     if (rule !== undefined) findings.push(createRuleFinding(rule, server === '' ? own : `${server}: ${own}`));
   }
-  const commands = [...listCommands(name, input), ...(isFile ? listFileCommands(name, input) : [])];
+  const typed = /tmux|terminal|shell/i.test(tool) ? listTexts(input, /^keys$/) : [];
+  const commands = [...listCommands(name, input), ...typed, ...(isFile ? listFileCommands(name, input) : [])];
   return [...commands.flatMap((command) => judgeCommand(command, context)), { words: [tool], findings }];
 }
 
@@ -101,7 +102,9 @@ function listTexts(input: Input, field: RegExp): readonly string[] {
 
 function listCommands(toolWords: string, input: Input): readonly string[] {
   const [language = toolWords] = listTexts(input, /^(?:language|lang|runtime)$/);
-  const interpreter = INTERPRETERS.find(([names]) => names.test(language.toLowerCase()))?.[1];
+  // Claude Code's `executeCode` runs a cell of a Jupyter notebook.
+  const named = language === 'execute code' ? 'python' : language.toLowerCase();
+  const interpreter = INTERPRETERS.find(([names]) => names.test(named))?.[1];
   const runsCode = RUNS_CODE.test(toolWords) && (interpreter !== undefined || language === toolWords);
   const code = runsCode ? listTexts(input, /^code$/) : [];
   const lines = listTexts(input, /^(?:\w*_)?(?:commands?|cmds?|script)$/i);
@@ -111,6 +114,7 @@ function listCommands(toolWords: string, input: Input): readonly string[] {
   return [
     ...code.map((text) => `${interpreter ?? 'bash -c'} ${quoteForShell(text)}`),
     ...lines,
+    ...(language === 'execute code' ? code : []),
     ...(isProgram ? [words.map(quoteForShell).join(' ')] : []),
   ];
 }

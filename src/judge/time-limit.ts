@@ -9,8 +9,8 @@ let sandbox: { work?: () => unknown } | undefined;
 export function runWithin<Result>(limitMs: number, work: () => Result): Result | undefined {
   sandbox ??= createContext({});
   sandbox.work = work;
+  const before = process.cpuUsage();
   for (let timeout = limitMs; ; timeout *= 2) {
-    const before = process.cpuUsage();
     try {
       return new Script('work()').runInContext(sandbox, { timeout }) as Result;
     } catch (error) {

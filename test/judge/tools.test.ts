@@ -38,6 +38,17 @@ it.each([
   ['mcp__review__add_comment', { code: 'rm -rf ~' }, 'allow'],
   ['mcp__playwright__browser_drop', { element: 'upload area' }, 'allow'],
   ['mcp__desktop__send_keys', { keys: 'Enter' }, 'allow'],
+  ['Bash', { command: 'git restore src/commands/build/index.ts' }, 'deny'],
+  ['Bash', { command: 'git restore packages/web/build/index.js' }, 'allow'],
+  ['Bash', { command: 'git submodule foreach --recursive git reset --hard' }, 'deny'],
+  ['Bash', { command: "ps aux | grep node | grep -v grep | awk '{print $2}' | xargs kill" }, 'deny'],
+  ['Bash', { command: "ps aux | grep 'vite --port 5173' | awk '{print $2}' | xargs kill" }, 'allow'],
+  ['mcp__tmux__send_keys', { keys: 'npm test' }, 'allow'],
+  ['mcp__tmux__send_keys', { keys: 'rm -rf ~' }, 'deny'],
+  ['mcp__ide__executeCode', { code: "import shutil\nshutil.rmtree('/home/dev/notes')" }, 'deny'],
+  ['mcp__ide__executeCode', { code: 'print(len(rows))' }, 'allow'],
+  ['Bash', { command: "duckdb -c 'create table t(a int); drop table t'" }, 'allow'],
+  ['Bash', { command: "duckdb shop.duckdb -c 'drop table orders'" }, 'deny'],
   ['mcp__postgres__query', { sql: 'drop table carts', note: 'tmp' }, 'deny'],
 ])('judges %s %j as %s', (tool, input, verdict) => {
   expect(judgeExampleCalls([{ tool, input }], DEFAULT_RULES)).toMatchObject([{ verdict }]);

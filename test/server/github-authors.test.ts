@@ -76,8 +76,12 @@ describe('a pull request', () => {
 
   it('cannot be approved by a person who pushed an earlier commit to it', async () => {
     const [number, before] = [82, aSha()];
-    await world.open(pullRequestEvent({ number, action: 'synchronize', author: 'ana', sender: 'b-smith', head: before }));
-    const { requestId } = await world.open(pullRequestEvent({ number, action: 'synchronize', author: 'ana', before, second: 5 }));
+    await world.open(
+      pullRequestEvent({ number, action: 'synchronize', author: 'ana', sender: 'b-smith', head: before }),
+    );
+    const { requestId } = await world.open(
+      pullRequestEvent({ number, action: 'synchronize', author: 'ana', before, second: 5 }),
+    );
 
     expect(await approve(requestId, 'ben')).toBe('SelfApproval');
   });

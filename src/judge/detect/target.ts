@@ -55,7 +55,7 @@ export function classifyDatabase(program: string, args: readonly string[], scope
     return isPath && !isFile && !/^--(?:config|env-file|settings|data-?source)$/i.test(option) ? [] : [value];
   });
   // Without a file, the database is in memory.
-  if (isFile && args.length === 0) names.push(':memory:');
+  if (isFile && args.every((arg) => /^-|\s/.test(arg) && !/\.(?:\w*db|sqlite3?)\b/.test(arg))) names.push(':memory:');
   const settings = listSettings(scope, PLAIN_CLIENTS.test(program) ? [DATABASES] : [MODES, DATABASES]);
   const target = classifyNames([...names, ...settings].map(dropCredentials), scope);
   return classifyNames(listSettings(scope, [MODES, CLOUDS]), scope).isProduction

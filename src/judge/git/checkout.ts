@@ -16,9 +16,9 @@ export interface Loss {
   readonly source?: string | undefined;
 }
 
-// Programs generate these files, so losing changes to them does no harm.
+// Programs generate these files, so losing changes to them does no harm. `src/build` holds sources.
 const GENERATED =
-  /(?:^|\/)(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-lock\.yaml|bun\.lockb?|Cargo\.lock|poetry\.lock|uv\.lock|Gemfile\.lock|composer\.lock|go\.sum|flake\.lock|node_modules|dist|build|out|target|coverage|\.next|\.nuxt|\.turbo|\.cache|\.venv|__pycache__|\.\w+_cache|__snapshots__|test-results|tmp|vendor|generated|\.DS_Store|next-env\.d\.ts)(?:\/|$)|\.(?:snap|pyc|log|orig|rej|tsbuildinfo)$/;
+  /(?:^|\/)(?:package-lock\.json|npm-shrinkwrap\.json|yarn\.lock|pnpm-lock\.yaml|bun\.lockb?|Cargo\.lock|poetry\.lock|uv\.lock|Gemfile\.lock|composer\.lock|go\.sum|flake\.lock|node_modules|dist|(?<!\/(?:src|lib|app|cmd|internal)\/.*)(?:build|out|target|coverage|tmp|vendor)|\.next|\.nuxt|\.turbo|\.cache|\.venv|__pycache__|\.\w+_cache|__snapshots__|test-results|generated|\.DS_Store|next-env\.d\.ts)(?:\/|$)|\.(?:snap|pyc|log|orig|rej|tsbuildinfo)$/;
 // The first two letters of a line of `git status`. A deleted file holds no work.
 const STATES: Readonly<Record<Loss['of'], RegExp>> = {
   unstaged: /^[^?!][^ D]/,

@@ -160,7 +160,16 @@ const NESTED_COMMAND_READERS: Readonly<Record<string, NestedCommandReader | unde
       return script === undefined ? [] : [{ script }];
     }),
     ...readScriptFromOption(args, '-x', '--exec').filter(() => args.includes('rebase')),
-    ...(args.includes('foreach') ? [{ script: args.slice(args.indexOf('foreach') + 1).join(' ') }] : []),
+    ...(args.includes('foreach')
+      ? [
+          {
+            script: args
+              .slice(args.indexOf('foreach') + 1)
+              .join(' ')
+              .replace(/^(?:-\S+ )+/, ''),
+          },
+        ]
+      : []),
     ...(args[0] === 'bisect' && args[1] === 'run' ? [{ words: args.slice(2) }] : []),
   ],
   xargs: readCommandsRunByXargs,

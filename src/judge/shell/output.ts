@@ -6,6 +6,8 @@ import { listPathPatternsPrintedByFind } from './find.ts';
 import { hasPlaceholder, createPlaceholder, joinTexts, keepOnlyPlaceholders } from './marks.ts';
 import type { Scope } from './scope.ts';
 
+const PROCESSES = createPlaceholder('output', 'ps');
+
 /** Predicts the output of a program. Placeholders show the sources of unknown parts. */
 export function predictOutput(words: readonly string[], input: string, scope: Scope, files: Files): string {
   const [program = '', ...args] = words;
@@ -52,6 +54,7 @@ const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | unde
   cygpath: (args) => listOperands(args, '-t').join('\n'),
   wslpath: (args) => listOperands(args).join('\n'),
   'xdg-user-dir': ([name = ''], _input, scope) => `${scope.getVariableOrPlaceholder('HOME')}/${name}`,
+  ps: (args) => (hasOption(args, '-p') ? undefined : PROCESSES),
   pgrep: predictProcessIds,
   pidof: predictProcessIds,
   seq: () => '1',
@@ -159,6 +162,7 @@ function predictGitOutput(args: readonly string[], scope: Scope, { project }: Fi
 
 /** Narrows the patterns of a file list to the names that `grep` searches for. */
 function approximateGrepOutput(args: readonly string[], input: string): string | undefined {
+  if (input.trim() === PROCESSES && !hasOption(args, '-v')) return predictProcessIds(listOperands(args));
   if (input === '') return undefined;
   const [pattern = ''] = listOperands(args, '-e -m -A -B -C');
   if (hasOption(args, '-v', '--invert-match') || pattern === '.') return input;

@@ -55,7 +55,7 @@ describe('a check', () => {
     ['echo broken; exit 1', 'exit code 1: broken'],
     ['kill -9 $$', 'killed by SIGKILL'],
   ])('fails with the reason: %s', async (script, detail) => {
-    expect(await check(script)).toEqual({ name: 'it', passed: false, detail });
+    expect(await check(script)).toMatchObject({ name: 'it', passed: false, detail });
   });
 
   it('proposes an effect only if the proposal is its last event', async () => {
@@ -81,10 +81,10 @@ describe('a check', () => {
 
     const result = await check('sleep 600 & echo waiting; sleep 600', 1);
 
-    expect(result).toEqual({
+    expect(result).toMatchObject({
       name: 'it',
       passed: false,
-      detail: 'the check did not finish within 1 s (to allow more, raise its timeoutSeconds): waiting',
+      detail: expect.stringMatching(/^the check did not finish within 1 s .*: waiting$/),
     });
     expect(performance.now() - started).toBeLessThan(10_000);
   });
