@@ -99,6 +99,8 @@ async function runTask(args) {
   const giveUp = () => task.stdin.writable && task.stdin.end(`\n${NO_ANSWER}\n`);
   task.stdin.on('error', () => undefined);
   process.stdin.once('end', giveUp).pipe(task.stdin, { end: false });
+  // If the piped answers do not suffice, the timer ends the wait.
+  process.stdin.once('data', () => process.stdin.off('end', giveUp));
   let timer;
   createInterface({ input: task.stderr }).on('line', (line) => {
     console.error(line);

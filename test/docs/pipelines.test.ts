@@ -21,7 +21,7 @@ const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
   ['Enforcement', schema.properties['enforcement'] as Part | undefined],
   ['Agent stage', schema.$defs['AgentStage']],
   ['Agent', schema.$defs['AgentSpec']],
-  ['Error budget', schema.$defs['ErrorBudget']],
+  ['Budget', schema.$defs['ErrorBudget']],
   ['Plan', schema.$defs['AgentStage']?.properties['plan'] as Part | undefined],
   ['Check', schema.$defs['Check']],
   ['Action rule', schema.$defs['ActionRule']],

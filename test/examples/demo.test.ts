@@ -41,8 +41,9 @@ describe('npm start', () => {
     const { exitCode, all } = await demo;
 
     expect(all).toMatch(
-      /scripted agent.*git push --force.*npm test failed.*npm test passed.*100\) \/ 100.*Pushed mandate\/cart-total-.*mandate do "/s,
+      /scripted agent.*npm test failed.*npm test passed.*Denied: git push --force.*100\) \/ 100.*Pushed mandate\/cart-total-.*mandate do "/s,
     );
+    expect(all).not.toContain('Not used');
     expect(all.match(/Claude Code/g)).toHaveLength(1);
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });

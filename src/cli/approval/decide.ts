@@ -45,11 +45,12 @@ export function addApproveCommand(program: Command): void {
 
 export function addRejectCommand(program: Command): void {
   addDecisionCommand(program, 'reject', 'reject a request')
-    .option('--reason <text>', 'show this reason to others and in the audit log')
+    .option('--reason <text>', 'show this reason to others and in the audit log (required without --changes)')
     .addOption(
-      new Option('--changes <text>', 'return the work to the agent with this text, instead of --reason').conflicts(
-        'reason',
-      ),
+      new Option(
+        '--changes <text>',
+        'return the work to the agent with this text (default: reject it for good)',
+      ).conflicts('reason'),
     )
     .hook('preAction', (command) => {
       const { reason, changes } = command.opts<DecideOptions>();

@@ -101,7 +101,7 @@ it('stays stopped until people start it again', async () => {
   expect(await mandate('dev', '--stop')).toMatch(/^Mandate is stopped\./);
   expect(isGone(pid)).toBe(true);
 
-  expect(await callHook('npm publish')).toContain('run "mandate dev"');
+  expect(await callHook('npm publish')).toContain('Mandate is not running');
   expect(await callHook('npm test')).toBe('');
   expect(existsSync(join(hookFolder, 'starting'))).toBe(false);
 });
@@ -109,7 +109,7 @@ it('stays stopped until people start it again', async () => {
 it('judges calls without a server when npx has deleted the package', async () => {
   writeFileSync(join(hookFolder, 'start.json'), JSON.stringify({ program: join(root, 'deleted.js') }));
 
-  expect(await callHook('npm publish')).toContain('run "mandate dev"');
+  expect(await callHook('npm publish')).toContain('Mandate is not running');
   expect(await callHook('npm test')).toBe('');
 });
 
