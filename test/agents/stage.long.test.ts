@@ -78,7 +78,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     const format = { name: 'format', command: ['sh', '-c', 'echo formatted > notes.txt'] };
     const steps = [
       'git init --quiet nested; touch nested/a',
-      'mv nested/.git .git/nested; echo rough > notes.txt',
+      'echo nested > .gitignore; echo rough > notes.txt',
       'echo formatted > notes.txt',
     ];
     await task.start(

@@ -122,9 +122,10 @@ export async function startApproverPage(
     cleanUps.push(() => server.close());
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.
-    const isFirst = (await findRunningPageServer(config.dataFolder)) === undefined;
+    const announced = await findRunningPageServer(config.dataFolder);
     const url = `${server.localUrl}${AGENT_CALLS_PATH}`;
-    if (isFirst) {
+    // At its own address, this server has answered for one that was killed.
+    if (announced === undefined || announced.page === new URL(url).origin) {
       cleanUps.push(
         importLocalCalls(hookFolder, store.agentSessions),
         announceServerToHooks(config.dataFolder, url, hookSecret),

@@ -36,9 +36,6 @@ interface DecisionTimeouts {
 
 const DEFAULT_TIMEOUTS: DecisionTimeouts = { answerMs: 5_000, lookMs: 5_000 };
 
-// Without a limit, Temporal's client would try a missing server for 20 seconds.
-const FOUND_WITHIN_MS = 5_000;
-
 // Random delays spread retries, because Temporal rejects more than ten parallel updates per workflow.
 const MAX_RETRY_DELAY_MS = 300;
 
@@ -52,8 +49,9 @@ export async function sendDecision(
   // The same id for the update and the signal, so that the decision counts once.
   const decisionId = decision.decisionId ?? newId();
   const fetchInboxItem = (): Promise<InboxItem> => lookUpRequest(client, requestId);
+  // Without a deadline, Temporal's client would try a missing server for 20 seconds.
   const request = await client
-    .withDeadline(Date.now() + FOUND_WITHIN_MS, () => findRequestWorkflow(client, requestId))
+    .withDeadline(Date.now() + answerMs + lookMs, () => findRequestWorkflow(client, requestId))
     .catch((error: unknown) => {
       if (error instanceof MandateError && error.type === 'UnknownRequest') return undefined;
       throw (

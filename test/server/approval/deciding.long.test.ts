@@ -37,6 +37,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
   };
   const ask = async (person: string, request: Partial<ApprovalRequestInput> = {}): Promise<string> => {
     const { requestId } = await mandate.ask(aRequest({ approvers: [{ id: person }, { id: 'ben' }], ...request }));
+    await until('the request', () => world.mandate.store.requests.get(requestId));
     return requestId;
   };
   const requestOf = (id: string): Promise<InboxItem> => mandate.request(id);
