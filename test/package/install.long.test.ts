@@ -67,7 +67,7 @@ describe.each([
     const example = path.join('node_modules', 'mandate', 'examples', 'publish', 'pipeline.yaml');
     const { stdout } = await inProject('npx', ['mandate', 'run', example], 'approve\n');
 
-    const [, url = ''] = /completed; at (file:\S+)/.exec(stdout) ?? [];
+    const [, url = ''] = /completed at (file:\S+)/.exec(stdout) ?? [];
     const published = await readFile(fileURLToPath(url));
     expect(published.subarray(0, 2).toString('hex')).toBe('1f8b');
   });

@@ -231,3 +231,21 @@ describe('mandate init --undo', () => {
     expect(home.read(PERSONAL)).toBeUndefined();
   });
 });
+
+it('tells the user of Claude Code where to see a call that waits', async () => {
+  const home = new HookHome('.claude');
+  await home.init();
+
+  expect(JSON.parse(home.read(PERSONAL) ?? '')).toMatchObject({
+    hooks: { PreToolUse: [{ hooks: [{ statusMessage: expect.stringContaining('mandate status') }] }] },
+  });
+});
+
+it('names the built-in rules that a short rules file turns off, in doctor and in judge', async () => {
+  const home = new HookHome('.claude');
+  await home.init();
+  home.write('shop/mandate.rules.yaml', 'ask: [publish]\n');
+
+  expect(Object.values(await home.doctor()).join('\n')).toContain(RULE);
+  expect(await home.mandate(['judge', 'ls'], { all: true })).toContain(RULE);
+});

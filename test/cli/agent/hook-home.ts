@@ -12,6 +12,8 @@ import { built } from '../support/built.ts';
 interface Options {
   /** Below the root. Default: the repository. */
   readonly cwd?: string;
+  /** Returns the error output too. */
+  readonly all?: boolean;
   readonly env?: Readonly<Record<string, string | undefined>>;
 }
 
@@ -50,7 +52,8 @@ export class HookHome {
   }
 
   async mandate(args: readonly string[], options: Options = {}): Promise<string> {
-    return (await execa(process.execPath, [await built(), ...args], { ...this.place(options), reject: false })).stdout;
+    const { stdout, stderr } = await execa(process.execPath, [await built(), ...args], { ...this.place(options), reject: false });
+    return options.all === true ? stdout + stderr : stdout;
   }
 
   /** Runs `mandate init`. Hooks do not start Mandate. */

@@ -85,6 +85,14 @@ describe('the prompt for a push', () => {
     expect(await readAnswer('diff', view)).toMatchObject({ ok: false, message: expect.stringContaining('return sum') });
   });
 
+  it('prints a long diff at a terminal before it takes an approval', async () => {
+    const view = pushOf(CART_DIFF.repeat(10));
+    const approve = () => readAnswer('approve', view, () => Promise.resolve(undefined));
+
+    expect(await approve()).toMatchObject({ ok: false, message: expect.stringContaining('return sum') });
+    expect(await approve()).toMatchObject({ decision: { verdict: 'approve' } });
+  });
+
   it('requests changes only with a text, and only from an agent with rounds', async () => {
     expect(await readAnswer('changes test refunds', pushOf(CART_DIFF))).toMatchObject({
       decision: { verdict: 'reject', reason: 'Request changes: test refunds' },
