@@ -52,7 +52,10 @@ export class HookHome {
   }
 
   async mandate(args: readonly string[], options: Options = {}): Promise<string> {
-    const { stdout, stderr } = await execa(process.execPath, [await built(), ...args], { ...this.place(options), reject: false });
+    const { stdout, stderr } = await execa(process.execPath, [await built(), ...args], {
+      ...this.place(options),
+      reject: false,
+    });
     return options.all === true ? stdout + stderr : stdout;
   }
 

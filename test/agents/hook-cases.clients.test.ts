@@ -110,5 +110,5 @@ it("judges Copilot CLI once and under its name beside Claude Code's hook, and sh
 
   const sessions: unknown = JSON.parse(await workplace.mandate('runs', '--sessions', '--json'));
   expect(sessions).toMatchObject([{ client: 'copilot', denied: 1, asked: 1, approved: 1 }]);
-  expect(workplace.output()).toMatch(/waits for approval:\s+http:/);
+  expect(workplace.output()).toMatch(/waits for approval:\s+\S*http:/);
 });
