@@ -261,7 +261,7 @@ describe('a request', () => {
   });
 
   it('stays open if a newer commit starts no run', async () => {
-    const [ref, before] = ['refs/heads/deployed', aSha()];
+    const [ref, before] = ['refs/heads/fix/deployed', aSha()];
     const { runId } = await world.open(pushEvent(ref, { after: before }), { type: 'push' });
     await world.deliver(pushEvent(ref, { before, sender: { login: 'github-actions[bot]' } }), { type: 'push' });
 
