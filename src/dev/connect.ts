@@ -18,9 +18,10 @@ const retry = defaultGrpcRetryOptions();
 const patient = makeGrpcRetryInterceptor(retry);
 const impatient = makeGrpcRetryInterceptor({
   ...retry,
-  retryableDecider: (attempt, status) =>
-    retry.retryableDecider(attempt, status) &&
-    (Number(status.code) !== GRPC.UNAVAILABLE || attempt < ATTEMPTS_WITHOUT_SERVER),
+  retryableDecider: (attempt, status) => {
+    const code: number = status.code;
+    return retry.retryableDecider(attempt, status) && (code !== GRPC.UNAVAILABLE || attempt < ATTEMPTS_WITHOUT_SERVER);
+  },
 });
 
 /** Waiting for a result outlasts a restart of the server. */
