@@ -14,6 +14,7 @@ const UNIT = [
 const LONG = 'test/**/*.long.test.ts';
 
 // Everything with the real coding agents. CI runs only those of them that are long tests.
+const AGENTS = 'test/agents/**/*.test.ts';
 const CLIENTS = 'test/**/*.clients.test.ts';
 
 const SERVER_SETUP = [
@@ -23,6 +24,8 @@ const SERVER_SETUP = [
   'test/support/chromium-notice.ts',
   'test/support/ntfy-notice.ts',
 ];
+
+const PATIENT = { globalSetup: SERVER_SETUP, testTimeout: 900_000, hookTimeout: 900_000 };
 
 export default defineConfig({
   test: {
@@ -49,17 +52,13 @@ export default defineConfig({
       {
         extends: true,
         // Each process that is killed here has loaded everything anew, which a busy machine needs minutes for.
-        test: { name: 'long', include: [LONG], globalSetup: SERVER_SETUP, testTimeout: 900_000, hookTimeout: 900_000 },
+        test: { name: 'long', include: [LONG], exclude: [AGENTS], ...PATIENT },
       },
+      // The real coding agents take so much of the machine that the other long tests would time out beside them.
+      { extends: true, test: { name: 'agents', include: ['test/agents/*.long.test.ts'], ...PATIENT } },
       {
         extends: true,
-        test: {
-          name: 'clients',
-          include: ['test/agents/**/*.test.ts'],
-          globalSetup: SERVER_SETUP,
-          testTimeout: 900_000,
-          hookTimeout: 900_000,
-        },
+        test: { name: 'clients', include: [AGENTS], ...PATIENT },
       },
     ],
   },

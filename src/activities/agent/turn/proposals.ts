@@ -1,7 +1,7 @@
 import { createHmac } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
-import { WorkflowFailedError } from '@temporalio/client';
+import { ServiceError, WorkflowFailedError } from '@temporalio/client';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { DecisionOutcome } from '../../../contract/agent/protocol.ts';
 import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protocol.ts';
@@ -110,7 +110,7 @@ export async function waitForDraftOutcome(
 
 type DraftStatusAndReceipt = Partial<Pick<DraftState, 'status' | 'error' | 'receipt' | 'edited'>>;
 
-/** Returns undefined while the database is unavailable, because people may take days to decide. */
+/** Returns undefined while the database or Temporal is unavailable, because people may take days to decide. */
 async function readDraftStatusIfAvailable(
   draftId: string,
   store: Pick<Store, 'requests'>,
@@ -121,7 +121,7 @@ async function readDraftStatusIfAvailable(
     // The row is written within moments, unless the database was restored since.
     return existing === undefined && mayAskTemporal ? await readEndInTemporal(draftId) : existing?.state.draft;
   } catch (error) {
-    if (error instanceof StoreUnavailable) return undefined;
+    if (error instanceof StoreUnavailable || error instanceof ServiceError) return undefined;
     throw error;
   }
 }
