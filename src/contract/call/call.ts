@@ -1,0 +1,82 @@
+import { z } from 'zod';
+import { JsonObject, JsonValue } from '../json.ts';
+import { Line } from '../text.ts';
+
+/** The kind of the actions that their callers execute. */
+export const TOOL_CALL = 'tool_call';
+
+/** The largest report of an outcome, in bytes of JSON. */
+export const MAX_REPORT_BYTES = 16 * 1_024 * 1_024;
+
+const Attempt = Line.min(16).max(100);
+
+/** A call of a tool. Agent, session, tool and input identify its action. */
+export const ToolCall = z.strictObject({
+  /** The conversation or job. Equal calls of one session are one action. */
+  session: z.string().regex(/^[\w.:@-]{1,100}$/, 'a session must be 1 to 100 letters, digits or _ . : @ -'),
+  tool: Line.min(1).max(200),
+  input: JsonObject,
+  /** The framework's id of the call. Default: `attempt`. */
+  callId: Line.max(200).optional(),
+  /** Random for each invocation. It owns the claim; without it, nothing is claimed. */
+  attempt: Attempt.optional(),
+  /** Identifies the action across sessions, in place of session and input. */
+  key: Line.min(1).max(200).optional(),
+  /** Executes an equal call again if it has a new `callId`. */
+  repeatable: z.boolean().default(false),
+  /** If false, the result is not stored. */
+  store: z.boolean().default(true),
+  /** The outcome becomes unknown if it is not reported in this time after the claim. */
+  timeoutSeconds: z.int().min(1).max(3_600).default(60),
+  /** How long the answer may wait for a decision, or for an equal call that is running. */
+  waitSeconds: z.number().min(0).max(50).default(0),
+});
+export type ToolCall = z.infer<typeof ToolCall>;
+export type ToolCallInput = z.input<typeof ToolCall>;
+
+const ACTION = {
+  /** The id of the action and of its request. Tools use it as an idempotency key. */
+  id: z.string(),
+  /** The arguments that approvers changed. */
+  edits: JsonObject.exactOptional(),
+};
+
+/** What the caller does next. Each `message` is written for the model. */
+export const CallAnswer = z.discriminatedUnion('status', [
+  z.object({ status: z.literal('run'), ...ACTION, startWithinMs: z.number() }),
+  z.object({
+    status: z.literal('done'),
+    ...ACTION,
+    /** Missing if it was not stored, or if a person settled the outcome. `message` then says so. */
+    result: JsonValue.exactOptional(),
+    message: z.string().exactOptional(),
+    /** When the tool was executed. */
+    at: z.string(),
+    /** Whether it was executed under this `callId`. */
+    isReplay: z.boolean(),
+  }),
+  z.object({ status: z.literal('ready'), ...ACTION }),
+  z.object({ status: z.enum(['waiting', 'unknown']), ...ACTION, message: z.string() }),
+  z.object({
+    status: z.enum(['denied', 'rejected', 'failed', 'stopped', 'conflict']),
+    id: ACTION.id.exactOptional(),
+    message: z.string(),
+  }),
+]);
+export type CallAnswer = z.infer<typeof CallAnswer>;
+
+/** The outcome of a call. `failed` means that the tool certainly had no effect. */
+export const CallOutcome = z.strictObject({
+  /** Other attempts than the one that claimed can only report that an unknown effect happened. */
+  attempt: Attempt.optional(),
+  outcome: z.enum(['happened', 'failed', 'unknown']),
+  result: JsonValue.optional(),
+  error: z.string().max(10_000).optional(),
+});
+export type CallOutcome = z.infer<typeof CallOutcome>;
+
+export const OutcomeAnswer = z.discriminatedUnion('status', [
+  z.object({ status: z.literal('recorded'), id: z.string() }),
+  z.object({ status: z.literal('refused'), message: z.string() }),
+]);
+export type OutcomeAnswer = z.infer<typeof OutcomeAnswer>;
