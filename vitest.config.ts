@@ -2,9 +2,9 @@ import { defineConfig } from 'vitest/config';
 
 // No server is needed for these; the second Node version in CI runs them alone.
 const UNIT = [
-  'test/{config,contract,judge,pipeline,policy,vectors,docs,docker,bench,soak}/**/*.test.ts',
+  'test/{config,contract,judge,lib,pipeline,policy,vectors,docs,docker,bench,soak}/**/*.test.ts',
   'test/activities/git/**/*.test.ts',
-  'test/activities/kinds/{git,github,provider,publish,social}/**/*.test.ts',
+  'test/activities/kinds/{git,github,publish,social}/**/*.test.ts',
   'test/client/run/schedule-times.test.ts',
   'test/server/sign-in/groups.test.ts',
   'test/*.test.ts',

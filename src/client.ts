@@ -1,7 +1,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { z } from 'zod';
-import { newRunId } from './activities/new-id.ts';
+import { newRunId } from './lib/new-id.ts';
 import { sendDecision } from './client/approval/decide.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from './client/error.ts';
 import { requestStandingApproval } from './client/grant.ts';
@@ -29,7 +29,7 @@ import type { RunRequest } from './contract/run/run.ts';
 import { isFinalStatus } from './policy/dispatch/draft-status.ts';
 import { validateRunRequest } from './policy/run/admission.ts';
 import { allowProposingAgain, revokeOrReinstateAgent, stopAllOrResumeNextStep } from './client/orders.ts';
-import { startWorkflowOnce } from './activities/start-workflow-once.ts';
+import { startWorkflowOnce } from './lib/start-workflow-once.ts';
 import { reconcileUpdate } from './workflows/messages.ts';
 import { MandateRun, truncateSummary } from './workflows/search-attributes.ts';
 

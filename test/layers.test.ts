@@ -18,6 +18,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   // It starts for each call of an agent, so it loads as little as possible.
   judge: [TEMPORAL, /^zod$/],
   failures: [],
+  // Plain libraries, which know nothing of runs, requests and actions.
+  lib: [/^@temporalio\/(worker|workflow)$/],
   store: [TEMPORAL],
   activities: [/^@temporalio\/(worker|workflow)$/],
   // It imports only types from the activities.
@@ -27,7 +29,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   pipeline: ['store', 'activities', 'workflows'],
   client: ['store', 'config'],
   // The role `mail` has neither a database nor keys.
-  gateway: ['store'],
+  mailbox: ['store'],
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],

@@ -6,7 +6,7 @@ import { copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { createFailure } from '../failures.ts';
 import type { AgentUser } from './agent/agent-user.ts';
-import { readFileIfExists } from './durable-file.ts';
+import { readFileIfExists } from '../lib/durable-file.ts';
 
 /** Files by the digest of their content. Stored files never change, so a path always refers to the same content. */
 export interface ArtifactStore {

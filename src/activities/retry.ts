@@ -5,7 +5,7 @@ import { summarizeIssues } from '../contract/issues.ts';
 import { ATTEMPT_MS, DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { CallAttempt, Calls } from '../store/dispatch/calls.ts';
-import { redactAndShortenErrorText } from './without-secrets.ts';
+import { redactAndShortenErrorText } from '../lib/without-secrets.ts';
 
 interface AttemptOptions<T> {
   /** Name for the log, such as `notify ops` or `witness webhook`. */

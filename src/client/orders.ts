@@ -2,7 +2,7 @@ import { ActivityExecutionFailedError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
 import type { AskAgainActivities, OrderActivities } from '../activities/index.ts';
-import { newId } from '../activities/new-id.ts';
+import { newId } from '../lib/new-id.ts';
 import { AgentOrder } from '../contract/agent/order.ts';
 import type { AgentOrderAnswer } from '../contract/agent/order.ts';
 import { AskAgainOrder } from '../contract/approval/ask-again.ts';

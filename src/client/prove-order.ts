@@ -1,5 +1,5 @@
 import { createProof } from '../activities/approval/decision-proof.ts';
-import { newId } from '../activities/new-id.ts';
+import { newId } from '../lib/new-id.ts';
 import type { Reconciliation } from '../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { pickRedirectionFields } from '../contract/run/order.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
-import { newRunId } from '../activities/new-id.ts';
+import { newRunId } from '../lib/new-id.ts';
 import { Action } from '../contract/action.ts';
 import type { AnswerOf } from '../contract/api.ts';
 import type { InboxItem } from '../contract/approval/request.ts';

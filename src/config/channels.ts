@@ -1,7 +1,7 @@
 import { z } from 'zod';
 import type { NtfySetting } from '../activities/notification/ntfy-channel.ts';
 import type { SlackSetting } from '../activities/notification/slack/web-api.ts';
-import { AccessToken, BaseUrl } from '../activities/kinds/provider/setting.ts';
+import { AccessToken, BaseUrl } from '../lib/http/setting.ts';
 
 /** Settings of ntfy, Slack and GitHub. */
 export const CHANNEL_VARIABLES = {

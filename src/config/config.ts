@@ -4,7 +4,7 @@ import { z } from 'zod';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
 import { parseFounderKeys } from '../activities/dispatch/founder-keys.ts';
 import { AllowedRepos } from '../activities/kinds/github/settings.ts';
-import { AccessToken, BaseUrl, Listed } from '../activities/kinds/provider/setting.ts';
+import { AccessToken, BaseUrl, Listed } from '../lib/http/setting.ts';
 import { parseNpmRegistries } from '../activities/kinds/publish/npm-access.ts';
 import { SocialAccounts } from '../activities/kinds/social/accounts.ts';
 import { WebhookChannels } from '../activities/notification/webhook-setting.ts';

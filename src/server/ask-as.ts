@@ -1,4 +1,4 @@
-import { newId } from '../activities/new-id.ts';
+import { newId } from '../lib/new-id.ts';
 import type { AskedRequest } from '../client/approval/request.ts';
 import type { StartedGrant } from '../client/grant.ts';
 import type { ApprovalRequestInput } from '../contract/approval/request.ts';

@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { parseJsonOrUndefined } from '../activities/kinds/provider/api.ts';
+import { parseJsonOrUndefined } from '../lib/http/api.ts';
 import { MandateError } from '../client/error.ts';
 import { summarizeIssues } from '../contract/issues.ts';
 import { errorMessage } from '../contract/text.ts';

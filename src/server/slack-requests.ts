@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
 import { forwardAnswerOrAskReason } from '../activities/notification/slack/interaction.ts';
-import { parseJsonOrUndefined } from '../activities/kinds/provider/api.ts';
+import { parseJsonOrUndefined } from '../lib/http/api.ts';
 import type { Page } from './routes.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { SlackRequests } from './signed-requests.ts';

@@ -7,7 +7,7 @@ import type { ActionCheck } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
-import { redactAndShortenErrorText } from '../activities/without-secrets.ts';
+import { redactAndShortenErrorText } from '../lib/without-secrets.ts';
 import type { Store } from '../store/open.ts';
 
 // The activity that opens a request, including this check, has 10 seconds.

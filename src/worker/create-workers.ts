@@ -135,9 +135,9 @@ export async function createMailWorkerIfConfigured({
   const incoming = readIncomingMailSettings(config.mail);
   if (incoming === undefined) return [];
   // Imported here, because its libraries are large and would delay every command.
-  const { createIncomingMailGateway } = await import('../gateway/gateway.ts');
-  const gateway = createIncomingMailGateway({ connection, namespace, incoming });
-  return [{ run: () => gateway.run(), shutdown: () => gateway.end() }];
+  const { createMailReader } = await import('../mailbox/mail-reader.ts');
+  const reader = createMailReader({ connection, namespace, incoming });
+  return [{ run: () => reader.run(), shutdown: () => reader.end() }];
 }
 
 async function createWorker(

@@ -5,10 +5,10 @@ import { cancelUnstartedParts, isRequestClosed } from '../activities/approval/re
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { agentWorkflowId, approvalWorkflowId, requestIdOf, runIdOf, TASK_QUEUES } from '../contract/ids.ts';
 import { requestCancellationIfRunning } from '../activities/cancel-workflow.ts';
-import { isWorkflowRunningOrPaused } from '../activities/workflow-status.ts';
+import { isWorkflowRunningOrPaused } from '../lib/workflow-status.ts';
 import { stopEverythingIfRecordsLost, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
-import { newId } from '../activities/new-id.ts';
+import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-changes.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
 import { hasOwnWorkflow } from '../policy/run/record.ts';

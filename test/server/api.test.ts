@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Validator } from '@seriousme/openapi-schema-validator';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Library } from '../../src/client.ts';
 import { createApiCaller } from '../../src/client/api-client.ts';

@@ -1,4 +1,4 @@
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { IncomingDecision } from '../../src/contract/approval/decision.ts';
 import type { Mandate } from './mandate.ts';
 

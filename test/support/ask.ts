@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Client, WorkflowHandle, WorkflowStartOptions } from '@temporalio/client';
 import type { temporal } from '@temporalio/proto';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import type { approval } from '../../src/workflows/approval/approval.ts';
 

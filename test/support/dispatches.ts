@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { Client } from '@temporalio/client';
 import type { WorkflowHandle } from '@temporalio/client';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from '../../src/contract/dispatch/dispatch.ts';
 import { createMandate } from '../../src/client.ts';
 import type { action } from '../../src/workflows/dispatch/action.ts';

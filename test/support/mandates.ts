@@ -1,4 +1,4 @@
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { GrantedStandingApproval, StandingApproval, StandingApprovalScope } from '../../src/contract/grant.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
 import type { Store } from '../../src/store/open.ts';

@@ -1,5 +1,5 @@
 import { allowRejectedActionAgain } from '../../src/activities/approval/ask-again.ts';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { Mandate } from '../../src/client.ts';
 import { MandateError } from '../../src/client/error.ts';
 import type { IncomingDecision } from '../../src/contract/approval/decision.ts';

@@ -4,7 +4,7 @@ import { createRequestActivities } from '../../src/activities/index.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
 import type { RequestActivities } from '../../src/activities/index.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type {
   RequestProgress,
   JudgedMessages,

@@ -1,6 +1,6 @@
 import { startRunOrReadProgress } from '../../src/activities/run/open-run.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import type { RunRequest } from '../../src/client.ts';
 import type { StageEnd } from '../../src/policy/run/record.ts';
 import { RunLifecycle } from '../../src/policy/run/run-lifecycle.ts';

@@ -1,7 +1,7 @@
 import type { WorkflowHandle } from '@temporalio/client';
 import { RawValue } from '@temporalio/common';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import { createMandate } from '../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../src/contract/ids.ts';
 import { aRequest, ask, eventsOf } from '../support/ask.ts';

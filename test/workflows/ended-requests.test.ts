@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as MandateClient } from '../../src/client.ts';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import { actionWorkflowId, requestIdOf, TASK_QUEUES } from '../../src/contract/ids.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
 import { judgeProposalAndApplyConsequences } from '../../src/policy/agent/proposal.ts';

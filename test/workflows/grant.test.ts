@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import { createMandate } from '../../src/client.ts';
 import type { GrantRequest, Mandate as MandateClient, StartedGrant } from '../../src/client.ts';
 import { cancelGrantRequestIfExists } from '../../src/client/grant.ts';

@@ -1,7 +1,7 @@
 import type { NextAgentStep, PreparedAgent } from '../../contract/agent/next.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { verifyPackageAndReport } from './finish.ts';

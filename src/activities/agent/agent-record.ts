@@ -10,7 +10,7 @@ import type { AgentRecord, ProposedDraft } from '../../policy/agent/record.ts';
 import { tierRank } from '../../policy/agent/tier.ts';
 import { createStageWorkflowInputOrError } from '../../policy/run/step.ts';
 import type { Store } from '../../store/open.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 
 type AgentStore = Pick<Store, 'agents' | 'requests'>;
 

@@ -13,8 +13,8 @@ import { checkClient } from './coding/check-client.ts';
 import { CLIENTS } from './coding/clients.ts';
 import { prepareClone } from './coding/clone.ts';
 import type { Prepared } from './coding/clone.ts';
-import { findProgram } from './find-program.ts';
-import type { ProgramSearchResult } from './find-program.ts';
+import { findProgram } from '../../lib/find-program.ts';
+import type { ProgramSearchResult } from '../../lib/find-program.ts';
 import { findSandboxFault, isSandboxed } from './sandbox.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 

@@ -10,7 +10,7 @@ import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { StartOptions } from './command/process.ts';
-import { findProgram } from './find-program.ts';
+import { findProgram } from '../../lib/find-program.ts';
 import { cacheVariables, CREDENTIALS, REGISTRIES } from './sandbox-lists.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;

@@ -8,7 +8,7 @@ import type { Store } from '../../store/open.ts';
 import type { Answer } from '../notification/channel.ts';
 import { hashReplyToken } from '../notification/mail-secret.ts';
 import type { AnswerKey } from '../notification/message-codes.ts';
-import { startWorkflowOnce } from '../start-workflow-once.ts';
+import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 
 export interface AnswerTaker {
   readonly client: Client;

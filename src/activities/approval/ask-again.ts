@@ -6,7 +6,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { earlierRejectionText, listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { authenticateByTokenOrName } from './author.ts';
 import type { AuthorDeps } from './author.ts';
 

@@ -2,7 +2,13 @@ import { createHash, randomBytes } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { formatPersonalToken, formatTokenProof, textToSign } from '../../policy/approval/token.ts';
 import type { PersonalToken, Proven, TokenProof } from '../../policy/approval/token.ts';
-import { isTextSignedBy, createPrivateKeyFromSeed, parsePublicKey, exportPublicKey, signText } from '../ed25519.ts';
+import {
+  isTextSignedBy,
+  createPrivateKeyFromSeed,
+  parsePublicKey,
+  exportPublicKey,
+  signText,
+} from '../../lib/ed25519.ts';
 
 // The label binds the derived key to this purpose.
 const SEED_PREFIX = 'mandate-token-1\n';

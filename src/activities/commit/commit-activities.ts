@@ -8,9 +8,9 @@ import { errorMessage, truncate } from '../../contract/text.ts';
 import { parseInput } from '../../failures.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
-import { requireCertainRefusal } from '../kinds/provider/answer.ts';
-import { createProviderApi } from '../kinds/provider/api.ts';
-import { isWorkflowRunningOrPaused } from '../workflow-status.ts';
+import { requireCertainRefusal } from '../kinds/refusal.ts';
+import { createProviderApi } from '../../lib/http/api.ts';
+import { isWorkflowRunningOrPaused } from '../../lib/workflow-status.ts';
 
 export interface CommitActivities {
   /** Makes a commit status show the state of its newest run. Only one may run at a time for each status. */

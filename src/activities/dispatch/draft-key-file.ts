@@ -4,7 +4,7 @@ import { link, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
-import { writeAndFlushFile } from '../durable-file.ts';
+import { writeAndFlushFile } from '../../lib/durable-file.ts';
 import { DraftKeySet } from './draft-keys.ts';
 import type { DraftKeys } from './draft-keys.ts';
 

@@ -1,6 +1,6 @@
 import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../policy/plain-text.ts';
-import { redactAndShortenErrorText } from '../without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 
 /**
  * Returns the message of an error for the record: redacted, and ending with a full stop, since more text follows it.

@@ -2,7 +2,7 @@ import type { KeyObject } from 'node:crypto';
 import { canonicalize } from '../../contract/canonical.ts';
 import { Founder } from '../../contract/dispatch/non-delegable.ts';
 import type { Attestation, AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
-import { isTextSignedBy, parsePublicKey, exportPublicKey, signText } from '../ed25519.ts';
+import { isTextSignedBy, parsePublicKey, exportPublicKey, signText } from '../../lib/ed25519.ts';
 
 /** The public keys of the founders. A founder may have several. */
 export type FounderKeys = readonly { readonly founder: string; readonly key: KeyObject }[];

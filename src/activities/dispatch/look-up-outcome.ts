@@ -8,7 +8,7 @@ import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change
 import type { LookUpResult } from '../kinds/define-kind.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import { callWithRetries } from '../retry.ts';
-import { redactAndShortenErrorText } from '../without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 import { requireRequestOfMinimumVersion, getNextRequestStep } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';

@@ -5,7 +5,7 @@ import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
 import type { ProviderPause } from '../../store/dispatch/permits.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
-import { redactAndShortenErrorText } from '../without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 import type { WrittenClaim } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 

@@ -5,7 +5,7 @@ import { BUILT_IN, applyHandlerAnswer } from '../../policy/enforcement/handling.
 import type { HandlerAnswer, Enforced } from '../../policy/enforcement/handling.ts';
 import type { Ladder } from '../../policy/enforcement/ladder.ts';
 import type { PlugIn } from '../../policy/enforcement/settings.ts';
-import { setAwakeTimeout } from '../awake.ts';
+import { setAwakeTimeout } from '../../lib/awake.ts';
 
 /** The time that a handler has for loading, and again for answering. */
 const LIMIT_MS = 5_000;

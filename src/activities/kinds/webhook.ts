@@ -6,8 +6,8 @@ import { JsonValue } from '../../contract/json.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
 import { normalizeIfHttpUrl } from '../../policy/grant/target-pattern.ts';
 import type { ExecutorSettings, BuiltInDefinition } from './kind.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from './provider/answer.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from './provider/api.ts';
+import { requireCertainRefusal, sendAndCatchNotSentErrors } from './refusal.ts';
+import { parseJsonOrUndefined, sendHttpRequest } from '../../lib/http/api.ts';
 
 // Many receivers limit the size of a request, and Standard Webhooks recommends small ones.
 const MAX_BODY_BYTES = 256 * 1024;

@@ -4,7 +4,7 @@ import { errorMessage } from '../../contract/text.ts';
 import { cappedRetryDelayMs } from '../../policy/notification/retry.ts';
 import type { Store } from '../../store/open.ts';
 import { runAndLogAttempt } from '../retry.ts';
-import { redactAndShortenErrorText } from '../without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Channels } from './channels.ts';
 import { composeMessageSavingIfAnswerable } from './compose-message.ts';

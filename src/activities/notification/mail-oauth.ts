@@ -24,7 +24,7 @@ export function createAccessTokenProvider({
   let current: { readonly token: string; readonly untilMs: number } | undefined;
   return async () => {
     if (current !== undefined && current.untilMs > Date.now()) return current.token;
-    const { fetchWithProxySettings } = await import('../kinds/provider/http.ts');
+    const { fetchWithProxySettings } = await import('../../lib/http/proxy.ts');
     const response = await fetchWithProxySettings(tokenUrl, {
       method: 'POST',
       body: new URLSearchParams({

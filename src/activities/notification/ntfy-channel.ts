@@ -4,8 +4,8 @@ import { sha256Hex } from '../../contract/canonical.ts';
 import { isDecisionNeeded, PHONE_CHANNEL } from '../../contract/notification.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { phoneText } from '../../policy/notification/phone-text.ts';
-import { parseRetryAfterSeconds } from '../kinds/provider/answer.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from '../kinds/provider/api.ts';
+import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
+import { parseJsonOrUndefined, sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Answer, Channel, Listener, Message } from './channel.ts';
 import { parsePhoneAddress } from './phone-address.ts';
@@ -177,7 +177,7 @@ async function* streamLinesFromUrl(
   signal: AbortSignal,
   onWell: () => void,
 ): AsyncGenerator<string> {
-  const { fetchWithProxySettings } = await import('../kinds/provider/http.ts');
+  const { fetchWithProxySettings } = await import('../../lib/http/proxy.ts');
   const silent = new AbortController();
   const timer = setTimeout(
     () =>

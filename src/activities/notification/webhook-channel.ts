@@ -1,6 +1,6 @@
 import { Webhook } from 'standardwebhooks';
-import { parseRetryAfterSeconds } from '../kinds/provider/answer.ts';
-import { sendHttpRequest } from '../kinds/provider/api.ts';
+import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
+import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Channel, Message } from './channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { Listed } from '../kinds/provider/setting.ts';
+import { Listed } from '../../lib/http/setting.ts';
 import { ChannelName, LOG_CHANNEL, MAIL_CHANNEL } from '../../contract/notification.ts';
 import { discordWebhook } from './discord-webhook.ts';
 import { slackWebhook } from './slack-webhook.ts';

@@ -19,7 +19,7 @@ import { NO_ANSWER } from '../../store/approval/requests.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { readWorkflowStart } from './workflow-history.ts';
 import type { WorkflowBeginning } from './workflow-history.ts';
 

@@ -26,7 +26,7 @@ import { endAgentAndWithdrawDrafts } from '../agent/end-agent.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import type { RequestDeps } from '../approval/request-deps.ts';
 import type { Handlers } from '../enforcement/handlers.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { verifyOperatorOfRunOrder } from './verify-order.ts';
 import type { OperatorDeps, OrderVerification } from './verify-order.ts';
 

@@ -20,7 +20,7 @@ import type { ActivityCall } from '../approval/activity-call.ts';
 import { setRequesterFromOptionalProof } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
 import { UnknownHandler } from '../enforcement/handlers.ts';
-import { newId } from '../new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { planStageStartsAndStops } from './judge-run.ts';
 import type { RunDeps } from './judge-run.ts';
 

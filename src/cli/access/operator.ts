@@ -1,4 +1,4 @@
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
 import { verifyOperator } from '../../activities/run/verify-order.ts';
 import type { OrderVerification } from '../../activities/run/verify-order.ts';

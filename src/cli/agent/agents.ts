@@ -1,6 +1,6 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import type { AgentTrust, AgentView } from '../../client.ts';
 import { proveAgentOrder } from '../../client/prove-order.ts';
 import { readConfig } from '../../config/config.ts';

@@ -7,7 +7,7 @@ import {
   parseFounderKeys,
   signStatement,
 } from '../../activities/dispatch/founder-keys.ts';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { readConfig } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { CLIENTS } from '../../activities/agent/coding/clients.ts';
-import { findProgram } from '../../activities/agent/find-program.ts';
+import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';

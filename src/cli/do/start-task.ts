@@ -1,7 +1,7 @@
 import { stringify } from 'yaml';
 import { findBase } from '../../activities/git/base.ts';
 import { requirePushable } from '../../activities/git/push.ts';
-import { newRunId } from '../../activities/new-id.ts';
+import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import type { Base } from '../../contract/agent/change.ts';
 import { summarizeFaults } from '../../contract/issues.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import type { GrantRequest } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { readConfig } from '../../config/config.ts';

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { STOPPED } from '../../activities/run/operator-orders.ts';
 import type { StandstillOutcome, StandstillView } from '../../client.ts';
 import { proveStandstill } from '../../client/prove-order.ts';

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { isAnswerLate, pauseActiveRun, waitBrieflyForRunningWork } from '../../activities/run/pause-without-worker.ts';
 import { proveOrder } from '../../client/prove-order.ts';
 import { readConfig } from '../../config/config.ts';

@@ -1,6 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { newRunId } from '../../activities/new-id.ts';
+import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { EnforcementMode } from '../../contract/enforcement.ts';

@@ -1,6 +1,6 @@
 import { findSlackAccount, findSlackWorkspaceName } from '../../activities/notification/slack/channel.ts';
 import { parsePhoneAddress } from '../../activities/notification/phone-address.ts';
-import { redactAndShortenErrorText } from '../../activities/without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 import type { Config } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';

@@ -1,4 +1,4 @@
-import { createProviderApi } from '../../activities/kinds/provider/api.ts';
+import { createProviderApi } from '../../lib/http/api.ts';
 import type { Config } from '../../config/config.ts';
 import { readEventPipeline } from '../../pipeline/event-pipeline.ts';
 import { withStoreIfExists } from '../access/store.ts';

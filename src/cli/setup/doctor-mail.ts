@@ -1,5 +1,5 @@
 import { createMailer } from '../../activities/notification/mailer.ts';
-import { redactAndShortenErrorText } from '../../activities/without-secrets.ts';
+import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings } from '../../config/mail.ts';
 import type { MailSettings } from '../../config/mail.ts';
 import { failureWithFix, passedCheck } from './finding.ts';
@@ -25,7 +25,7 @@ export async function checkImapLogin(settings: MailSettings): Promise<CheckOutco
   const { host } = new URL(incoming.url);
   try {
     // Loaded here, because the library is large.
-    const { testMailboxConnection } = await import('../../gateway/mailbox.ts');
+    const { testMailboxConnection } = await import('../../mailbox/mailbox.ts');
     await testMailboxConnection(incoming);
   } catch (error) {
     return createMailFailure(`cannot open the mailbox at ${host}`, error, 'check MANDATE_IMAP_URL');

@@ -6,7 +6,7 @@ import {
 } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { parseDecision } from '../../contract/approval/decision.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { isWorkflowRunningOrPaused } from '../../activities/workflow-status.ts';
+import { isWorkflowRunningOrPaused } from '../../lib/workflow-status.ts';
 import type { RequestView } from '../../contract/read-activities.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { actionWorkflowId, approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';

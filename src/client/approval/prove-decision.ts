@@ -1,5 +1,5 @@
 import { createProof } from '../../activities/approval/decision-proof.ts';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { IncomingDecision } from '../../contract/approval/decision.ts';
 import { Decision } from '../../contract/approval/terms.ts';
 import { summarizeIssues, listFaults } from '../../contract/issues.ts';

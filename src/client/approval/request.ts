@@ -1,6 +1,6 @@
 import type { Client } from '@temporalio/client';
 import type { z } from 'zod';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { Promotion, createPromotionAction } from '../../contract/agent/trust.ts';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
@@ -10,7 +10,7 @@ import type { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
-import { startWorkflowOnce } from '../../activities/start-workflow-once.ts';
+import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 import { createSearchAttributes, truncateSummary } from '../../workflows/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../error.ts';
 import { throwIfWorkerRefusesInput } from '../read-from-worker.ts';

@@ -4,7 +4,7 @@ import {
   WorkflowUpdateRPCTimeoutOrCancelledError,
 } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { parseOrder } from '../../contract/run/order.ts';
 import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';

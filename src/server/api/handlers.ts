@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
-import { newRunId } from '../../activities/new-id.ts';
+import { newRunId } from '../../lib/new-id.ts';
 import { createAgentPromotionRequest } from '../../client/approval/request.ts';
 import { MandateError } from '../../client/error.ts';
 import { withdrawOrCancelStandingApproval } from '../../activities/withdraw-standing-approval.ts';

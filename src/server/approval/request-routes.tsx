@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';

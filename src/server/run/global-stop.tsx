@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { newId } from '../../activities/new-id.ts';
+import { newId } from '../../lib/new-id.ts';
 import { stopEverythingWithoutWorker } from '../../activities/run/operator-orders.ts';
 import type { StandstillOutcome, StandstillRequest } from '../../client/orders.ts';
 import { proveStandstill } from '../../client/prove-order.ts';

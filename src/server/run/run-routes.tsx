@@ -1,6 +1,6 @@
 import type { Context } from 'hono';
 import { createReadActivities } from '../../activities/read-activities.ts';
-import { newRunId } from '../../activities/new-id.ts';
+import { newRunId } from '../../lib/new-id.ts';
 import { proveOrder } from '../../client/prove-order.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { RunOrder } from '../../contract/run/order.ts';

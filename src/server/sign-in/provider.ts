@@ -61,7 +61,7 @@ export function createSignInProvider(
     found ??= await openId.discovery(url, clientId, undefined, createClientAuthentication(secret), {
       timeout: TIMEOUT_SECONDS,
       [openId.customFetch]: async (address, options) => {
-        const { fetchWithProxySettings } = await import('../../activities/kinds/provider/http.ts');
+        const { fetchWithProxySettings } = await import('../../lib/http/proxy.ts');
         return fetchWithProxySettings(address, options as RequestInit);
       },
       execute: [openId.enableNonRepudiationChecks, ...plain],

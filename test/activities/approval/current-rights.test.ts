@@ -1,5 +1,5 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
 import { createGrantAction } from '../../../src/contract/grant.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';

@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { allowRejectedActionAgain } from '../../../src/activities/approval/ask-again.ts';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { proveAskAgain } from '../../../src/client.ts';
 import type { DispatchOutcome, DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from 'vitest';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { proveDecision } from '../../../src/client/approval/prove-decision.ts';
 import type { RequestMessage } from '../../../src/contract/approval/request-progress.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';

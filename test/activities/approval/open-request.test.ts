@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { Client } from '@temporalio/client';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { createMandate } from '../../../src/client.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { GrantRequest, StandingApproval } from '../../../src/contract/grant.ts';

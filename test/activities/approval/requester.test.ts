@@ -1,6 +1,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { setRequesterFromOptionalProof } from '../../../src/activities/approval/requester.ts';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { proveDecision } from '../../../src/client.ts';
 import { signRequestIfTokenExists } from '../../../src/client/sign-request.ts';
 import { createPromotionAction } from '../../../src/contract/agent/trust.ts';

@@ -5,7 +5,7 @@ import { createServer as createTcpServer } from 'node:net';
 import { SMTPServer } from 'smtp-server';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createMailer } from '../../../src/activities/notification/mailer.ts';
-import { testMailboxConnection } from '../../../src/gateway/mailbox.ts';
+import { testMailboxConnection } from '../../../src/mailbox/mailbox.ts';
 
 const USER = 'approvals@example.org';
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { addReportIfRunEnded } from '../../../src/activities/notification/run-report.ts';
 import { operatorAlertMail } from '../../../src/policy/notification/mail-text.ts';
 import { openSharedStore } from '../../support/databases.ts';

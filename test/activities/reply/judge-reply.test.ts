@@ -2,7 +2,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
 import { judgeMailAndSaveDecision } from '../../../src/activities/reply/judge-reply.ts';
 import type { Judgement } from '../../../src/activities/reply/judge-reply.ts';
-import { extractMailEvidence } from '../../../src/gateway/read-message.ts';
+import { extractMailEvidence } from '../../../src/mailbox/read-message.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
 import { addPerson } from '../../support/people.ts';

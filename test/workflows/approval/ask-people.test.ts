@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { newId } from '../../../src/activities/new-id.ts';
+import { newId } from '../../../src/lib/new-id.ts';
 import { aRequest } from '../../support/ask.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';

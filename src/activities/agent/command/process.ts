@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { stat } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { setAwakeTimeout } from '../../awake.ts';
+import { setAwakeTimeout } from '../../../lib/awake.ts';
 import type { AgentUser } from '../agent-user.ts';
 import { listDescendants, PROGRAM_MARK, signalEach, startWatchdog } from './descendants.ts';
 import { endWindowsProcessTree } from './windows-process.ts';

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { setAwakeTimeout } from '../../awake.ts';
+import { setAwakeTimeout } from '../../../lib/awake.ts';
 import { startProgram } from './process.ts';
 import type { Program, StartOptions } from './process.ts';
 import { keepLogTail } from './streams.ts';

@@ -4,7 +4,7 @@ import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import type { ApprovalState } from '../../../policy/approval/state.ts';
 import { toRequestStageEnd } from '../../../policy/run/stage-end.ts';
-import { newId } from '../../new-id.ts';
+import { newId } from '../../../lib/new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { applyPendingRevocation } from '../agent-record.ts';
 import { findOutputsWithCorruptContentOrFile } from '../package.ts';

@@ -8,9 +8,9 @@ import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';
 import type { ProposedDraft } from '../../../policy/agent/record.ts';
 import { isFinalStatus } from '../../../policy/dispatch/draft-status.ts';
 import type { Store } from '../../../store/open.ts';
-import { startWorkflowOnce } from '../../start-workflow-once.ts';
+import { startWorkflowOnce } from '../../../lib/start-workflow-once.ts';
 import { requestCancellationIfRunning } from '../../cancel-workflow.ts';
-import { isWorkflowRunningOrPaused } from '../../workflow-status.ts';
+import { isWorkflowRunningOrPaused } from '../../../lib/workflow-status.ts';
 import type { AgentWork } from './agent-work.ts';
 
 type Agents = Pick<Store['agents'], 'listProposedDrafts'>;

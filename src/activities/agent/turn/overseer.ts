@@ -4,7 +4,7 @@ import type { DecisionLine } from '../../../contract/agent/protocol.ts';
 import { createOverseerQuestion } from '../../../policy/agent/next.ts';
 import { isAgentEndedOrEnding } from '../../../policy/agent/record.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
-import { newId } from '../../new-id.ts';
+import { newId } from '../../../lib/new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { createWorkspaceIfMissing } from '../agent-user.ts';
 import { describeTurnFailure } from '../command/turn-outcome.ts';

@@ -18,7 +18,7 @@ import type { Store } from '../../../store/open.ts';
 import { validateActionSize } from '../../dispatch/admission.ts';
 import { judgeWithDetectors } from '../../enforcement/enforce.ts';
 import type { EnforcementDeps } from '../../enforcement/enforce.ts';
-import { isWorkflowRunningOrPaused } from '../../workflow-status.ts';
+import { isWorkflowRunningOrPaused } from '../../../lib/workflow-status.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { toRevocation } from '../agent-record.ts';
 import { startActionWorkflow } from './drafts.ts';

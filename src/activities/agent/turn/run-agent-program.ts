@@ -7,7 +7,7 @@ import type { AgentSpec } from '../../../contract/run/pipeline.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
 import { createCommandContext, renderCommand } from '../../../policy/run/template.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
-import { createAwakeClock } from '../../awake.ts';
+import { createAwakeClock } from '../../../lib/awake.ts';
 import { provideMandate } from '../../own-package.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCommandAgent } from '../command/command.ts';

@@ -11,7 +11,7 @@ import type { ProposalAnswer } from '../../../policy/agent/proposal.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { applyRequestedChanges, hasRounds, listRequestedChanges } from '../../../policy/agent/rounds.ts';
-import { newId } from '../../new-id.ts';
+import { newId } from '../../../lib/new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import type { TurnEvent } from '../command/turn-reader.ts';
 import { findWorkspaceFile } from '../command/workspace-file.ts';

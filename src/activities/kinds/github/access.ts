@@ -1,7 +1,7 @@
 import { findForge } from '../../git/forge.ts';
-import { createProviderApi } from '../provider/api.ts';
-import type { ProviderApi } from '../provider/api.ts';
-import { AccessToken } from '../provider/setting.ts';
+import { createProviderApi } from '../../../lib/http/api.ts';
+import type { ProviderApi } from '../../../lib/http/api.ts';
+import { AccessToken } from '../../../lib/http/setting.ts';
 import { isRepoAllowed } from './settings.ts';
 import type { GitHubSettings } from './settings.ts';
 

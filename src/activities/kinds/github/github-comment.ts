@@ -3,9 +3,9 @@ import { BUILT_IN_UNDO } from '../../../contract/dispatch/kinds.ts';
 import { Text } from '../../../contract/text.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';
 import type { BuiltInDefinition } from '../kind.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../provider/answer.ts';
-import { createProviderApi } from '../provider/api.ts';
-import type { ProviderApi } from '../provider/api.ts';
+import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
+import { createProviderApi } from '../../../lib/http/api.ts';
+import type { ProviderApi } from '../../../lib/http/api.ts';
 import { isRepoAllowed, Repo } from './settings.ts';
 import type { GitHubSettings } from './settings.ts';
 import {

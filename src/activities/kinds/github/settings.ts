@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { Listed } from '../provider/setting.ts';
+import { Listed } from '../../../lib/http/setting.ts';
 
 /** Settings of the kinds `github_comment` and `github_pull_request`. */
 export interface GitHubSettings {

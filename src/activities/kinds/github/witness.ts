@@ -2,8 +2,8 @@ import { z } from 'zod';
 import type { Draft } from '../../../contract/dispatch/draft.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LookUpResult } from '../define-kind.ts';
-import { parseSafeUrl } from '../provider/answer.ts';
-import type { ProviderApi } from '../provider/api.ts';
+import { parseSafeUrl } from '../../../lib/http/answer.ts';
+import type { ProviderApi } from '../../../lib/http/api.ts';
 
 /** The headers of every request to GitHub. */
 export const GITHUB = { accept: 'application/vnd.github+json', 'x-github-api-version': '2022-11-28' };

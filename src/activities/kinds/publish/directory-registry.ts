@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { sha256Hex } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { errorMessage, Name } from '../../../contract/text.ts';
-import { writeAndFlushFile } from '../../durable-file.ts';
+import { writeAndFlushFile } from '../../../lib/durable-file.ts';
 import type { LookupResult, Publication, Registry, PublicationQuery } from './registry.ts';
 
 // Published files are readable for all users.

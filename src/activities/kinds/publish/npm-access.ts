@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { Name } from '../../../contract/text.ts';
-import { AccessToken, BaseUrl, Listed } from '../provider/setting.ts';
+import { AccessToken, BaseUrl, Listed } from '../../../lib/http/setting.ts';
 
 /** Access to an npm registry. */
 export interface NpmAccess {

@@ -5,10 +5,10 @@ import { z } from 'zod';
 import { JsonObject } from '../../../contract/json.ts';
 import { parseJsonWithUniqueNames } from '../../../contract/strict-json.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../provider/answer.ts';
+import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
 import type { ExecutionResult } from '../define-kind.ts';
-import { createProviderApi } from '../provider/api.ts';
-import type { ProviderApi } from '../provider/api.ts';
+import { createProviderApi } from '../../../lib/http/api.ts';
+import type { ProviderApi } from '../../../lib/http/api.ts';
 import type { NpmAccess } from './npm-access.ts';
 import {
   chooseDistTag,

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { Name } from '../../../contract/text.ts';
-import { AccessToken, BaseUrl, Listed } from '../provider/setting.ts';
+import { AccessToken, BaseUrl, Listed } from '../../../lib/http/setting.ts';
 
 // Mastodon's default limit. Instances can raise it.
 const MAX_CHARACTERS = 500;

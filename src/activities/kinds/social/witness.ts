@@ -1,8 +1,8 @@
 import { z } from 'zod';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { LookUpResult } from '../define-kind.ts';
-import { parseSafeUrl } from '../provider/answer.ts';
-import type { ProviderApi } from '../provider/api.ts';
+import { parseSafeUrl } from '../../../lib/http/answer.ts';
+import type { ProviderApi } from '../../../lib/http/api.ts';
 
 interface Post {
   readonly network: string;

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Verdict } from '../../../contract/approval/terms.ts';
-import { parseJsonOrUndefined } from '../../kinds/provider/api.ts';
+import { parseJsonOrUndefined } from '../../../lib/http/api.ts';
 import type { Answer } from '../channel.ts';
 import type { SlackCall } from './web-api.ts';
 

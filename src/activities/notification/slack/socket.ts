@@ -4,8 +4,8 @@ import type { Duplex } from 'node:stream';
 import { ping, WebSocket } from 'undici';
 import type { Dispatcher } from 'undici';
 import { z } from 'zod';
-import { parseJsonOrUndefined } from '../../kinds/provider/api.ts';
-import { createProxyAgent } from '../../kinds/provider/http.ts';
+import { parseJsonOrUndefined } from '../../../lib/http/api.ts';
+import { createProxyAgent } from '../../../lib/http/proxy.ts';
 
 const PING_EVERY_MS = 20_000;
 

@@ -1,6 +1,6 @@
 import { z } from 'zod';
-import { parseRetryAfterSeconds } from '../../kinds/provider/answer.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from '../../kinds/provider/api.ts';
+import { parseRetryAfterSeconds } from '../../../lib/http/answer.ts';
+import { parseJsonOrUndefined, sendHttpRequest } from '../../../lib/http/api.ts';
 import { TryLater, Undeliverable } from '../channel.ts';
 
 export interface SlackSetting {

@@ -1,7 +1,7 @@
 // A separate file, because a bundle loses the export names of CommonJS packages that are imported on demand.
 import { Client, EnvHttpProxyAgent, fetch as fetchBy } from 'undici';
 import type { Dispatcher } from 'undici';
-import { isCidrNetwork, isInAnyNetwork } from '../../../policy/addresses.ts';
+import { isCidrNetwork, isInAnyNetwork } from '../../policy/addresses.ts';
 
 /**
  * Opens a connection to a service, through the proxy in `HTTPS_PROXY` or `HTTP_PROXY` unless `NO_PROXY` exempts the

@@ -63,7 +63,7 @@ export async function sendHttpRequest(
   { isBodyIgnored = false, ...request }: Sent,
 ): Promise<Pick<ProviderAnswer, 'status' | 'header'> & { readonly text: string }> {
   // Loaded with the first request, because undici would slow down the start of every worker.
-  const { createClientWithProxySettings } = await import('./http.ts');
+  const { createClientWithProxySettings } = await import('./proxy.ts');
   const { origin, pathname, search } = new URL(url);
   const client = createClientWithProxySettings(origin, { maxResponseSize: MAX_ANSWER_BYTES });
   try {

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 
 it('request ids have 144 bits and never look like a command option', () => {
   const ids = Array.from({ length: 2_000 }, newId);

@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { processUnseenMailUntilAborted } from '../../src/gateway/mailbox.ts';
+import { processUnseenMailUntilAborted } from '../../src/mailbox/mailbox.ts';
 import { startMailWorld } from '../support/mail-world.ts';
 import type { MailWorld } from '../support/mail-world.ts';
 import { until } from '../support/until.ts';

@@ -1,6 +1,4 @@
 import { z } from 'zod';
-import type { ExecutionResult } from '../define-kind.ts';
-import { findErrorCodeIfNotSent } from './not-sent.ts';
 
 export interface ProviderAnswer {
   readonly status: number;
@@ -11,54 +9,13 @@ export interface ProviderAnswer {
   readonly said: string;
 }
 
-// Statuses that prove that nothing happened. Others prove nothing: 408, 409 and 5xx may come from a proxy after the
-// provider has acted.
-const CERTAINLY_REFUSED = new Set([
-  400, 401, 403, 404, 405, 406, 410, 411, 413, 414, 415, 421, 422, 426, 428, 429, 431, 451,
-]);
-
-/** Sends the request of an effect. Returns `failed` only if no byte was sent, and throws for all other errors. */
-export async function sendAndCatchNotSentErrors<Answer>(
-  label: string,
-  send: () => Promise<Answer>,
-): Promise<{ readonly answer: Answer } | { readonly failed: string }> {
-  try {
-    return { answer: await send() };
-  } catch (error) {
-    const code = findErrorCodeIfNotSent(error);
-    if (code === undefined) throw error;
-    return {
-      failed: `${label}: nothing was sent, because the connection failed (${code}). Check the connection, then propose the action again.`,
-    };
-  }
-}
-
-/** Returns `failed` if an unsuccessful response proves that nothing happened, and throws otherwise. */
-export function requireCertainRefusal(label: string, answer: ProviderAnswer): ExecutionResult {
-  const { status, said } = answer;
-  if (status >= 300 && status < 400) {
-    return {
-      failed: `${label}: nothing happened. The server answered with a redirect (${status}), which is not followed, because it may lead to another server. If the target was renamed or moved, propose the action again with the new address.`,
-    };
-  }
-  const reason = said === '' ? '' : `, ${said}`;
-  if (!CERTAINLY_REFUSED.has(status)) {
-    throw new Error(
-      `${label}: the server answered ${status}${reason} (the effect may have happened). Check at the server whether it happened.`,
-    );
-  }
-  const told = `${label}: answered ${status}${reason}`;
-  const seconds = readHoldSeconds(answer, Date.now());
-  return seconds === undefined ? { failed: told } : { failed: told, holdSeconds: seconds };
-}
-
 // GitHub's documentation asks for "at least one minute" if a response names no time.
 const UNTOLD_HOLD_SECONDS = 60;
 // One day. A provider that names a longer time has made a mistake.
 const MAX_HOLD_SECONDS = 86_400;
 
 /** Returns how many seconds a provider asked to wait, or undefined if it did not ask. */
-function readHoldSeconds({ status, header, said }: ProviderAnswer, now: number): number | undefined {
+export function readHoldSeconds({ status, header, said }: ProviderAnswer, now: number): number | undefined {
   if (status !== 403 && status !== 429) return undefined;
   const retryAfter = parseRetryAfterSeconds(header('retry-after'), now);
   if (retryAfter !== undefined) return retryAfter;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { hashReplyToken } from '../../src/activities/notification/mail-secret.ts';
 import { canonicalize } from '../../src/contract/canonical.ts';
 import { MailEvidence } from '../../src/contract/reply.ts';
-import { extractMailEvidence } from '../../src/gateway/read-message.ts';
+import { extractMailEvidence } from '../../src/mailbox/read-message.ts';
 
 const TOKEN = `mdt_${'a1'.repeat(16)}`;
 

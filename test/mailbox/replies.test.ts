@@ -2,7 +2,7 @@ import path from 'node:path';
 import { ImapFlow } from 'imapflow';
 import Sqlite from 'libsql';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { newId } from '../../src/activities/new-id.ts';
+import { newId } from '../../src/lib/new-id.ts';
 import { createMailCodeDeriver } from '../../src/activities/notification/mail-secret.ts';
 import { verifyAuthorOfMessageReply } from '../../src/activities/reply/verify-mail.ts';
 import { canonicalize, sha256Hex } from '../../src/contract/canonical.ts';

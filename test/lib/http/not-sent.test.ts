@@ -2,8 +2,8 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { fetch, request } from 'undici';
 import { afterEach, describe, expect, it } from 'vitest';
-import { findErrorCodeIfNotSent } from '../../../../src/activities/kinds/provider/not-sent.ts';
-import { findFreePorts } from '../../../../src/dev/temporal-server.ts';
+import { findErrorCodeIfNotSent } from '../../../src/lib/http/not-sent.ts';
+import { findFreePorts } from '../../../src/dev/temporal-server.ts';
 
 const open: (() => void)[] = [];
 afterEach(() => {

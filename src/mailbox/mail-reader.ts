@@ -3,19 +3,19 @@ import { Runtime } from '@temporalio/worker';
 import type { NativeConnection } from '@temporalio/worker';
 import { createAccessTokenProvider } from '../activities/notification/mail-oauth.ts';
 import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
-import { startWorkflowOnce } from '../activities/start-workflow-once.ts';
+import { startWorkflowOnce } from '../lib/start-workflow-once.ts';
 import type { IncomingMail } from '../config/mail.ts';
 import { replyWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
 import type { MailEvidence } from '../contract/reply.ts';
 import { processUnseenMailUntilAborted } from './mailbox.ts';
 import { extractMailEvidence } from './read-message.ts';
 
-export interface Gateway {
+export interface MailReader {
   run(): Promise<void>;
   end(): void;
 }
 
-export interface GatewayOptions {
+export interface MailReaderOptions {
   readonly connection: NativeConnection;
   readonly namespace: string;
   readonly incoming: IncomingMail;
@@ -25,7 +25,7 @@ export interface GatewayOptions {
  * Creates the role `mail`, which reads the mailbox. It has no database and no credentials except the mailbox's. All
  * it can do is submit signed evidence.
  */
-export function createIncomingMailGateway({ connection, namespace, incoming }: GatewayOptions): Gateway {
+export function createMailReader({ connection, namespace, incoming }: MailReaderOptions): MailReader {
   const client = new Client({ connection, namespace });
   const secret = createMailCodeDeriver(incoming.secret);
   const { url, authservId, oauth } = incoming;

@@ -3,10 +3,10 @@ import type { Server } from 'node:http';
 import { connect } from 'node:net';
 import type { AddressInfo } from 'node:net';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { sendHttpRequest } from '../../../../src/activities/kinds/provider/api.ts';
-import { createAccessTokenProvider } from '../../../../src/activities/notification/mail-oauth.ts';
-import { PageSettings } from '../../../../src/config/page.ts';
-import { createPendingSignIn, createSignInProvider } from '../../../../src/server/sign-in/provider.ts';
+import { sendHttpRequest } from '../../../src/lib/http/api.ts';
+import { createAccessTokenProvider } from '../../../src/activities/notification/mail-oauth.ts';
+import { PageSettings } from '../../../src/config/page.ts';
+import { createPendingSignIn, createSignInProvider } from '../../../src/server/sign-in/provider.ts';
 
 const tunnels: string[] = [];
 let service: Server;

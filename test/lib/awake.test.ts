@@ -1,5 +1,5 @@
 import { afterEach, expect, it, vi } from 'vitest';
-import { setAwakeTimeout } from '../../src/activities/awake.ts';
+import { setAwakeTimeout } from '../../src/lib/awake.ts';
 
 afterEach(() => {
   vi.restoreAllMocks();
