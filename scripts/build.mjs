@@ -15,7 +15,7 @@ const { exports, dependencies } = require('../package.json');
 
 // Entry points that the package does not export.
 const PROGRAMS = ['cli/commands', 'cli/mandate', 'worker', 'worker/workflow-bundle'];
-const WORKFLOWS = ['workflows/index', 'workflows/payload-converter'];
+const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
 
 // The first `npx mandate` in a clone links the package into npm's folder and runs this script again while the user waits.
 const { npm_command: command, npm_lifecycle_event: script } = process.env;

@@ -31,7 +31,7 @@ import { validateRunRequest } from './policy/run/admission.ts';
 import { allowProposingAgain, revokeOrReinstateAgent, stopAllOrResumeNextStep } from './client/orders.ts';
 import { startWorkflowOnce } from './lib/start-workflow-once.ts';
 import { reconcileUpdate } from './workflows/messages.ts';
-import { MandateRun, truncateSummary } from './workflows/search-attributes.ts';
+import { MandateRun, truncateSummary } from './workflows/shared/search-attributes.ts';
 
 export type { ApprovalRequestInput, ApprovalResult, DecisionAnswer, InboxItem } from './contract/approval/request.ts';
 export type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from './contract/dispatch/dispatch.ts';

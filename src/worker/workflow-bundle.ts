@@ -53,7 +53,7 @@ export async function getOrCreateCachedBundle(folder: string, bundle = bundleWor
 
 const ENTRIES = {
   workflowsPath: getWorkflowFilePath('index'),
-  payloadConverterPath: getWorkflowFilePath('payload-converter'),
+  payloadConverterPath: getWorkflowFilePath('shared/payload-converter'),
 };
 
 function getWorkflowFilePath(name: string): string {

@@ -1,10 +1,10 @@
 import { isCancellation, log } from '@temporalio/workflow';
 import type { ReplyOutcome } from '../contract/reply.ts';
-import { answerSender, applyDecisionFromReply } from './activities.ts';
+import { answerSender, judgeReply } from './shared/activities.ts';
 
 /** Reads the decision in a mail that answers a notification, and replies to its sender with the result. */
 export async function reply(input: unknown): Promise<ReplyOutcome> {
-  const { outcome, toSender } = await applyDecisionFromReply(input);
+  const { outcome, toSender } = await judgeReply(input);
   if (toSender === undefined) return outcome;
   try {
     await answerSender(toSender);

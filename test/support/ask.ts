@@ -3,7 +3,7 @@ import type { Client, WorkflowHandle, WorkflowStartOptions } from '@temporalio/c
 import type { temporal } from '@temporalio/proto';
 import { newId } from '../../src/lib/new-id.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
-import type { approval } from '../../src/workflows/approval/approval.ts';
+import type { approval } from '../../src/workflows/approval.ts';
 
 type Payload = temporal.api.common.v1.IPayload;
 

@@ -4,7 +4,7 @@ import type { WorkflowHandle } from '@temporalio/client';
 import { newId } from '../../src/lib/new-id.ts';
 import type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from '../../src/contract/dispatch/dispatch.ts';
 import { createMandate } from '../../src/client.ts';
-import type { action } from '../../src/workflows/dispatch/action.ts';
+import type { action } from '../../src/workflows/action.ts';
 import { reconcileUpdate } from '../../src/workflows/messages.ts';
 import { until } from './until.ts';
 

@@ -11,7 +11,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
-import { createSearchAttributes, truncateSummary } from '../../workflows/search-attributes.ts';
+import { createSearchAttributes, truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../error.ts';
 import { throwIfWorkerRefusesInput } from '../read-from-worker.ts';
 import { requireSameAction } from '../same-action.ts';

@@ -8,7 +8,7 @@ import { ScheduleTerms, WhenBusy } from '../../contract/run/schedule.ts';
 import type { Schedule, ScheduleView } from '../../contract/run/schedule.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
-import { truncateSummary } from '../../workflows/search-attributes.ts';
+import { truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
 import { throwIfWorkerRefusesInput } from '../read-from-worker.ts';
 import { signRequestIfTokenExists } from '../sign-request.ts';

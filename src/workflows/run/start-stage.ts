@@ -3,10 +3,10 @@ import { getExternalWorkflowHandle, startChild } from '@temporalio/workflow';
 import type { ChildWorkflowHandle, Workflow } from '@temporalio/workflow';
 import { agentWorkflowId, approvalWorkflowId } from '../../contract/ids.ts';
 import type { StageOutcome, Step, StepEnd } from '../../contract/run/run-progress.ts';
-import type { agentRun } from '../agent/agent-run.ts';
-import type { approval } from '../approval/approval.ts';
-import { pollChildResult } from '../activities.ts';
-import { createSearchAttributes, MandateAgent, MandateRun, truncateSummary } from '../search-attributes.ts';
+import type { agentRun } from '../agent-run.ts';
+import type { approval } from '../approval.ts';
+import { endOfChild } from '../shared/activities.ts';
+import { createSearchAttributes, MandateAgent, MandateRun, truncateSummary } from '../shared/search-attributes.ts';
 
 export interface StageHandle {
   /** Requests cancellation. The stage still reports its end through `onEnd`. */
@@ -30,9 +30,9 @@ export function startStage(step: Step, onEnd: (end: StepEnd) => void): StageHand
     cancel() {
       if (isStopping) return;
       isStopping = true;
-      const requestStageCancellation = (): Promise<void> => getExternalWorkflowHandle(workflowId).cancel();
+      const cancelChild = (): Promise<void> => getExternalWorkflowHandle(workflowId).cancel();
       // Fails when the stage has just ended, which is fine.
-      void child.then(requestStageCancellation, requestStageCancellation).catch(() => undefined);
+      void child.then(cancelChild, cancelChild).catch(() => undefined);
     },
   };
 }
@@ -42,8 +42,8 @@ async function waitForResult(child: Promise<ChildWorkflowHandle<Workflow>>, work
     return { outcome: await (await child).result() };
   } catch (error) {
     // An adopted child reports to the execution that started it, so its result is polled.
-    if (error instanceof WorkflowExecutionAlreadyStartedError) return pollChildResult(workflowId);
-    return { error: getChildFailureMessage(error) };
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return endOfChild({ workflowId });
+    return { error: describeFailure(error) };
   }
 }
 
@@ -79,7 +79,7 @@ function startApproval({
   });
 }
 
-function getChildFailureMessage(error: unknown): string {
+function describeFailure(error: unknown): string {
   const cause = error instanceof ChildWorkflowFailure ? error.cause : error;
   return cause instanceof Error ? cause.message : String(cause);
 }

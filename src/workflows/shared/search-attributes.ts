@@ -1,6 +1,6 @@
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { SearchAttributePair } from '@temporalio/common';
-import type { ApprovalRequestInput } from '../contract/approval/request.ts';
+import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 
 /**
  * Search attributes for Temporal's web interface, registered by `mandate migrate` and the embedded server. They contain

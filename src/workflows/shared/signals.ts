@@ -7,16 +7,16 @@ import { defineSignal, setDefaultSignalHandler, setHandler } from '@temporalio/w
  *
  * The default handler must not stay: it would fail the workflow task for a signal with a reserved name.
  */
-export function handleSignalsInOrder(handlers: Record<string, (payload: unknown) => void>): void {
+export function handleSignals(handlers: Record<string, (payload: unknown) => void>): void {
   const early: (() => void)[] = [];
-  const collectEarlySignal = (name: string, payload: unknown): void => {
+  const collect = (name: string, payload: unknown): void => {
     const handler = Object.hasOwn(handlers, name) ? handlers[name] : undefined;
     if (handler !== undefined) early.push(() => handler(payload));
   };
   // A signal with a reserved name throws and is dropped. Continue with the others.
   for (let drained = false; !drained;) {
     try {
-      setDefaultSignalHandler(collectEarlySignal);
+      setDefaultSignalHandler(collect);
       drained = true;
     } catch {
       setDefaultSignalHandler(undefined);

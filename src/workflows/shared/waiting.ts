@@ -6,17 +6,17 @@ import {
   upsertSearchAttributes,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { WaitingRequest } from '../contract/approval/request-progress.ts';
-import type { WaitingMessage } from '../contract/run/run-progress.ts';
-import { runWorkflowId } from '../contract/ids.ts';
-import { waitingSignal } from './messages.ts';
+import type { WaitingRequest } from '../../contract/approval/request-progress.ts';
+import type { WaitingMessage } from '../../contract/run/run-progress.ts';
+import { runWorkflowId } from '../../contract/ids.ts';
+import { waitingSignal } from '../messages.ts';
 import { createSearchAttributes } from './search-attributes.ts';
 
 // Histories of the first release lack these commands. The text is the id of a patch and must not change.
 const SHOWS_WAITING = 'shows what it waits for';
 
 /** Shows why this workflow waits, in Temporal's web interface and in `temporal workflow describe`. */
-export function showWaitingText(text: string | undefined): void {
+export function showWaiting(text: string | undefined): void {
   setCurrentDetails(text ?? '');
   if (text !== readShownText() && patched(SHOWS_WAITING)) upsertMemo({ waitsFor: text ?? null });
 }
@@ -39,20 +39,20 @@ export class ShownRequest {
     this.requestId = requestId;
   }
 
-  showWaitingAndNotifyRun(waiting: WaitingRequest | undefined): void {
+  show(waiting: WaitingRequest | undefined): void {
     setCurrentDetails(waiting?.text ?? '');
     this.run = waiting?.run ?? this.run;
     if (waiting?.text === this.text || !patched(SHOWS_WAITING)) return;
-    showWaitingText(waiting?.text);
+    showWaiting(waiting?.text);
     if (waiting?.found !== undefined) addSearchAttributes({ ...waiting, ...waiting.found });
     this.text = waiting?.text;
     if (this.run !== undefined) this.notifyRun(this.run);
   }
 
   /** Removes the request from its run. A run that started the request notices its end. */
-  async removeWaitingTextFromRun(): Promise<void> {
+  async remove(): Promise<void> {
     if (this.run === undefined || workflowInfo().parent?.workflowId === runWorkflowId(this.run)) return;
-    this.showWaitingAndNotifyRun(undefined);
+    this.show(undefined);
     await this.told;
   }
 
@@ -80,19 +80,19 @@ export class ShownRun {
 
   /** Restores the requests that an earlier execution of this workflow knew. */
   showAll(waiting: readonly WaitingMessage[]): void {
-    for (const each of waiting) this.showOrRemoveRequest(each);
-    if (waiting.length === 0) showWaitingText(undefined);
+    for (const each of waiting) this.update(each);
+    if (waiting.length === 0) showWaiting(undefined);
   }
 
-  /** Ignores invalid payloads, because any client can send them. */
-  showOrRemoveRequest(payload: unknown): void {
+  /** Shows or removes a request. Ignores invalid payloads, because any client can send them. */
+  update(payload: unknown): void {
     const { requestId, text } = (payload ?? {}) as Partial<Record<keyof WaitingMessage, unknown>>;
     if (typeof requestId !== 'string') return;
     if (typeof text === 'string') this.texts.set(requestId, text.slice(0, MAX_TEXT));
     else if (!this.texts.delete(requestId)) return;
     const lines = [...this.texts.values()];
     const more = lines.length > MOST_LINES ? [`and ${lines.length - MOST_LINES} more`] : [];
-    showWaitingText(lines.length === 0 ? undefined : [...lines.slice(0, MOST_LINES), ...more].join('\n\n'));
+    showWaiting(lines.length === 0 ? undefined : [...lines.slice(0, MOST_LINES), ...more].join('\n\n'));
   }
 }
 

@@ -5,7 +5,7 @@ import type { RunActivities } from '../../activities/index.ts';
 import type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
-import type { approval } from './approval.ts';
+import type { approval } from '../approval.ts';
 
 // This file is for the workflows of other programs. Importing schemas would slow down the start of each of them.
 
@@ -40,14 +40,14 @@ export interface AskOptions {
 export async function askPeople(request: ApprovalRequestInput, options: AskOptions = {}): Promise<ApprovalResult> {
   const message = validateRequestSize(request);
   if (message !== undefined) throw ApplicationFailure.nonRetryable(message, 'InvalidInput');
-  const [requestId, child] = await startApprovalWorkflow(request, options.requestId);
+  const [requestId, child] = await startApproval(request, options.requestId);
   options.onAsked?.(requestId);
   return child.result();
 }
 
 type Started = [requestId: string, child: ChildWorkflowHandle<typeof approval>];
 
-async function startApprovalWorkflow(request: ApprovalRequestInput, givenId: string | undefined): Promise<Started> {
+async function startApproval(request: ApprovalRequestInput, givenId: string | undefined): Promise<Started> {
   const requestId = givenId ?? (await newRequestId());
   try {
     const child = await startChild<typeof approval>('approval', {
@@ -61,6 +61,6 @@ async function startApprovalWorkflow(request: ApprovalRequestInput, givenId: str
   } catch (error) {
     // A workflow that was reset gets the same id again. The answer to the earlier request does not belong to this one.
     if (!(error instanceof WorkflowExecutionAlreadyStartedError) || givenId !== undefined) throw error;
-    return startApprovalWorkflow(request, undefined);
+    return startApproval(request, undefined);
   }
 }

@@ -7,11 +7,11 @@ import {
   setHandler,
   workflowInfo,
 } from '@temporalio/workflow';
-import type { RunProgress, RunMessage, StepEnd } from '../../contract/run/run-progress.ts';
-import type { RunOrderAnswer } from '../../contract/run/order.ts';
-import type { RunReport } from '../../contract/run/run.ts';
-import { applyRunMessages, openRun } from '../activities.ts';
-import { MessageQueue } from '../message-queue.ts';
+import type { RunProgress, RunMessage, StepEnd } from '../contract/run/run-progress.ts';
+import type { RunOrderAnswer } from '../contract/run/order.ts';
+import type { RunReport } from '../contract/run/run.ts';
+import { judgeRun, openRun } from './shared/activities.ts';
+import { MessageQueue } from './shared/message-queue.ts';
 import {
   cancelSignal,
   goOnSignal,
@@ -21,11 +21,11 @@ import {
   resumeSignal,
   revokeSignal,
   waitingSignal,
-} from '../messages.ts';
-import { handleSignalsInOrder } from '../signals.ts';
-import { ShownRun } from '../waiting.ts';
-import { startStage } from './start-stage.ts';
-import type { StageHandle } from './start-stage.ts';
+} from './messages.ts';
+import { handleSignals } from './shared/signals.ts';
+import { ShownRun } from './shared/waiting.ts';
+import { startStage } from './run/start-stage.ts';
+import type { StageHandle } from './run/start-stage.ts';
 
 // The server rejects a continue-as-new when a message arrives with it, and the worker has to replay the history. So a
 // run waits until no message has arrived for this time.
@@ -51,32 +51,32 @@ export async function governedRun(input: unknown): Promise<RunReport> {
   const outside = CancellationScope.current();
   return CancellationScope.nonCancellable(async () => {
     const messages = new MessageQueue<RunMessage['kind'], RunOrderAnswer>();
-    handleSignalsInOrder({
-      [pauseSignal.name]: (payload) => void messages.enqueueExternal('pause', payload),
-      [resumeSignal.name]: (payload) => void messages.enqueueExternal('resume', payload),
-      [revokeSignal.name]: (payload) => void messages.enqueueExternal('revoke', payload),
-      [cancelSignal.name]: (payload) => void messages.enqueueExternal('cancel', payload),
-      [redirectSignal.name]: (payload) => void messages.enqueueExternal('redirect', payload),
-      [goOnSignal.name]: () => void messages.enqueueInternal('goOn'),
+    handleSignals({
+      [pauseSignal.name]: (payload) => void messages.receive('pause', payload),
+      [resumeSignal.name]: (payload) => void messages.receive('resume', payload),
+      [revokeSignal.name]: (payload) => void messages.receive('revoke', payload),
+      [cancelSignal.name]: (payload) => void messages.receive('cancel', payload),
+      [redirectSignal.name]: (payload) => void messages.receive('redirect', payload),
+      [goOnSignal.name]: () => void messages.add('goOn'),
     });
     // Signals of the first task were sent before its updates, so they are handled first.
-    setHandler(operateUpdate, (payload) => messages.enqueueAndWait('operate', payload), {
+    setHandler(operateUpdate, (payload) => messages.ask('operate', payload), {
       description:
         'controls the run and returns the answer: {order: pause | resume | revoke | cancel | redirect, by, reason?, orderId?, proof?}',
     });
     const shown = new ShownRun();
-    setHandler(waitingSignal, (payload) => shown.showOrRemoveRequest(payload));
-    void outside.cancelRequested.catch(() => void messages.enqueueInternal('withdrawn'));
+    setHandler(waitingSignal, (payload) => shown.update(payload));
+    void outside.cancelRequested.catch(() => void messages.add('withdrawn'));
 
     const runningStages = new Map<string, StageHandle>();
-    let progress: RunProgress = await openRun(input);
+    let progress: RunProgress = await openRun({ given: input, execution: workflowInfo().firstExecutionRunId });
     if (progress.waiting !== undefined) shown.showAll(progress.waiting);
     for (;;) {
       const { version, begin, hasMore = false, stop, report } = progress;
       for (const step of begin) {
         const handleStageEnd = (end: StepEnd): void => {
-          if (step.kind === 'gate') shown.showOrRemoveRequest({ requestId: step.requestId });
-          messages.enqueueInternal('ended', end);
+          if (step.kind === 'gate') shown.update({ requestId: step.requestId });
+          messages.add('ended', end);
         };
         runningStages.set(step.path, startStage(step, handleStageEnd));
       }
@@ -93,12 +93,12 @@ export async function governedRun(input: unknown): Promise<RunReport> {
       } while (!hasWork() && !canReturnReport());
       if (!hasWork() && report !== undefined) return report;
       const batch = messages.peekBatch();
-      const { answers, ...now } = await applyRunMessages(version, batch, [...runningStages.keys()]);
+      const { answers, ...now } = await judgeRun({ seen: version, messages: batch, atWork: [...runningStages.keys()] });
       progress = now;
       if (answers === undefined) continue;
       for (const { kind, payload } of batch)
         if (kind === 'ended') runningStages.delete((payload as { path: string }).path);
-      messages.answerAndRemoveBatch(answers);
+      messages.answerBatch(answers);
     }
   });
 }

@@ -27,25 +27,25 @@ export class MessageQueue<Kind extends string, Answer> {
   }
 
   /** Adds a message from outside. A payload that no activity could take is replaced by one that is refused. */
-  enqueueExternal(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
+  receive(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
     try {
-      const length = getJsonLength(payload);
-      return this.enqueueInternal(kind, length > LONGEST_PAYLOAD ? { tooLong: length } : payload);
+      const length = jsonLength(payload);
+      return this.add(kind, length > LONGEST_PAYLOAD ? { tooLong: length } : payload);
     } catch {
-      return this.enqueueInternal(kind, { tooDeep: true });
+      return this.add(kind, { tooDeep: true });
     }
   }
 
   /** Adds a message that the workflow creates. */
-  enqueueInternal(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
-    const waiting = { message: { kind, payload, atMs: Date.now() }, length: getJsonLength(payload) };
+  add(kind: Kind, payload?: unknown): QueuedMessage<Kind, Answer> {
+    const waiting = { message: { kind, payload, atMs: Date.now() }, length: jsonLength(payload) };
     this.waiting.push(waiting);
     return waiting;
   }
 
   /** Adds a message and waits for its answer, even after a cancellation. */
-  async enqueueAndWait(kind: Kind, payload: unknown): Promise<Answer> {
-    const waiting = this.enqueueExternal(kind, payload);
+  async ask(kind: Kind, payload: unknown): Promise<Answer> {
+    const waiting = this.receive(kind, payload);
     await CancellationScope.nonCancellable(() => condition(() => waiting.answer !== undefined));
     if (waiting.answer === undefined || waiting.answer === null) {
       throw new Error(
@@ -64,11 +64,12 @@ export class MessageQueue<Kind extends string, Answer> {
     return this.waiting.slice(0, end === -1 ? undefined : end).map(({ message }) => message);
   }
 
-  answerAndRemoveBatch(answers: readonly (Answer | null)[]): void {
+  /** Answers the first messages and removes them. */
+  answerBatch(answers: readonly (Answer | null)[]): void {
     for (const [index, each] of this.waiting.splice(0, answers.length).entries()) each.answer = answers[index] ?? null;
   }
 }
 
-function getJsonLength(payload: unknown): number {
+function jsonLength(payload: unknown): number {
   return payload === undefined ? 0 : (JSON.stringify(payload) ?? '').length;
 }

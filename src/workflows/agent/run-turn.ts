@@ -1,0 +1,58 @@
+import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
+import { executeChild, isCancellation, patched, setCurrentDetails, sleep } from '@temporalio/workflow';
+import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
+import { approvalWorkflowId } from '../../contract/ids.ts';
+import type { approval } from '../approval.ts';
+import { endOfChild, recoverTurn, takeTurn } from '../shared/activities.ts';
+import { isWorkerLost, toEndReason } from '../shared/failures.ts';
+import { truncateSummary } from '../shared/search-attributes.ts';
+
+type TurnStep = Extract<NextAgentStep, { turn: Turn }>;
+
+/**
+ * Runs the agent's program in PLAN or EXECUTE. Before that, people may have to approve the plan, clarify it after
+ * repeated errors, or decide about a finding.
+ */
+export async function runTurn(step: TurnStep, secret: string | undefined): Promise<NextAgentStep> {
+  const { turn } = step;
+  let notAsked: string | undefined;
+  if (step.do === 'ask') {
+    setCurrentDetails(`${turn.phase}, waiting for a decision`);
+    notAsked = await askPeople(step);
+  } else if (step.do === 'wait') {
+    setCurrentDetails(`${turn.phase}, waiting for the end of a usage limit`);
+    await sleep(Math.max(step.untilMs - Date.now(), 1), { summary: 'usage limit of the model' });
+  }
+  setCurrentDetails(turn.phase);
+  for (;;) {
+    try {
+      return await takeTurn(turn, secret, notAsked);
+    } catch (error) {
+      if (!isWorkerLost(error) || !patched('recover-turn')) throw error;
+      // If the machine is lost while others decide about the agent's proposals, these decisions are kept.
+      const recovery = await recoverTurn(toEndReason(error));
+      if (recovery.do === 'fail') throw error;
+      if (recovery.do !== 'take it again') return recovery;
+    }
+  }
+}
+
+/** Asks people how the agent should continue. Returns why that failed; otherwise the next turn loads their answer. */
+async function askPeople({ requestId, request }: Extract<TurnStep, { do: 'ask' }>): Promise<string | undefined> {
+  const workflowId = approvalWorkflowId(requestId);
+  try {
+    await executeChild<typeof approval>('approval', {
+      workflowId,
+      args: [request],
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
+      parentClosePolicy: 'REQUEST_CANCEL',
+      staticSummary: truncateSummary(request.title),
+    });
+    return undefined;
+  } catch (error) {
+    // The request was started before a reset of this workflow.
+    if (error instanceof WorkflowExecutionAlreadyStartedError) return (await endOfChild({ workflowId })).error;
+    if (isCancellation(error) || !(error instanceof ChildWorkflowFailure)) throw error;
+    return error.cause?.message;
+  }
+}

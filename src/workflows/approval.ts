@@ -1,0 +1,61 @@
+import { CancellationScope, continueAsNew, setHandler } from '@temporalio/workflow';
+import type { ApprovalResult } from '../contract/approval/request.ts';
+import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
+import { approveSignal, decideUpdate, reconcileUpdate, rejectSignal, supersedeSignal } from './messages.ts';
+import { Request } from './request/request.ts';
+import { handleSignals } from './shared/signals.ts';
+
+/**
+ * Asks people to decide about one exact action, and waits until the request is approved, rejected, expired, cancelled
+ * or superseded. Takes an `ApprovalRequest`. Fails as InvalidInput or InvalidRequest if no decision could satisfy it.
+ */
+export async function approval(input: unknown): Promise<ApprovalResult> {
+  return (await runRequest('approval', input)) as ApprovalResult;
+}
+
+/** Waits for APPROVE or REJECT until the deadline, and executes an approved action at most once. */
+export async function runRequest(
+  kind: 'approval' | 'action',
+  input: unknown,
+): Promise<ApprovalResult | DispatchOutcome> {
+  const outside = CancellationScope.current();
+  return CancellationScope.nonCancellable(async () => {
+    const request = new Request();
+    handleSignals({
+      [approveSignal.name]: (payload) => request.receive('approve', payload),
+      [rejectSignal.name]: (payload) => request.receive('reject', payload),
+      [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
+    });
+    // Signals of the first task were sent before its updates, so they are handled first.
+    setHandler(decideUpdate, (payload) => request.decide(payload), DECIDE);
+    void outside.cancelRequested.catch(() => request.receive('cancel'));
+    if (kind === 'action') setHandler(reconcileUpdate, (payload) => request.settle(payload), RECONCILE);
+
+    // Asks people, unless a rule or a standing approval decides.
+    await request.open(kind, input);
+    for (;;) {
+      const next = request.showNextStep();
+      // An activity judges each message, because any client can send one.
+      if (request.hasMessages) await request.judge();
+      else if (request.canClose) {
+        if (next.do !== 'end') await continueAsNew(input);
+        else if (await request.close()) return next.result;
+      } else if (next.do === 'wait') {
+        // A durable timer. When it fires, a reminder, an escalation or the default `onTimeout` applies.
+        const isTimedOut = !(await request.waitForChange(next));
+        if (isTimedOut) await request.applyDeadline();
+      } else {
+        request.dispatchOnce(next);
+        await request.waitForChange(next);
+      }
+    }
+  });
+}
+
+const DECIDE = {
+  description:
+    'decides the request and returns the answer: {by, verdict, reason?, digest?, decisionId?, group?, edits?, proof?}',
+};
+const RECONCILE = {
+  description: 'settles an unknown outcome: {by, outcome: happened | did_not_happen, url?, reason?}',
+};

@@ -1,0 +1,54 @@
+import { proxyActivities } from '@temporalio/workflow';
+import type { ExecutorActivities } from '../../activities/index.ts';
+import type { EffectStep, RequestProgress } from '../../contract/approval/request-progress.ts';
+import { TASK_QUEUES } from '../../contract/ids.ts';
+import { lookUp } from '../shared/activities.ts';
+import { describeFailure, hasNeverStarted, reportedVersion } from '../shared/failures.ts';
+
+/** An attempt that failed, and whose outcome no executor could look up. */
+interface LostAttempt {
+  readonly lost: string;
+  readonly seen: number;
+  readonly hasClaimed: boolean;
+}
+
+/** Executes an approved action in one attempt. If that reports no outcome, it is looked up and never retried. */
+export async function dispatchOnce(step: EffectStep, version: number): Promise<RequestProgress | LostAttempt> {
+  let seen = version;
+  let error = 'The outcome of the action is unknown.';
+  if (step.do === 'carry out') {
+    try {
+      return await carryOut(step, seen);
+    } catch (failed) {
+      error = describeFailure(failed);
+      if (hasNeverStarted(failed)) return { lost: error, seen, hasClaimed: false };
+      seen = Math.max(seen, reportedVersion(failed) ?? seen);
+    }
+  }
+  try {
+    return await lookUp({ seen, error }, step.withinMs);
+  } catch {
+    // Only an attempt that has claimed its draft reports a later version.
+    return { lost: error, seen, hasClaimed: step.do === 'look up' || seen > version };
+  }
+}
+
+/** These options prevent retries by the server. The activity's claim also holds after a reset of the workflow. */
+function carryOut({ timeoutSeconds, expiresAtMs }: EffectStep, seen: number): Promise<RequestProgress> {
+  return proxyActivities<ExecutorActivities>({
+    taskQueue: TASK_QUEUES.executor,
+    retry: {
+      maximumAttempts: 1,
+      nonRetryableErrorTypes: ['TemporalTimeout:StartToClose', 'TemporalTimeout:Heartbeat'],
+    },
+    // It ends with the draft's life. If it expires, the effect has never started.
+    scheduleToStartTimeout: Math.max(expiresAtMs - Date.now(), 1),
+    // The effect itself may take timeoutSeconds. The rest is for checks before it and for recording its outcome.
+    startToCloseTimeout: (timeoutSeconds + 30) * 1_000,
+    // Heartbeats are sent every 5 seconds, so a dead executor is noticed long before a long effect times out.
+    heartbeatTimeout: '20 seconds',
+    allowEagerDispatch: false,
+    cancellationType: 'ABANDON',
+    summary: 'execute the action, at most once',
+  }).carryOut({ seen });
+}

@@ -1,0 +1,124 @@
+import { proxyActivities } from '@temporalio/workflow';
+import type { ActivityOptions } from '@temporalio/workflow';
+import type {
+  AgentActivities,
+  EndAgentActivities,
+  ExecutorActivities,
+  ReplyActivities,
+  RequestActivities,
+  RunActivities,
+} from '../../activities/index.ts';
+import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
+import type { RequestProgress } from '../../contract/approval/request-progress.ts';
+import { TASK_QUEUES } from '../../contract/ids.ts';
+import { ATTEMPT_MS, DEFAULT_RETRY } from '../../contract/retry.ts';
+import { unwrapFailure } from './failures.ts';
+
+// The activities that may be retried, by their names in the history. `carryOut` is in request/dispatch-once.ts.
+
+/** Like `proxyActivities`, but a call throws the activity's own failure, with its type. */
+function proxy<Activities>(options: ActivityOptions): Activities {
+  const activities = proxyActivities<Record<string, (...args: unknown[]) => Promise<unknown>>>(options);
+  return new Proxy(activities, {
+    get: (target, name: string) => {
+      const call = target[name];
+      return call && ((...args: unknown[]) => unwrapFailure(call(...args)));
+    },
+  }) as Activities;
+}
+
+/** For activities that judge and record. They are idempotent, and retried until they succeed. */
+const JUDGE = {
+  taskQueue: TASK_QUEUES.worker,
+  // The longest delay of a decision after a worker has crashed.
+  startToCloseTimeout: '10 seconds',
+  // Short intervals, because people wait for the answer to their decision.
+  retry: { initialInterval: '200 milliseconds', backoffCoefficient: 2, maximumInterval: '10 seconds' },
+} satisfies ActivityOptions;
+
+export const { open, judge, settle } = proxy<RequestActivities>({
+  ...JUDGE,
+  summary: 'check and record the decisions and deadlines of a request',
+});
+
+export const { openRun, judgeRun } = proxy<RunActivities>({
+  ...JUDGE,
+  summary: 'check and record the orders and ended stages of a run',
+});
+
+/**
+ * Waits for a child workflow that an earlier execution of this workflow has started. The activity fails while the child
+ * is running. Otherwise it would occupy a worker for days.
+ */
+export const { endOfChild } = proxyActivities<RunActivities>({
+  ...JUDGE,
+  retry: { ...JUDGE.retry, maximumInterval: '5 seconds' },
+});
+
+/**
+ * For activities of the role `agents`. Heartbeats deliver cancellations. They have no timeout, because the server would
+ * count the time in which a laptop slept; workers watch them instead (worker/orphaned-activities.ts).
+ */
+const AT_WORK = {
+  taskQueue: TASK_QUEUES.agents,
+  // The activity enforces the timeout of the agent's program. Decisions about its proposals may take any time.
+  startToCloseTimeout: '3650 days',
+  cancellationType: 'WAIT_CANCELLATION_COMPLETED',
+  // The activity counts interrupted attempts and ends the retries.
+  retry: { initialInterval: '1 second', backoffCoefficient: 2, maximumInterval: '30 seconds' },
+} satisfies ActivityOptions;
+
+export const { prepareAgent, finishAgent } = proxy<AgentActivities>(AT_WORK);
+
+/**
+ * Runs the agent's program once, or with retries if its stage is `repeatable`. `notAsked` is the reason why a request
+ * to people failed.
+ */
+export function takeTurn(turn: Turn, secret: string | undefined, notAsked?: string): Promise<NextAgentStep> {
+  const { phase, repeatable, summary, asked } = turn;
+  const options = { ...AT_WORK, summary, ...(!repeatable && { retry: { maximumAttempts: 1 } }) };
+  return proxy<AgentActivities>(options).takeTurn({
+    phase,
+    ...(secret !== undefined && { secret }),
+    ...(asked && { asked }),
+    ...(notAsked !== undefined && { notAsked }),
+  });
+}
+
+// They first wait until the agent's proposals are withdrawn.
+export const { endAgent, recoverTurn } = proxy<EndAgentActivities>({ ...JUDGE, startToCloseTimeout: '60 seconds' });
+
+/** For calls that can wait until a worker or a service is available again. */
+const PATIENT = {
+  startToCloseTimeout: '60 seconds',
+  retry: { initialInterval: '1 second', backoffCoefficient: 2, maximumInterval: '30 seconds' },
+} satisfies ActivityOptions;
+
+export const { judgeReply } = proxy<ReplyActivities>({ ...PATIENT, taskQueue: TASK_QUEUES.worker });
+
+/** Sends the result to the author of a reply. Gives up after a few attempts. */
+export const { answerSender } = proxyActivities<ReplyActivities>({
+  taskQueue: TASK_QUEUES.worker,
+  startToCloseTimeout: ATTEMPT_MS,
+  retry: {
+    maximumAttempts: DEFAULT_RETRY.attempts,
+    initialInterval: DEFAULT_RETRY.initialSeconds * 1_000,
+    backoffCoefficient: DEFAULT_RETRY.factor,
+    maximumInterval: DEFAULT_RETRY.maxSeconds * 1_000,
+  },
+});
+
+/** Looks up the outcome of an effect. `withinMs` limits the time for all attempts (default: no limit). */
+export function lookUp(
+  input: Parameters<ExecutorActivities['lookUp']>[0],
+  withinMs?: number,
+): Promise<RequestProgress> {
+  return proxyActivities<ExecutorActivities>({
+    ...PATIENT,
+    taskQueue: TASK_QUEUES.executor,
+    startToCloseTimeout: '5 minutes',
+    // An unknown outcome must be visible within a minute, even without an executor.
+    ...(withinMs !== undefined && { scheduleToCloseTimeout: withinMs }),
+    summary: 'look up the outcome of the effect',
+  }).lookUp(input);
+}
