@@ -42,6 +42,7 @@ const FilePath = z.string().min(1).transform(expandHome);
 const Variables = z.object({
   MANDATE_CONFIG: FilePath.optional(),
   MANDATE_DATA: FilePath.optional(),
+  MANDATE_RULES: FilePath.optional(),
   MANDATE_REGISTRIES: FilePath.optional(),
   DATABASE_URL: z
     .string()
@@ -62,6 +63,8 @@ const Variables = z.object({
     .string()
     .refine((text) => parsePersonalToken(text) !== undefined, TOKEN_FORM)
     .optional(),
+  // Read by agents and by `mandate init`, which check it.
+  MANDATE_AGENT_KEY: z.string().optional(),
   MANDATE_URL: z.url({ protocol: /^https?$/ }).optional(),
   MANDATE_NOTIFY_WEBHOOKS: WebhookChannels.default([]),
   MANDATE_NOTIFY_SECRET: WebhookSecret.optional(),
@@ -129,6 +132,8 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
   return {
     /** Folder for the database, the draft key, artifacts, workspaces and the embedded server's file. */
     dataFolder,
+    /** The rules for the calls of agents with a key. Default: the nearest `mandate.rules.yaml`. */
+    rulesFile: variables.MANDATE_RULES === undefined ? undefined : path.resolve(variables.MANDATE_RULES),
     /** Address of a PostgreSQL database. Default: a SQLite file in the data folder. */
     databaseUrl: variables.DATABASE_URL,
     /** `id:hex,…`. Default: a key generated in the data folder, for development only. */
@@ -155,8 +160,10 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     isChaosMode: parseYesOrNo(variables.MANDATE_CHAOS) ?? false,
     /** The user's personal token, for decisions from this machine. */
     token: variables.MANDATE_TOKEN,
+    /** The key and the address with which agents of this machine ask a server. */
+    agent: { key: variables.MANDATE_AGENT_KEY, url: variables.MANDATE_URL },
     /** Address of `mandate serve`, for a command line without access to Temporal and the database. */
-    url: variables.MANDATE_URL,
+    url: isAgentEnvironment(env) ? undefined : variables.MANDATE_URL,
     /** Notification channels and default routes for operators. */
     notifications: {
       webhooks: variables.MANDATE_NOTIFY_WEBHOOKS,
@@ -242,6 +249,7 @@ const ROLES_BY_SECRET: Readonly<Record<string, readonly string[]>> = {
   ...CHANNEL_SECRETS,
   // Read only by the page, which is not a worker role.
   MANDATE_SIGN_IN_SECRET: [],
+  MANDATE_AGENT_KEY: [],
 };
 const SECRETS = Object.keys(ROLES_BY_SECRET);
 
@@ -273,7 +281,13 @@ export function isTemporalConfigured(env: NodeJS.ProcessEnv): boolean {
 
 /** Returns whether the environment names neither a Temporal server nor Mandate's API. */
 export function isNoServerConfigured(env: NodeJS.ProcessEnv): boolean {
-  return !isTemporalConfigured(env) && (env['MANDATE_URL'] ?? '') === '';
+  return !isTemporalConfigured(env) && ((env['MANDATE_URL'] ?? '') === '' || isAgentEnvironment(env));
+}
+
+/** Returns whether MANDATE_URL is set only for an agent. Commands could not use it, because a key can only ask. */
+function isAgentEnvironment(env: Environment): boolean {
+  const isSet = (name: string): boolean => Boolean(env[name]) || Boolean(env[`${name}_FILE`]);
+  return isSet('MANDATE_AGENT_KEY') && !isSet('MANDATE_TOKEN');
 }
 
 /**

@@ -1,23 +1,15 @@
 import type { Context } from './context.ts';
-import { toGlobRegExpSource } from './glob.ts';
 import type { JudgedCommand } from './judge.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
+import { applyCondition, describeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
+import type { BudgetUse, Evaluate, LineTerms, RuleLine } from './rule-line.ts';
 import { createRuleFinding, RULES } from './rules.ts';
 import type { Finding, RuleName, RuleText, Verdict } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { runWithin } from './time-limit.ts';
 import { judgeToolCall } from './tools.ts';
 import type { ToolCall } from './tools.ts';
-
-/** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
-export interface RuleLine {
-  readonly verdict: Verdict;
-  readonly kind: 'rule' | 'run' | 'tool' | 'write';
-  readonly text: string;
-  readonly because?: string;
-  readonly isIrreversible?: boolean;
-}
 
 export interface RuleSet {
   /** Whether calls are only recorded and never refused. */
@@ -27,6 +19,14 @@ export interface RuleSet {
   /** The people who decide about calls. Default: the person who runs the agent. */
   readonly approvers?: readonly string[];
   readonly waitSeconds: number;
+  /** Set by `withConditions`. Without it, no condition can be evaluated. */
+  readonly evaluate?: Evaluate;
+}
+
+export interface LoadedRules {
+  readonly rules: RuleSet;
+  /** The mistakes in the file. While it has any, `rules` are the default rules. */
+  readonly faults?: string | undefined;
 }
 
 export interface Judgement {
@@ -38,6 +38,12 @@ export interface Judgement {
   readonly instead?: string;
   /** Set if the rule says that the call cannot be undone. */
   readonly isIrreversible?: true;
+  /** Who decides, if a line says so. */
+  readonly terms?: LineTerms;
+  /** Set if people are asked only when this budget is spent. */
+  readonly budget?: BudgetUse;
+  /** Set if people cannot be asked instead. */
+  readonly isFinal?: true;
 }
 
 const LOCAL_REGISTRY = 'docker push localhost:*';
@@ -66,18 +72,26 @@ export function describeRulesOff({ lines }: RuleSet): string | undefined {
     : `These built-in rules are off, because the rules file does not name them: ${off.join(', ')}. To turn them on, add the line "extends: built-in".`;
 }
 
+/** Returns whether rules need `withConditions`. */
+export function hasExpressions({ lines }: RuleSet): boolean {
+  return lines.some(({ when, budget }) => when !== undefined || budget?.sum !== undefined);
+}
+
 const STRICTNESS: Readonly<Record<Verdict, number>> = { allow: 0, ask: 1, deny: 2 };
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
-export function judgeCall(call: ToolCall, context: Context, { lines }: RuleSet = DEFAULT_RULES): Judgement {
-  const rulePatterns = lines.map(getOrCreateRulePatterns);
-  let strictest = ALLOWED;
-  for (const command of judgeInTime(call, context)) {
-    const judgement = judgeByFirstMatchingLine(command, call, rulePatterns);
-    if (rateStrictness(judgement) > rateStrictness(strictest)) strictest = judgement;
-  }
-  return strictest;
+export function judgeCall(call: ToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
+  const judgements = judgeInTime(call, context).map((command) => judgeByFirstMatchingLine(command, call, rules));
+  const strictest = judgements.reduce((a, b) => (rateStrictness(b) > rateStrictness(a) ? b : a), ALLOWED);
+  const special = judgements.filter(({ terms, budget }) => terms !== undefined || budget !== undefined);
+  const [first] = special;
+  if (first === undefined) return strictest;
+  // One request has one set of approvers and one budget, and no part of a call may escape its own.
+  const other = special.find(({ rule }) => rule !== first.rule);
+  if (other === undefined) return { ...strictest, ...(first.terms && { terms: first.terms }) };
+  const because = `the call also falls under rule ${other.rule}, and each has its own approvers or budget`;
+  return { verdict: 'deny', rule: first.rule, because, instead: 'make a separate call for each.', isFinal: true };
 }
 
 // Together with git and the start of a process, the judge stays below two seconds.
@@ -95,86 +109,68 @@ function judgeInTime(call: ToolCall, context: Context): readonly JudgedCommand[]
   );
 }
 
-function rateStrictness({ verdict, isIrreversible }: Judgement): number {
-  return 2 * STRICTNESS[verdict] + (isIrreversible ? 1 : 0);
+function rateStrictness({ verdict, isIrreversible, budget }: Judgement): number {
+  return budget === undefined ? 2 * STRICTNESS[verdict] + (isIrreversible ? 1 : 0) : 1;
 }
 
-interface RulePatterns {
-  readonly line: RuleLine;
-  readonly pattern: Pattern | undefined;
-  readonly name: RegExp;
+const COMMAND_PATTERNS = new WeakMap<RuleLine, Pattern | undefined>();
+
+function matchesCommand(line: RuleLine, [program = '', ...args]: readonly string[]): boolean {
+  if (line.kind !== 'run') return false;
+  if (!COMMAND_PATTERNS.has(line)) COMMAND_PATTERNS.set(line, parseCommandPattern(line.text));
+  const pattern = COMMAND_PATTERNS.get(line);
+  return pattern !== undefined && matchesCommandPattern(pattern, getProgramName(program), args);
 }
 
-const RULE_PATTERNS = new WeakMap<RuleLine, RulePatterns>();
-
-function getOrCreateRulePatterns(line: RuleLine): RulePatterns {
-  const existing = RULE_PATTERNS.get(line);
-  if (existing !== undefined) return existing;
-  const patterns = {
-    line,
-    pattern: line.kind === 'run' ? parseCommandPattern(line.text) : undefined,
-    name: new RegExp(`^(?:.*/)?(?:${line.text.split('|').map(toGlobRegExpSource).join('|')})$`, 's'),
-  };
-  RULE_PATTERNS.set(line, patterns);
-  return patterns;
+function matchesLine(line: RuleLine, { words, isWrite = false }: JudgedCommand, { tool }: ToolCall): boolean {
+  if (line.kind === 'tool') return matchesTool(line.text, tool);
+  return line.kind === 'write' ? isWrite && matchesName(line.text, words[1] ?? '') : matchesCommand(line, words);
 }
 
-function judgeByFirstMatchingLine(
-  command: JudgedCommand,
-  call: ToolCall,
-  rulePatterns: readonly RulePatterns[],
-): Judgement {
-  const { words, findings, callers = [], isWrite = false } = command;
+function judgeByFirstMatchingLine(command: JudgedCommand, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {
+  const { findings, callers = [] } = command;
   let remaining = findings;
-  for (const { line, pattern, name } of rulePatterns) {
-    if (line.kind === 'rule') {
-      const finding = remaining.find(({ rule }) => rule === line.text);
-      if (finding === undefined) continue;
-      if (line.verdict !== 'allow') return createJudgement(line, finding);
+  for (const each of lines) {
+    const finding = each.kind === 'rule' ? remaining.find(({ rule }) => rule === each.text) : undefined;
+    const matches = finding !== undefined || matchesLine(each, command, call);
+    // Allowing `npm test` also lifts the built-in rules for the commands of its script.
+    const lifts = each.verdict === 'allow' && callers.some((words) => matchesCommand(each, words));
+    const line = matches || lifts ? applyCondition(each, call, evaluate) : undefined;
+    if (line === undefined) continue;
+    if (line.verdict !== 'allow') return createJudgement(line, finding);
+    if (finding !== undefined) {
       if (isGuardrail(finding)) return createJudgement({ ...line, verdict: 'deny' }, finding);
       remaining = remaining.filter(({ rule }) => rule !== line.text);
-      continue;
-    }
-    const runs = ([program = '', ...args]: readonly string[]): boolean =>
-      pattern !== undefined && matchesCommandPattern(pattern, getProgramName(program), args);
-    const matches =
-      line.kind === 'run'
-        ? runs(words)
-        : line.kind === 'tool'
-          ? name.test(call.tool)
-          : isWrite && name.test(words[1] ?? '');
-    if (matches && (line.verdict !== 'allow' || !findings.some(isGuardrail))) return createJudgement(line);
-    // Allowing `npm test` also lifts the built-in rules for the commands of its script.
-    if (line.verdict === 'allow' && (matches || callers.some(runs))) remaining = remaining.filter(isGuardrail);
+    } else if (matches && !findings.some(isGuardrail)) return judgeAllowLine(line, call, evaluate);
+    else remaining = remaining.filter(isGuardrail);
   }
   return ALLOWED;
+}
+
+/** Only the server knows how much of a budget is left, so such a call is passed on like one that asks. */
+function judgeAllowLine(line: RuleLine, call: ToolCall, evaluate: Evaluate | undefined): Judgement {
+  if (line.budget === undefined) return createJudgement(line);
+  const budget = measureBudget(line, line.budget, call, evaluate);
+  if (typeof budget === 'string') return createJudgement({ ...line, verdict: 'ask', because: budget });
+  const because = `beyond its budget of ${budget.text}, the call needs an approval`;
+  return { ...createJudgement({ ...line, verdict: 'ask', because }), budget };
 }
 
 function isGuardrail({ rule }: Finding): boolean {
   return rule === 'change-guardrails';
 }
 
-/** Reasons for lines of the rules file without `because`. */
-const DEFAULT_REASONS = {
-  ask: 'the rules file requires an approval for this call',
-  deny: 'the rules file denies this call; if you need the call, ask a person to change the rule',
-} as const;
-
-function createJudgement({ verdict, text, because, isIrreversible }: RuleLine, finding?: Finding): Judgement {
-  if (verdict === 'allow') return { verdict, rule: text, because: 'a rule for coding agents allows this call' };
+function createJudgement(line: RuleLine, finding?: Finding): Judgement {
+  const { verdict, isIrreversible, terms } = line;
+  const judgement = { verdict, rule: describeLine(line), ...(terms && { terms }) };
+  if (verdict === 'allow') return { ...judgement, because: 'a rule for coding agents allows this call' };
   if (finding === undefined)
-    return {
-      verdict,
-      rule: text,
-      because: because ?? DEFAULT_REASONS[verdict],
-      ...(isIrreversible && { isIrreversible }),
-    };
+    return { ...judgement, because: explainLine(line), ...(isIrreversible && { isIrreversible }) };
   const rule: RuleText = { ...RULES[finding.rule], ...finding.advice };
   return {
-    verdict,
-    rule: text,
-    because: `${finding.what}: ${rule.because}`,
+    ...judgement,
+    because: `${finding.what}: ${line.because ?? rule.because}`,
     ...(rule.instead !== '' && { instead: rule.instead }),
-    ...(rule.isReversible !== true && { isIrreversible: true }),
+    ...((isIrreversible === true || rule.isReversible !== true) && { isIrreversible: true }),
   };
 }

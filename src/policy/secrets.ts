@@ -13,7 +13,7 @@ export const SECRETS = {
   // Programs print a key line by line, and each line is redacted separately. Hexadecimal digests are kept.
   lineOfPrivateKey: /^(?![0-9a-f]+$)(?:[A-Za-z0-9+/]{64}|[A-Za-z0-9+/]{70})$/gm,
   jwt: /(?<![\w-])eyJ[\w-]{8,}(?:\.[\w-]*){1,4}/g,
-  ofMandate: /(?<![A-Za-z0-9])mdt_[\w-]{16,}/g,
+  ofMandate: /(?<![A-Za-z0-9])md[kt]_[\w-]{16,}/g,
   ofWebhooks: /(?<![A-Za-z0-9])whsec_[\w+/=-]{8,}/g,
   ofGitHub: /(?<![A-Za-z0-9])(?:gh[oprsu]_|github_pat_)\w{8,}/g,
   ofGitLab: /(?<![A-Za-z0-9])glpat-[\w-]{8,}/g,

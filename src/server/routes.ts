@@ -5,6 +5,7 @@ import type { GrantRequestStatus } from '../contract/grant.ts';
 import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import type { HookCall } from '../judge/hook/message.ts';
+import type { LoadedRules } from '../judge/rule-set.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
 import type { Caller } from './api/caller.ts';
@@ -44,6 +45,8 @@ export interface ServerOptions extends Roles {
   readonly mostAMinute?: Partial<Record<Rate, number>>;
   /** Accepts calls from the hooks of coding agents. Default: off. */
   readonly agentCalls?: AgentCallSettings | undefined;
+  /** Returns the current rules for the calls of agents with a key. Default: no rules file. */
+  readonly loadRules?: () => LoadedRules;
   /** Default: standard error. */
   readonly log?: (event: PageEvent) => void;
 }

@@ -1,6 +1,6 @@
 import { createHash, randomBytes } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { formatPersonalToken, formatTokenProof, textToSign } from '../../policy/approval/token.ts';
+import { AGENT_KEY_PREFIX, formatPersonalToken, formatTokenProof, textToSign } from '../../policy/approval/token.ts';
 import type { PersonalToken, Proven, TokenProof } from '../../policy/approval/token.ts';
 import {
   isTextSignedBy,
@@ -19,6 +19,12 @@ const RAW_KEY = /^[A-Za-z0-9_-]{43}$/;
 export function createPersonalToken(): { readonly token: string; readonly id: string; readonly publicKey: string } {
   const token = { id: randomBytes(8).toString('hex'), secret: randomBytes(32).toString('base64url') };
   return { token: formatPersonalToken(token), id: token.id, publicKey: exportPublicKey(derivePrivateKey(token)) };
+}
+
+/** Creates an agent key, which is stored like a token. */
+export function createAgentKey(): { readonly key: string; readonly id: string; readonly publicKey: string } {
+  const { token, ...stored } = createPersonalToken();
+  return { key: token.replace('mdt_', AGENT_KEY_PREFIX), ...stored };
 }
 
 /** Returns whether a token belongs to this public key (base64url). */

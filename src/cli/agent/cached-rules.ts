@@ -1,7 +1,7 @@
 import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { findRulesFile, loadCodingAgentRules } from '../../config/agent-rules.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import { findRulesFile } from '../../judge/project.ts';
+import { DEFAULT_RULES, hasExpressions } from '../../judge/rule-set.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 
 /** Name of the file with the cached rules, in the folder of the hooks. */
@@ -16,14 +16,17 @@ interface CachedRules {
 /**
  * Returns the rules of a project. Caches the latest ones as JSON, because parsing YAML takes a fifth of a hook's time.
  */
-export function loadRulesThroughCache(project: string, hookFolder: string): RuleSet {
+export async function loadRulesThroughCache(project: string, hookFolder: string): Promise<RuleSet> {
   const file = findRulesFile(project);
   const cache = join(hookFolder, RULES_CACHE);
   if (file === undefined) return DEFAULT_RULES;
   const { size, mtimeMs, ino } = statSync(file);
   const source = [file, size, mtimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
   const cached = readCache(cache);
-  if (cached?.source === source) return cached.rules;
+  if (cached?.source === source) {
+    return hasExpressions(cached.rules) ? (await import('../../judge/conditions.ts')).withConditions(cached.rules) : cached.rules;
+  }
+  const { loadCodingAgentRules } = await import('../../config/agent-rules.ts');
   const { rules } = loadCodingAgentRules(project);
   const staging = `${cache}.${process.pid}`;
   try {

@@ -121,7 +121,7 @@ async function judgeLocally(call: HookCall): Promise<string> {
   if (isCheckCall(call)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, call);
   const context = createLocalContext(call.folder);
-  const rules = loadRulesThroughCache(context.project, hookFolder);
+  const rules = await loadRulesThroughCache(context.project, hookFolder);
   const decision = decideCall(call, context, rules);
   if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
   saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);

@@ -92,7 +92,7 @@ function createTokenRefusalError(principal: string, refusal: Exclude<TokenIssued
   }
 }
 
-function parseTokenLabel(text: string): string {
+export function parseTokenLabel(text: string): string {
   if (text.length > 100 || /\p{C}/u.test(text))
     throw usageError(`--label ${quoteInvalidValue(text)} is invalid: use one line of at most 100 characters.`, {
       field: 'label',
@@ -101,7 +101,7 @@ function parseTokenLabel(text: string): string {
   return text;
 }
 
-function parseTokenLifetimeMs(text: string): number {
+export function parseTokenLifetimeMs(text: string): number {
   const lifeMs = parsePositiveDurationToMs(text);
   if (lifeMs !== undefined && lifeMs <= MAX_TOKEN_LIFE_DAYS * 86_400_000) return lifeMs;
   throw usageError(
@@ -115,7 +115,7 @@ async function printTokens(principal: string | undefined, { json = false }: { js
     const owners = new Map((await store.principals.list()).map((each) => [each.id, each]));
     if (principal !== undefined && !owners.has(principal)) throw createUnknownPrincipalError(principal);
     const now = new Date().toISOString();
-    const listed = await store.tokens.list({ principal });
+    const listed = (await store.tokens.list({ principal })).filter((token) => owners.get(token.principal)?.kind !== 'agent');
     return listed.map((token) => ({ ...token, state: getTokenState(token, owners.get(token.principal), now) }));
   });
   printAnswer(json, tokens, () =>

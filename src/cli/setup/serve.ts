@@ -103,7 +103,9 @@ export async function startApproverPage(
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
     const { importLocalCalls } = await import('../agent/local-calls.ts');
+    const { loadToolRules } = await import('../../config/agent-rules.ts');
     const options = {
+      loadRules: () => loadToolRules(config),
       agentCalls: {
         hookSecret,
         user: isTrusted ? await addCurrentUserIfMissing(store) : undefined,

@@ -17,6 +17,7 @@ export const HARMLESS_COMMANDS: readonly string[] = [
   'follow',
   'inbox',
   'judge',
+  'keys list',
   'ledger export',
   'ledger verify',
   'limits show',

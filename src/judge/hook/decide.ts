@@ -1,4 +1,5 @@
 import type { Context } from '../context.ts';
+import { completeTerms } from '../rule-line.ts';
 import { judgeCall } from '../rule-set.ts';
 import type { Judgement, RuleSet } from '../rule-set.ts';
 import type { ToolCall } from '../tools.ts';
@@ -19,13 +20,18 @@ export function decideCall(call: ToolCall, context: Context, rules: RuleSet): De
   const judgement = judgeCall(call, context, rules);
   if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
-  return judgement.verdict === 'deny' && reason !== undefined ? { ...judgement, verdict: 'ask', reason } : judgement;
+  const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;
+  const decision: Decision = isRequested ? { ...judgement, verdict: 'ask', reason } : judgement;
+  return decision.verdict === 'ask' && rules.approvers !== undefined
+    ? { ...decision, terms: completeTerms(decision.terms, rules.approvers) }
+    : decision;
 }
 
 /** Returns the text that explains a denied call to the model. */
-export function explainDenial({ rule, because, instead }: Judgement, call: ToolCall): string {
+export function explainDenial({ rule, because, instead, isFinal }: Judgement, call: ToolCall): string {
   const lines = [`Denied by rule ${rule}: ${because}.`];
   if (instead !== undefined) lines.push(`Instead: ${instead}`);
+  if (isFinal) return lines.join('\n');
   if (findCommand(call) !== undefined && !call.tool.endsWith('patch')) {
     lines.push('If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.');
   } else if (!/^mcp[_:]/i.test(call.tool)) {

@@ -126,6 +126,14 @@ export function formatPersonalToken({ id, secret }: PersonalToken): string {
   return `mdt_${id}_${secret}`;
 }
 
+/** An agent key has the parts of a personal token under a prefix of its own. */
+export const AGENT_KEY_PREFIX = 'mdk_';
+
+/** Parses an agent key, or returns undefined. */
+export function parseAgentKey(text: string): PersonalToken | undefined {
+  return text.startsWith(AGENT_KEY_PREFIX) ? parsePersonalToken(text.replace(AGENT_KEY_PREFIX, 'mdt_')) : undefined;
+}
+
 export function isTokenId(text: string): boolean {
   return /^[0-9a-f]{16}$/.test(text);
 }

@@ -1,6 +1,6 @@
 import { authenticateByTokenOrName } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
-import { parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
+import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
 import type { Permission, Role, Roles } from '../../policy/roles.ts';
 import type { Store } from '../../store/open.ts';
@@ -33,6 +33,12 @@ export async function authenticateCaller(
 ): Promise<Caller> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw new MandateError('NotSignedIn', `Not signed in: ${HOW}.`);
+  if (given.startsWith(AGENT_KEY_PREFIX)) {
+    throw new MandateError(
+      'NotSignedIn',
+      `An agent key can only ask about calls and report their outcomes. To act as a person, ${HOW}.`,
+    );
+  }
   if (given.startsWith('mdt_')) {
     const id = parsePersonalToken(given)?.id ?? 'ID';
     throw new MandateError(

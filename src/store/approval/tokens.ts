@@ -1,5 +1,5 @@
 import type { Kysely } from 'kysely';
-import type { TokenRecord } from '../../contract/approval/principal.ts';
+import type { PrincipalKind, TokenRecord } from '../../contract/approval/principal.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -10,19 +10,20 @@ import { addIdleTimeout } from './sessions.ts';
 /** Contains the public key, which can only verify proofs. */
 export type StoredToken = Tables['tokens'];
 
-export type TokenIssued =
-  /** Only active people get tokens. */
-  'issued' | 'id_taken' | 'unknown_principal' | 'not_a_person' | 'disabled';
+type NewToken = Omit<StoredToken, 'createdAt' | 'revokedAt'>;
+type Issued = 'issued' | 'id_taken' | 'unknown_principal' | 'disabled';
+export type TokenIssued = Issued | 'not_a_person';
 
 export type TokenRevoked =
   { readonly outcome: 'revoked' | 'already_revoked'; readonly token: TokenRecord } | { readonly outcome: 'unknown' };
 
 /**
- * Personal tokens and the tokens of sessions, which expire with their sessions. The ledger records issued and revoked
+ * Personal tokens, agent keys, and the tokens of sessions, which expire with their sessions. The ledger records issued and revoked
  * tokens in the run `principals`. The database does not contain the secrets of tokens.
  */
 export interface Tokens {
-  issueToActivePerson(token: Omit<StoredToken, 'createdAt' | 'revokedAt'>, changer: Changer): Promise<TokenIssued>;
+  issueToActivePerson(token: NewToken, changer: Changer): Promise<TokenIssued>;
+  issueToAgent(key: NewToken, changer: Changer): Promise<Issued | 'not_an_agent'>;
   /** Includes expired and revoked tokens. */
   get(id: string): Promise<StoredToken | undefined>;
   /** Returns all tokens or those of a principal, the oldest first. */
@@ -32,14 +33,18 @@ export interface Tokens {
 }
 
 export function createTokens(database: Database): Tokens {
-  return {
-    issueToActivePerson({ id, principal, label, publicKey, expiresAt }, { by, time }) {
+  function issue<OtherKind extends string>(
+    { id, principal, label, publicKey, expiresAt }: NewToken,
+    { by, time }: Changer,
+    kind: PrincipalKind,
+    otherKind: OtherKind,
+  ): Promise<Issued | OtherKind> {
       let isIssued = false;
       return database.write(async (tx) => {
         await database.lockLedger(tx);
         const owner = await findPrincipal(tx, principal);
         if (owner === undefined) return 'unknown_principal';
-        if (owner.kind !== 'person') return 'not_a_person';
+        if (owner.kind !== kind) return otherKind;
         if (owner.disabledAt !== null) return 'disabled';
         const added = await tx
           .insertInto('tokens')
@@ -55,7 +60,11 @@ export function createTokens(database: Database): Tokens {
         isIssued = true;
         return 'issued';
       });
-    },
+  }
+
+  return {
+    issueToActivePerson: (token, changer) => issue(token, changer, 'person', 'not_a_person'),
+    issueToAgent: (key, changer) => issue(key, changer, 'agent', 'not_an_agent'),
 
     async get(id) {
       const row = await database.read((db) => selectTokensWithSessionUse(db).where('id', '=', id).executeTakeFirst());

@@ -1,5 +1,6 @@
 import path from 'node:path';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { withConditions } from '../../../judge/conditions.ts';
 import { decideCall, explainDenial } from '../../../judge/hook/decide.ts';
 import type { Decision } from '../../../judge/hook/decide.ts';
 import { readHookCall } from '../../../judge/hook/message.ts';
@@ -53,7 +54,7 @@ export class Calls {
   constructor(options: CallOptions) {
     this.options = options;
     // Trying rules out is for people who watch their agent.
-    this.rules = { ...(JSON.parse(options.coding.rules) as RuleSet), isShadow: false };
+    this.rules = withConditions({ ...(JSON.parse(options.coding.rules) as RuleSet), isShadow: false });
   }
 
   /** Returns why a call is refused, or undefined if it may run. */
@@ -89,7 +90,7 @@ export class Calls {
   private async askPeople(call: HookCall, decision: Decision, gone: AbortSignal): Promise<string | undefined> {
     const { agent, events, deps } = this.options;
     const { runId: run, stage, requester } = agent.spec;
-    const named = this.rules.approvers?.map((id) => ({ id }));
+    const named = decision.terms?.approvers;
     const {
       title: _title,
       approvers,

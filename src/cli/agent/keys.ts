@@ -1,0 +1,146 @@
+import type { Command } from 'commander';
+import { createAgentKey } from '../../activities/approval/decision-proof.ts';
+import { readConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
+import type { Principal, TokenRecord } from '../../contract/approval/principal.ts';
+import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import type { Store } from '../../store/open.ts';
+import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { withExistingStore } from '../access/store.ts';
+import { parseTokenLabel, parseTokenLifetimeMs } from '../approval/tokens.ts';
+import { CommandError, usageError } from '../errors.ts';
+import { formatTable, printAnswer, printToStderr } from '../output.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
+import { formatLocalTime } from '../times.ts';
+
+const NEVER = '9999-12-31T23:59:59.999Z';
+const DEFAULT_URL = 'http://127.0.0.1:8320';
+// A session's id is AGENT/SESSION, so a name has no slash.
+const AGENT_NAME = /^[\p{L}\p{N}][\p{L}\p{N}_.@-]{0,63}$/u;
+const AS = 'act as this user if MANDATE_TOKEN is not set (default: your login name)';
+
+interface Options {
+  readonly label?: string;
+  readonly expires?: string;
+  readonly as?: string;
+  readonly json?: boolean;
+}
+
+export function addKeysCommands(program: Command): void {
+  const keys = program.command('keys').description('manage the keys with which agents ask');
+  keys
+    .command('list', { isDefault: true })
+    .description('list agent keys, without their secrets')
+    .option('--json', 'print one JSON document: [{id, agent, label, createdAt, expiresAt, revokedAt, state}]')
+    .addHelpText('after', '\nExample:\n  mandate keys')
+    .action(printKeys);
+  keys
+    .command('create')
+    .description('create a key and show it once')
+    .argument('<name>', 'name of the agent, which is added if it is new')
+    .option('--label <text>', 'show this purpose in the list of keys (default: none)')
+    .option('--expires <time>', `expire the key after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d (default: never)`)
+    .option('--as <user>', AS)
+    .option('--json', 'print one JSON document: {key, url, id, agent, label, expiresAt}')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  export $(mandate keys create support)\n  mandate keys create ana-laptop --expires 90d --json\n\nA key can ask about calls and report their outcomes. It cannot decide, sign in or read requests.',
+    )
+    .action(createKey);
+  keys
+    .command('revoke')
+    .description('revoke a key immediately')
+    .argument('<id>', 'id of the key, from: mandate keys; or the name of an agent, for all its keys')
+    .option('--as <user>', AS)
+    .option('--json', 'print one JSON document: {outcome, keys}')
+    .addHelpText('after', '\nExamples:\n  mandate keys revoke 0f3c5a7e9b1d2468\n  mandate keys revoke support')
+    .action(revokeKeys);
+}
+
+async function createKey(agent: string, { as, expires, json = false, ...options }: Options): Promise<void> {
+  if (!AGENT_NAME.test(agent)) {
+    throw usageError(
+      `The name ${quoteInvalidValue(agent)} is invalid: use at most 64 letters, digits and . _ @ -, such as support.`,
+      { field: 'name', given: agent },
+    );
+  }
+  const label = parseTokenLabel(options.label ?? '');
+  const expiresAt = expires === undefined ? null : new Date(Date.now() + parseTokenLifetimeMs(expires)).toISOString();
+  const { key, id, publicKey } = createAgentKey();
+  const issued = await withExistingStore(async (store) => {
+    const by = await requireOperatorIfOneHasAccess(as, 'keys create', store);
+    const changer = { by, time: new Date().toISOString() };
+    await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
+    return store.tokens.issueToAgent({ id, principal: agent, label, publicKey, expiresAt: expiresAt ?? NEVER }, changer);
+  });
+  if (issued === 'not_an_agent') {
+    const hint = `Choose another name, such as: mandate keys create ${agent}-laptop`;
+    throw new CommandError('NotAnAgent', `${agent} is a person. Only agents have keys.`, { given: agent, hint });
+  }
+  if (issued === 'disabled') {
+    const hint = `Reactivate the agent with: mandate people enable ${agent}`;
+    throw new CommandError('Disabled', `Agent ${agent} is deactivated and cannot have a key.`, { given: agent, hint });
+  }
+  if (issued !== 'issued') throw new CommandError('Failed', 'The random id of the key is in use. Run the command again.');
+  const url = await findServerUrl(readConfig(process.env));
+  printAnswer(json, { key, url, id, agent, label, expiresAt }, () => `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}`);
+  if (!json) printToStderr(`The key is not shown again. Set both variables for ${agent}. To revoke it: mandate keys revoke ${id}`);
+}
+
+async function findServerUrl({ page, dataFolder }: Config): Promise<string> {
+  return page?.url ?? (await findRunningPageServer(dataFolder))?.page ?? DEFAULT_URL;
+}
+
+type ListedKey = Omit<TokenRecord, 'principal' | 'expiresAt'> & {
+  readonly agent: string;
+  readonly expiresAt: string | null;
+  readonly state: 'valid' | 'expired' | 'revoked' | 'agent disabled';
+};
+
+async function listKeys({ principals, tokens }: Store): Promise<ListedKey[]> {
+  const owners = new Map((await principals.list()).map((each) => [each.id, each]));
+  return (await tokens.list()).flatMap((token) => {
+    const { principal: agent, expiresAt, ...rest } = token;
+    const owner = owners.get(agent);
+    if (owner?.kind !== 'agent') return [];
+    return { ...rest, agent, expiresAt: expiresAt === NEVER ? null : expiresAt, state: getKeyState(token, owner) };
+  });
+}
+
+function getKeyState({ revokedAt, expiresAt }: TokenRecord, { disabledAt }: Principal): ListedKey['state'] {
+  if (revokedAt !== null) return 'revoked';
+  if (expiresAt <= new Date().toISOString()) return 'expired';
+  return disabledAt === null ? 'valid' : 'agent disabled';
+}
+
+async function printKeys({ json = false }: Options): Promise<void> {
+  const keys = await withExistingStore(listKeys);
+  printAnswer(json, keys, () =>
+    formatTable(
+      ['id', 'agent', 'label', 'created', 'expires', 'state'],
+      keys.map(({ id, agent, label, createdAt, expiresAt, state }) => {
+        return [id, agent, label, formatLocalTime(createdAt), expiresAt ? formatLocalTime(expiresAt) : 'never', state];
+      }),
+      'No agent keys found. Create a key with: mandate keys create NAME',
+    ),
+  );
+}
+
+async function revokeKeys(given: string, { as, json = false }: Options): Promise<void> {
+  // Also accepts the key itself.
+  const name = parseAgentKey(given)?.id ?? given;
+  const revoked = await withExistingStore(async (store) => {
+    const by = await requireOperatorIfOneHasAccess(as, 'keys revoke', store);
+    const found = (await listKeys(store)).filter(({ id, agent }) => id === name || agent === name);
+    // Other values are not shown: they may be a mistyped key.
+    const missing = isTokenId(name) ? `Key ${name} not found.` : 'No key has this id or belongs to an agent of this name.';
+    if (found.length === 0) throw new CommandError('UnknownKey', missing, { hint: 'List keys with: mandate keys' });
+    const open = found.filter(({ revokedAt }) => revokedAt === null);
+    for (const { id } of open) await store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
+    return open.map(({ id, agent }) => ({ id, agent }));
+  });
+  printAnswer(json, { outcome: revoked.length > 0 ? 'revoked' : 'already_revoked', keys: revoked }, () =>
+    revoked.length > 0 ? revoked.map(({ id, agent }) => `Revoked key ${id} of ${agent}.`).join('\n') : 'Already revoked.',
+  );
+}

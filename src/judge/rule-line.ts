@@ -1,0 +1,142 @@
+import type { ApproverGroup } from '../contract/approval/terms.ts';
+import { toGlobRegExpSource } from './glob.ts';
+import type { Verdict } from './rules.ts';
+import type { ToolCall } from './tools.ts';
+
+/** Who decides about a call, and how. */
+export interface LineTerms {
+  readonly approvers?: ({ readonly id: string } | ApproverGroup)[];
+  readonly quorum?: number;
+  readonly timeoutSeconds?: number;
+  /** The arguments that an approver may change. */
+  readonly editable?: string[];
+}
+
+/** How much a line allows within a sliding window. */
+export interface Budget {
+  /** A CEL expression for the amount of a call. Default: each call counts as 1. */
+  readonly sum?: string;
+  readonly max: number;
+  /** The window as the file writes it. */
+  readonly per: string;
+  readonly seconds: number;
+}
+
+/** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
+export interface RuleLine {
+  readonly verdict: Verdict;
+  readonly kind: 'rule' | 'run' | 'tool' | 'write';
+  readonly text: string;
+  readonly because?: string;
+  readonly isIrreversible?: boolean;
+  /** A CEL condition on `input`. */
+  readonly when?: string;
+  readonly budget?: Budget;
+  readonly terms?: LineTerms;
+}
+
+/** What one call takes from a budget. Amounts are whole millionths, so that sums are exact. */
+export interface BudgetUse {
+  /** Stays the same when the line's `max` or `per` changes. */
+  readonly name: string;
+  readonly amount: number;
+  readonly max: number;
+  readonly seconds: number;
+  /** The budget for people, such as `500 of input.amount per 24h`. */
+  readonly text: string;
+}
+
+/** Evaluates a CEL expression on the arguments of a call. */
+export type Evaluate = (
+  expression: string,
+  input: ToolCall['input'],
+) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
+
+/** Larger amounts have no exact number of millionths. */
+export const MAX_BUDGET = 1e9;
+
+const GROUP = 'group:';
+
+/** Converts the names of a rules file, where `group:finance` is a group. */
+export function toApprovers(names: readonly string[]): NonNullable<LineTerms['approvers']> {
+  return names.map((name) => (name.startsWith(GROUP) ? { group: name.slice(GROUP.length).trim() } : { id: name }));
+}
+
+/** Adds the approvers of the file to terms that name none. */
+export function completeTerms(terms: LineTerms | undefined, approvers: readonly string[] | undefined): LineTerms {
+  return { ...(approvers !== undefined && { approvers: toApprovers(approvers) }), ...terms };
+}
+
+/** Returns the line as people and models read it, such as `refund when input.amount > 1000`. */
+export function describeLine({ text, when }: RuleLine): string {
+  return when === undefined ? text : `${text} when ${when}`;
+}
+
+const NAME_PATTERNS = new Map<string, RegExp>();
+
+/** Returns whether a pattern matches a tool or a path, with or without its server or folder. */
+export function matchesName(text: string, name: string): boolean {
+  let pattern = NAME_PATTERNS.get(text);
+  if (pattern === undefined) {
+    pattern = new RegExp(`^(?:.*/)?(?:${text.split('|').map(toGlobRegExpSource).join('|')})$`, 's');
+    NAME_PATTERNS.set(text, pattern);
+  }
+  return pattern.test(name);
+}
+
+/**
+ * Returns whether a pattern matches a tool. The gateway names a tool `files/write_file`, and hooks name it
+ * `mcp__files__write_file`. A pattern in either form matches both.
+ */
+export function matchesTool(text: string, tool: string): boolean {
+  if (matchesName(text, tool)) return true;
+  if (tool.includes('/')) return matchesName(text, `mcp__${tool.replace('/', '__')}`);
+  const [, server, name] = /^mcp__(.+?)__(.+)$/s.exec(tool) ?? [];
+  return name !== undefined && text.split('|').some((each) => each.includes('/') && matchesName(each, `${server}/${name}`));
+}
+
+const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not loaded' });
+
+/**
+ * Returns the line if its condition holds. A condition that cannot be evaluated never allows and always denies or asks,
+ * with the cause as the line's reason.
+ */
+export function applyCondition(line: RuleLine, { input }: ToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
+  if (line.when === undefined) return line;
+  const result = evaluate(line.when, input);
+  if (result.ok && typeof result.value === 'boolean') return result.value ? line : undefined;
+  if (line.verdict === 'allow') return undefined;
+  const cause = result.ok ? 'it returns neither true nor false' : result.message.replace(/\.$/, '');
+  const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
+  return { ...line, because };
+}
+
+/** Returns what a call takes from the budget of a line, or why its amount cannot be counted. */
+export function measureBudget(
+  line: RuleLine,
+  { sum, max, per, seconds }: Budget,
+  { input }: ToolCall,
+  evaluate = NOT_LOADED,
+): BudgetUse | string {
+  const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input);
+  const amount = 'value' in result ? result.value : undefined;
+  if (typeof amount !== 'number' || !(amount >= 0 && amount <= MAX_BUDGET))
+    return `the budget cannot count this call, because ${sum} is not a number from 0 to ${MAX_BUDGET}`;
+  return {
+    name: `${line.kind} ${describeLine(line)}: ${sum ?? 'calls'}`,
+    amount: Math.round(amount * 1e6),
+    max: Math.round(max * 1e6),
+    seconds,
+    text: `${max} ${sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`} per ${per}`,
+  };
+}
+
+const DEFAULT_REASONS = {
+  allow: 'the rules file allows this call',
+  ask: 'the rules file requires an approval for this call',
+  deny: 'the rules file denies this call; if you need the call, ask a person to change the rule',
+} as const;
+
+export function explainLine({ verdict, because }: RuleLine): string {
+  return because ?? DEFAULT_REASONS[verdict];
+}

@@ -1,0 +1,71 @@
+import { evaluate } from './conditions.ts';
+import { applyCondition, completeTerms, describeLine, explainLine, matchesTool, measureBudget } from './rule-line.ts';
+import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
+import type { LoadedRules } from './rule-set.ts';
+import type { Verdict } from './rules.ts';
+import type { ToolCall } from './tools.ts';
+
+/** What the rules say about a call of a framework's tool or of an MCP server. */
+export interface ToolJudgement {
+  readonly verdict: Verdict | 'unmatched';
+  /** The line of the rules file; empty if none matches. */
+  readonly rule: string;
+  readonly because: string;
+  readonly isIrreversible?: true;
+  /** Who decides. For an allowed call: who decides if its budget is spent, or if approval rules require people. */
+  readonly terms: LineTerms;
+  readonly budget?: BudgetUse;
+}
+
+/** Judges a call by the first `tool` line that matches it. A rules file with mistakes denies every call. */
+export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJudgement {
+  if (faults !== undefined) {
+    const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
+    return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
+  }
+  const line = findLine(call, rules.lines);
+  const asking = line?.verdict === 'allow' && line.terms === undefined ? findLine(call, rules.lines.filter(({ verdict }) => verdict === 'ask')) : line;
+  const terms = completeTerms(asking?.terms, rules.approvers);
+  if (line === undefined)
+    return { verdict: 'unmatched', rule: '', because: 'no line of the rules file matches this call', terms };
+  const judgement: ToolJudgement = {
+    verdict: line.verdict,
+    rule: describeLine(line),
+    because: explainLine(line),
+    ...(line.isIrreversible === true && { isIrreversible: true }),
+    terms,
+  };
+  if (line.budget === undefined) return judgement;
+  const budget = measureBudget(line, line.budget, call, evaluate);
+  return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
+}
+
+function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
+  for (const line of lines) {
+    const met = line.kind === 'tool' && matchesTool(line.text, call.tool) ? applyCondition(line, call, evaluate) : undefined;
+    if (met !== undefined) return met;
+  }
+  return undefined;
+}
+
+/** Returns the text that explains a denied call to the model. */
+export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
+  return `Denied by rule ${rule}: ${because.replace(/[.?]$/, '')}. Nothing was executed. Do not try to do the same in another way.`;
+}
+
+/** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
+export function refuseEdit(call: ToolCall, edited: ToolCall['input'], loaded: LoadedRules): string | undefined {
+  const after = judgeTool({ tool: call.tool, input: edited }, loaded);
+  if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
+  if (after.verdict === 'allow' && after.budget === undefined) return undefined;
+  if (satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
+  const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
+  return `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
+}
+
+/** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */
+function satisfies(asked: LineTerms, needed: LineTerms): boolean {
+  const listNames = ({ approvers }: LineTerms): string[] => approvers?.map((each) => JSON.stringify(each)) ?? [''];
+  const allowed = listNames(needed);
+  return (asked.quorum ?? 1) >= (needed.quorum ?? 1) && listNames(asked).every((name) => allowed.includes(name));
+}
