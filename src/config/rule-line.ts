@@ -138,7 +138,7 @@ function parseSeconds(value: unknown, ...path: string[]): number {
 function parseTerms(entry: Fields, fileApprovers: readonly string[] | undefined): LineTerms {
   const { quorum, deadline } = entry;
   const [approvers, editable] = [parseNames(entry['approvers']), parseNames(entry['editable'])];
-  if ('approvers' in entry && (approvers?.every((name) => /^(?!group:\s*$)\S/.test(name)) ?? false) === false)
+  if ('approvers' in entry && !approvers?.every((name) => /^(?!group:\s*$)\S/.test(name)))
     throw new LineFault('"approvers" must be a list of user IDs and groups, such as [ana, group:finance]', 'approvers');
   if ('editable' in entry && editable === undefined)
     throw new LineFault('"editable" must be a list of names of arguments, such as [amount]', 'editable');

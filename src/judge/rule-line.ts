@@ -92,7 +92,9 @@ export function matchesTool(text: string, tool: string): boolean {
   if (matchesName(text, tool)) return true;
   if (tool.includes('/')) return matchesName(text, `mcp__${tool.replace('/', '__')}`);
   const [, server, name] = /^mcp__(.+?)__(.+)$/s.exec(tool) ?? [];
-  return name !== undefined && text.split('|').some((each) => each.includes('/') && matchesName(each, `${server}/${name}`));
+  return (
+    name !== undefined && text.split('|').some((each) => each.includes('/') && matchesName(each, `${server}/${name}`))
+  );
 }
 
 const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not loaded' });

@@ -24,7 +24,13 @@ export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJ
     return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
   }
   const line = findLine(call, rules.lines);
-  const asking = line?.verdict === 'allow' && line.terms === undefined ? findLine(call, rules.lines.filter(({ verdict }) => verdict === 'ask')) : line;
+  const asking =
+    line?.verdict === 'allow' && line.terms === undefined
+      ? findLine(
+          call,
+          rules.lines.filter(({ verdict }) => verdict === 'ask'),
+        )
+      : line;
   const terms = completeTerms(asking?.terms, rules.approvers);
   if (line === undefined)
     return { verdict: 'unmatched', rule: '', because: 'no line of the rules file matches this call', terms };
@@ -42,7 +48,8 @@ export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJ
 
 function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
   for (const line of lines) {
-    const met = line.kind === 'tool' && matchesTool(line.text, call.tool) ? applyCondition(line, call, evaluate) : undefined;
+    const met =
+      line.kind === 'tool' && matchesTool(line.text, call.tool) ? applyCondition(line, call, evaluate) : undefined;
     if (met !== undefined) return met;
   }
   return undefined;

@@ -6,6 +6,9 @@ export async function issueAgentKey(store: Pick<Store, 'principals' | 'tokens'>,
   const changer = { by: 'test', time: new Date().toISOString() };
   const { key, id, publicKey } = createAgentKey();
   await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
-  await store.tokens.issueToAgent({ id, principal: agent, label: '', publicKey, expiresAt: '9999-12-31T23:59:59.999Z' }, changer);
+  await store.tokens.issueToAgent(
+    { id, principal: agent, label: '', publicKey, expiresAt: '9999-12-31T23:59:59.999Z' },
+    changer,
+  );
   return key;
 }

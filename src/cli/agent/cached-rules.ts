@@ -24,7 +24,9 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
   const source = [file, size, mtimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
   const cached = readCache(cache);
   if (cached?.source === source) {
-    return hasExpressions(cached.rules) ? (await import('../../judge/conditions.ts')).withConditions(cached.rules) : cached.rules;
+    return hasExpressions(cached.rules)
+      ? (await import('../../judge/conditions.ts')).withConditions(cached.rules)
+      : cached.rules;
   }
   const { loadCodingAgentRules } = await import('../../config/agent-rules.ts');
   const { rules } = loadCodingAgentRules(project);

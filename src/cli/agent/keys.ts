@@ -40,7 +40,10 @@ export function addKeysCommands(program: Command): void {
     .description('create a key and show it once')
     .argument('<name>', 'name of the agent, which is added if it is new')
     .option('--label <text>', 'show this purpose in the list of keys (default: none)')
-    .option('--expires <time>', `expire the key after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d (default: never)`)
+    .option(
+      '--expires <time>',
+      `expire the key after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d (default: never)`,
+    )
     .option('--as <user>', AS)
     .option('--json', 'print one JSON document: {key, url, id, agent, label, expiresAt}')
     .addHelpText(
@@ -72,7 +75,10 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
     const by = await requireOperatorIfOneHasAccess(as, 'keys create', store);
     const changer = { by, time: new Date().toISOString() };
     await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
-    return store.tokens.issueToAgent({ id, principal: agent, label, publicKey, expiresAt: expiresAt ?? NEVER }, changer);
+    return store.tokens.issueToAgent(
+      { id, principal: agent, label, publicKey, expiresAt: expiresAt ?? NEVER },
+      changer,
+    );
   });
   if (issued === 'not_an_agent') {
     const hint = `Choose another name, such as: mandate keys create ${agent}-laptop`;
@@ -82,10 +88,14 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
     const hint = `Reactivate the agent with: mandate people enable ${agent}`;
     throw new CommandError('Disabled', `Agent ${agent} is deactivated and cannot have a key.`, { given: agent, hint });
   }
-  if (issued !== 'issued') throw new CommandError('Failed', 'The random id of the key is in use. Run the command again.');
+  if (issued !== 'issued')
+    throw new CommandError('Failed', 'The random id of the key is in use. Run the command again.');
   const url = await findServerUrl(readConfig(process.env));
   printAnswer(json, { key, url, id, agent, label, expiresAt }, () => `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}`);
-  if (!json) printToStderr(`The key is not shown again. Set both variables for ${agent}. To revoke it: mandate keys revoke ${id}`);
+  if (!json)
+    printToStderr(
+      `The key is not shown again. Set both variables for ${agent}. To revoke it: mandate keys revoke ${id}`,
+    );
 }
 
 async function findServerUrl({ page, dataFolder }: Config): Promise<string> {
@@ -134,13 +144,17 @@ async function revokeKeys(given: string, { as, json = false }: Options): Promise
     const by = await requireOperatorIfOneHasAccess(as, 'keys revoke', store);
     const found = (await listKeys(store)).filter(({ id, agent }) => id === name || agent === name);
     // Other values are not shown: they may be a mistyped key.
-    const missing = isTokenId(name) ? `Key ${name} not found.` : 'No key has this id or belongs to an agent of this name.';
+    const missing = isTokenId(name)
+      ? `Key ${name} not found.`
+      : 'No key has this id or belongs to an agent of this name.';
     if (found.length === 0) throw new CommandError('UnknownKey', missing, { hint: 'List keys with: mandate keys' });
     const open = found.filter(({ revokedAt }) => revokedAt === null);
     for (const { id } of open) await store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
     return open.map(({ id, agent }) => ({ id, agent }));
   });
   printAnswer(json, { outcome: revoked.length > 0 ? 'revoked' : 'already_revoked', keys: revoked }, () =>
-    revoked.length > 0 ? revoked.map(({ id, agent }) => `Revoked key ${id} of ${agent}.`).join('\n') : 'Already revoked.',
+    revoked.length > 0
+      ? revoked.map(({ id, agent }) => `Revoked key ${id} of ${agent}.`).join('\n')
+      : 'Already revoked.',
   );
 }

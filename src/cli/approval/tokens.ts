@@ -115,7 +115,9 @@ async function printTokens(principal: string | undefined, { json = false }: { js
     const owners = new Map((await store.principals.list()).map((each) => [each.id, each]));
     if (principal !== undefined && !owners.has(principal)) throw createUnknownPrincipalError(principal);
     const now = new Date().toISOString();
-    const listed = (await store.tokens.list({ principal })).filter((token) => owners.get(token.principal)?.kind !== 'agent');
+    const listed = (await store.tokens.list({ principal })).filter(
+      (token) => owners.get(token.principal)?.kind !== 'agent',
+    );
     return listed.map((token) => ({ ...token, state: getTokenState(token, owners.get(token.principal), now) }));
   });
   printAnswer(json, tokens, () =>

@@ -39,27 +39,27 @@ export function createTokens(database: Database): Tokens {
     kind: PrincipalKind,
     otherKind: OtherKind,
   ): Promise<Issued | OtherKind> {
-      let isIssued = false;
-      return database.write(async (tx) => {
-        await database.lockLedger(tx);
-        const owner = await findPrincipal(tx, principal);
-        if (owner === undefined) return 'unknown_principal';
-        if (owner.kind !== kind) return otherKind;
-        if (owner.disabledAt !== null) return 'disabled';
-        const added = await tx
-          .insertInto('tokens')
-          .values({ id, principal, label, publicKey, createdAt: time, expiresAt })
-          .onConflict((conflict) => conflict.column('id').doNothing())
-          .returning('id')
-          .execute();
-        // If the response to a commit was lost, the repeated transaction finds the row that it added.
-        if (added.length === 0) return isIssued ? 'issued' : 'id_taken';
-        await appendFacts(database, tx, [
-          createPeopleFact('token.issued', time, { token: id, principal, label, publicKey, expiresAt, by }),
-        ]);
-        isIssued = true;
-        return 'issued';
-      });
+    let isIssued = false;
+    return database.write(async (tx) => {
+      await database.lockLedger(tx);
+      const owner = await findPrincipal(tx, principal);
+      if (owner === undefined) return 'unknown_principal';
+      if (owner.kind !== kind) return otherKind;
+      if (owner.disabledAt !== null) return 'disabled';
+      const added = await tx
+        .insertInto('tokens')
+        .values({ id, principal, label, publicKey, createdAt: time, expiresAt })
+        .onConflict((conflict) => conflict.column('id').doNothing())
+        .returning('id')
+        .execute();
+      // If the response to a commit was lost, the repeated transaction finds the row that it added.
+      if (added.length === 0) return isIssued ? 'issued' : 'id_taken';
+      await appendFacts(database, tx, [
+        createPeopleFact('token.issued', time, { token: id, principal, label, publicKey, expiresAt, by }),
+      ]);
+      isIssued = true;
+      return 'issued';
+    });
   }
 
   return {
