@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Client, Connection } from '@temporalio/client';
 import { bundleWorkflowCode, DefaultLogger } from '@temporalio/worker';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
@@ -32,7 +32,7 @@ export interface BenchEnvironment {
 
 export async function openBenchEnvironment(onProgress: (line: string) => void): Promise<BenchEnvironment> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-bench-'));
-  const binary = await findOrInstallTemporal({
+  const binary = await ensureTemporal({
     env: process.env,
     cacheFolder: getCacheFolder(process.env),
     onProgress,

@@ -9,7 +9,7 @@ import { judgeWithDetectors } from '../src/activities/enforcement/enforce.ts';
 import { AgentRunInput } from '../src/contract/agent/agent.ts';
 import type { ProposalEvent } from '../src/contract/agent/protocol.ts';
 import { BuiltInKind } from '../src/contract/dispatch/kinds.ts';
-import { judgeProposalAndApplyConsequences } from '../src/policy/agent/proposal.ts';
+import { processProposal } from '../src/policy/agent/proposal.ts';
 import { AgentLifecycle } from '../src/policy/agent/agent-lifecycle.ts';
 import { EnforcementSettings } from '../src/policy/enforcement/settings.ts';
 import { openStore } from '../src/store/open.ts';
@@ -46,7 +46,7 @@ const proposalOf = (id: string): ProposalEvent => ({
 
 const working = AgentLifecycle.createForNewAgent(spec, 'request-1', []);
 working.enterPhase('PREFLIGHT');
-working.enterExecuteUnlessPlanRequired();
+working.beginWork();
 
 await measureProposals();
 await measureRules();
@@ -69,9 +69,9 @@ async function measureProposals(): Promise<void> {
         { store, workspaces: folder, hostEnv: process.env, enforcement },
       );
       const between = performance.now();
-      await store.agents.judgeAndRecordProposalOnce(ID, proposal, (agent) => {
+      await store.agents.judgeProposalOnce(ID, proposal, (agent) => {
         const changed = new AgentLifecycle(agent);
-        return { ...judgeProposalAndApplyConsequences(changed, proposal, `draft-${index}`, { judged }), changed };
+        return { ...processProposal(changed, proposal, `draft-${index}`, { judged }), changed };
       });
       times.judging.push(between - began);
       times.recording.push(performance.now() - between);
@@ -89,9 +89,7 @@ async function measureProposals(): Promise<void> {
 /** The same allow-list of kinds, asked for the same action. */
 async function measureRules(): Promise<void> {
   const proposal = proposalOf('p1');
-  const ours = perSecond(
-    () => judgeProposalAndApplyConsequences(new AgentLifecycle(working.agent), proposal, 'draft-1').answer.outcome,
-  );
+  const ours = perSecond(() => processProposal(new AgentLifecycle(working.agent), proposal, 'draft-1').answer.outcome);
   console.log(`rules of a stage judged in a second: ${ours}`);
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-bench-'));
   try {

@@ -1,5 +1,5 @@
 import { digestOf } from '../src/contract/canonical.ts';
-import { createApprovalStateIfValid } from '../src/policy/approval/opening.ts';
+import { openApproval } from '../src/policy/approval/opening.ts';
 import type { RequestState } from '../src/policy/approval/request-state.ts';
 import type { Store } from '../src/store/open.ts';
 import { forEachAtOnce } from './actions.ts';
@@ -11,7 +11,7 @@ export async function fillInbox({ requests }: Store, count: number): Promise<voi
     Array.from({ length: count }, (_, index) => String(index)),
     async (id) => {
       const state = aRequest(id, nowMs);
-      await requests.createOrUpdateRequest({ id, call: id, execution: id, given: '', nowMs }, () => ({
+      await requests.upsertRequest({ id, call: id, execution: id, given: '', nowMs }, () => ({
         state,
         createCallerAnswer: () => null,
       }));
@@ -23,7 +23,7 @@ export async function fillInbox({ requests }: Store, count: number): Promise<voi
 function aRequest(requestId: string, nowMs: number): RequestState {
   const number = Number(requestId);
   const action = { kind: 'note', target: { to: 'everybody' }, payload: { text: 'The figures are out. '.repeat(50) } };
-  const opened = createApprovalStateIfValid(
+  const opened = openApproval(
     {
       requester: 'gus',
       approvers: ['ana', ...Array.from({ length: 9 }, (_, n) => `somebody-${n}`)].map((id) => ({

@@ -6,8 +6,8 @@ import { openStore } from '../src/store/open.ts';
 // The page in a process of its own, so that its memory is its alone. Nothing is decided, so it needs no Temporal server.
 const store = await openStore({ file: process.argv[2] ?? '' });
 const mandate = createMandate({ workflow: {} } as Parameters<typeof createMandate>[0]);
-const cancelGrantRequest = (): Promise<undefined> => Promise.resolve(undefined);
-const options = { store, mandate, cancelGrantRequest, operators: undefined, auditors: undefined };
+const cancelStandingApproval = (): Promise<undefined> => Promise.resolve(undefined);
+const options = { store, mandate, cancelStandingApproval, operators: undefined, auditors: undefined };
 const server = await startPageServer(options, '127.0.0.1', 0);
 
 process.on('message', () => {

@@ -3,7 +3,7 @@ import { DefaultLogger, NativeConnection, Runtime, Worker } from '@temporalio/wo
 import { readConfig, getStoreLocation } from '../src/config/config.ts';
 import { openStore } from '../src/store/open.ts';
 import type { RoleWorker } from '../src/worker/role-worker.ts';
-import { prepareProcessAndCreateWorkers } from '../src/worker/create-workers.ts';
+import { createWorkers } from '../src/worker/create-workers.ts';
 import { bareActivities } from './bare-activities.ts';
 import { BARE_TASK_QUEUE } from './bare-messages.ts';
 import type { WorkerQuestion, WorkerSettings } from './worker-settings.ts';
@@ -46,7 +46,7 @@ async function createMandateWorkers(): Promise<RoleWorker[]> {
   const config = { ...readConfig(settings.env), maxCachedWorkflows: settings.maxCachedWorkflows };
   const store = await openStore(getStoreLocation(config));
   await store.migrate();
-  return prepareProcessAndCreateWorkers({
+  return createWorkers({
     connection,
     namespace: 'default',
     config,

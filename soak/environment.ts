@@ -4,7 +4,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { openStore } from '../src/store/open.ts';
 import type { Store } from '../src/store/open.ts';
@@ -49,7 +49,7 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
     for (const end of closing.splice(0).reverse()) await end();
   };
   try {
-    const binary = await findOrInstallTemporal({
+    const binary = await ensureTemporal({
       env: process.env,
       cacheFolder: getCacheFolder(process.env),
       onProgress: say,

@@ -2,7 +2,7 @@
 import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
 import { readConfig, getStoreLocation } from '../src/config/config.ts';
 import { openStore } from '../src/store/open.ts';
-import { prepareProcessAndCreateWorkers } from '../src/worker/create-workers.ts';
+import { createWorkers } from '../src/worker/create-workers.ts';
 import type { ProgramSettings } from './worker-pool.ts';
 
 const { address, bundle, role } = JSON.parse(process.argv[2] ?? '') as ProgramSettings;
@@ -14,7 +14,7 @@ Runtime.install({
   telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
 });
 const config = readConfig(process.env);
-const workers = await prepareProcessAndCreateWorkers({
+const workers = await createWorkers({
   connection: await NativeConnection.connect({ address }),
   namespace: 'default',
   config,

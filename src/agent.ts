@@ -127,10 +127,10 @@ export function readPacket(): Promise<Packet> {
       rest = lines.pop() ?? '';
       for (const line of lines) {
         if (isFirst) resolve(JSON.parse(line) as Packet);
-        else resolveOrRejectProposal(JSON.parse(line) as Answer);
+        else settleProposal(JSON.parse(line) as Answer);
         isFirst = false;
       }
-      keepAliveOnlyIfWaiting();
+      updateKeepAlive();
     });
     process.stdin.on('close', () => {
       const error = new Error('Mandate closed the connection before it answered. See why with: mandate show RUN');
@@ -152,7 +152,7 @@ export async function propose({ id, ...proposal }: Proposal): Promise<Decision> 
   return new Promise((resolve, reject) => {
     const line = writeEventReturningLineNumber({ type: 'proposal', id: name, ...proposal });
     pendingProposals.push({ id: name, line, resolve, reject });
-    keepAliveOnlyIfWaiting();
+    updateKeepAlive();
   });
 }
 
@@ -184,13 +184,13 @@ export function plan(content: JsonObject): void {
 /** Ends the turn with a finding that people must judge first. */
 export function finding(title: string, details?: string): void {
   writeEventReturningLineNumber({ type: 'finding', title, details });
-  closeInputAndDropProposals();
+  closeInput();
 }
 
 /** Ends the turn. */
 export function done(summary?: string): void {
   writeEventReturningLineNumber({ type: 'done', summary });
-  closeInputAndDropProposals();
+  closeInput();
 }
 
 /** Ends the turn with an error, so that the stage fails. */
@@ -198,7 +198,7 @@ export function fail(errorType: string, message: string): void {
   error(errorType, message);
   process.stderr.write(`${message}\n`);
   process.exitCode = 1;
-  closeInputAndDropProposals();
+  closeInput();
 }
 
 /** Returns the number of the line. Mandate repeats the number if it refuses the line. */
@@ -208,7 +208,7 @@ function writeEventReturningLineNumber(event: object): number {
   return linesWritten;
 }
 
-function resolveOrRejectProposal(answer: Answer): void {
+function settleProposal(answer: Answer): void {
   const index = pendingProposals.findIndex(({ id, line }) =>
     answer.type === 'refused' ? line === answer.line : id === answer.proposal,
   );
@@ -227,7 +227,7 @@ function resolveOrRejectProposal(answer: Answer): void {
  * Keeps the process alive only while it waits for answers, so that a program that forgets to end its turn still
  * exits.
  */
-function keepAliveOnlyIfWaiting(): void {
+function updateKeepAlive(): void {
   if (packet === undefined || process.stdin.destroyed) return;
   // Redirected files lack these methods.
   const input: { ref?(): void; unref?(): void } = process.stdin;
@@ -235,7 +235,7 @@ function keepAliveOnlyIfWaiting(): void {
   else input.unref?.();
 }
 
-function closeInputAndDropProposals(): void {
+function closeInput(): void {
   pendingProposals = [];
   process.stdin.destroy();
 }

@@ -4,19 +4,19 @@ import { z } from 'zod';
 import { newRunId } from './lib/new-id.ts';
 import { sendDecision } from './client/approval/decide.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from './client/error.ts';
-import { requestStandingApproval } from './client/grant.ts';
+import { requestStandingApproval } from './client/standing-approval.ts';
 import { listCodingAgentSessions, listMostUrgentRequests, listRuns } from './client/lists.ts';
 import type { ApiAccess } from './client/api-client.ts';
 import type { Mandate } from './client/mandate.ts';
 import { sendRunOrder } from './client/run/operate.ts';
 import { followRun } from './client/run/follow.ts';
 import { lookUpRequest, waitForRequestView } from './client/approval/look-up-request.ts';
-import { throwIfWorkerRefusesInput, readFromStoreOrWorker } from './client/read-from-worker.ts';
+import { precheckInput, readRecords } from './client/read-from-worker.ts';
 import { createRemoteMandate } from './client/remote.ts';
 import { askPeople, requestAgentPromotion } from './client/approval/request.ts';
 import { readEndOfLog, readReportOfEndedRun, waitForReport, waitForRunView } from './client/run/read-run.ts';
 import { requireSameDraft } from './client/same-action.ts';
-import { signRequestIfTokenExists } from './client/sign-request.ts';
+import { signRequest } from './client/sign-request.ts';
 import { createScheduleMethods } from './client/run/schedule.ts';
 import { Action } from './contract/action.ts';
 import type { AgentSessionView } from './contract/agent/session.ts';
@@ -35,7 +35,7 @@ import { MandateRun, truncateSummary } from './workflows/shared/search-attribute
 
 export type { ApprovalRequestInput, ApprovalResult, DecisionAnswer, InboxItem } from './contract/approval/request.ts';
 export type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from './contract/dispatch/dispatch.ts';
-export type { GrantOutcome, GrantRequest } from './contract/grant.ts';
+export type { GrantOutcome, GrantRequest } from './contract/standing-approval.ts';
 export type { InboxRow } from './contract/approval/inbox-row.ts';
 export type { RunContinuation, RunReport, RunRequest, RunState, RunView } from './contract/run/run.ts';
 export type { RunEvent } from './contract/run/event.ts';
@@ -52,7 +52,7 @@ export { loadPipeline } from './client/load-pipeline.ts';
 export { MandateError } from './client/error.ts';
 export { proveDecision } from './client/approval/prove-decision.ts';
 export type { DecisionToProve } from './client/approval/prove-decision.ts';
-export type { StartedGrant } from './client/grant.ts';
+export type { StartedGrant } from './client/standing-approval.ts';
 export type { AgentSession, AgentSessionCall, AgentSessionView } from './contract/agent/session.ts';
 export type { AgentTrust, AgentView } from './contract/agent/trust.ts';
 export type {
@@ -81,8 +81,8 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
       const runId = options.runId ?? newRunId();
       if (!('of' in request)) requireValidRun(request, runId);
       const workflowId = runWorkflowId(runId);
-      const signed = signRequestIfTokenExists(token, workflowId, request);
-      await throwIfWorkerRefusesInput(client, 'checkRun', { runId, request: signed });
+      const signed = signRequest(token, workflowId, request);
+      await precheckInput(client, 'checkRun', { runId, request: signed });
       await startWorkflowOnce(client, 'governedRun', {
         taskQueue: TASK_QUEUES.worker,
         workflowId,
@@ -98,7 +98,7 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
     show: async (runId) => waitForRunView(client, runId),
 
     runs: async (options = {}) =>
-      listRuns({ readRuns: (query) => readFromStoreOrWorker(client, 'readRuns', query) }, options.limit),
+      listRuns({ readRuns: (query) => readRecords(client, 'readRuns', query) }, options.limit),
 
     follow: (runId, options = {}) => followRun(client, runId, options),
 
@@ -115,7 +115,7 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
     ask: async (request, options) => askPeople(client, request, { ...options, ...omitUndefined({ token }) }),
 
     inbox: async (filters = {}) =>
-      listMostUrgentRequests({ readInbox: (query) => readFromStoreOrWorker(client, 'readInbox', query) }, filters),
+      listMostUrgentRequests({ readInbox: (query) => readRecords(client, 'readInbox', query) }, filters),
 
     request: async (requestId) => lookUpRequest(client, requestId),
 
@@ -129,7 +129,7 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
       const handle = await startWorkflowOnce(client, 'action', {
         taskQueue: TASK_QUEUES.worker,
         workflowId: actionWorkflowId(draftId),
-        args: [signRequestIfTokenExists(token, actionWorkflowId(draftId), request)],
+        args: [signRequest(token, actionWorkflowId(draftId), request)],
         staticSummary: truncateSummary(request.title ?? request.action.kind),
       });
       return {
@@ -146,15 +146,12 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
     grant: async (request) => requestStandingApproval(client, request, token),
 
     agents: async ({ after, limit = 100 } = {}) =>
-      readFromStoreOrWorker(client, 'readAgents', { limit, ...omitUndefined({ after }) }),
+      readRecords(client, 'readAgents', { limit, ...omitUndefined({ after }) }),
 
-    agent: async (agent) => readFromStoreOrWorker(client, 'readAgent', { agent }),
+    agent: async (agent) => readRecords(client, 'readAgent', { agent }),
 
     agentSessions: async ({ limit } = {}) =>
-      listCodingAgentSessions(
-        { readAgentSessions: (query) => readFromStoreOrWorker(client, 'readAgentSessions', query) },
-        limit,
-      ),
+      listCodingAgentSessions({ readAgentSessions: (query) => readRecords(client, 'readAgentSessions', query) }, limit),
 
     agentSession: async (sessionId) => readCodingAgentSession(client, sessionId),
 
@@ -166,9 +163,9 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
 
     orderAll: async (order) => stopAllOrResumeNextStep(client, order),
 
-    standstill: async () => readFromStoreOrWorker(client, 'readStandstill'),
+    standstill: async () => readRecords(client, 'readStandstill'),
 
-    unknowns: async () => readFromStoreOrWorker(client, 'readUnknowns'),
+    unknowns: async () => readRecords(client, 'readUnknowns'),
 
     async reconcile(draftId, settlement) {
       const dispatch = workflows.getHandle(actionWorkflowId(draftId));
@@ -202,7 +199,7 @@ async function readDraftState(client: Client, draftId: string): Promise<Dispatch
 }
 
 async function readCodingAgentSession(client: Client, sessionId: string): Promise<AgentSessionView> {
-  const session = await readFromStoreOrWorker(client, 'readAgentSession', { sessionId });
+  const session = await readRecords(client, 'readAgentSession', { sessionId });
   if (session !== null) return session;
   throw new MandateError(
     'UnknownSession',

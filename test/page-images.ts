@@ -7,11 +7,11 @@ import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { createArtifactStore } from '../src/activities/artifact-store.ts';
 import { createMandate } from '../src/client.ts';
-import { cancelGrantRequestIfExists } from '../src/client/grant.ts';
+import { cancelStandingRequest } from '../src/client/standing-approval.ts';
 import { AGENT_CALL_KIND } from '../src/contract/agent/agent-call.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { startFakeGitHub } from './support/fake-github.ts';
 import { startTemporalServer } from './support/temporal-server.ts';
 import { startPageServer } from '../src/server/server.ts';
@@ -49,7 +49,7 @@ const [into, ...only] = process.argv.slice(2);
 const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-images-'));
 const bundle = path.join(folder, 'workflow-bundle.js');
 await writeFile(bundle, (await bundleWorkflows()).code);
-const binary = await findOrInstallTemporal({
+const binary = await ensureTemporal({
   env: process.env,
   cacheFolder: getCacheFolder(process.env),
   onProgress: (line) => void process.stderr.write(`${line}\n`),
@@ -70,7 +70,7 @@ const server = await startPageServer(
   {
     store,
     mandate: createMandate(client),
-    cancelGrantRequest: (id: string) => cancelGrantRequestIfExists(client, id),
+    cancelStandingApproval: (id: string) => cancelStandingRequest(client, id),
     operators,
     auditors: undefined,
     artifacts,

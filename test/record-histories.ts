@@ -5,7 +5,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { startImpatientServer } from './support/impatient-server.ts';
 import { MAIL_SECRET } from './support/mail-world.ts';
@@ -24,7 +24,7 @@ const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-record-'));
 const bundle = path.join(folder, 'workflow-bundle.js');
 await writeFile(bundle, (await bundleWorkflows()).code);
 const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-const binary = await findOrInstallTemporal({
+const binary = await ensureTemporal({
   env: process.env,
   cacheFolder: getCacheFolder(process.env),
   onProgress,

@@ -6,7 +6,7 @@ import { copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { createFailure } from '../failures.ts';
 import type { AgentUser } from './agent/agent-user.ts';
-import { readFileIfExists } from '../lib/durable-file.ts';
+import { readOptionalFile } from '../lib/durable-file.ts';
 
 /** Files by the digest of their content. Stored files never change, so a path always refers to the same content. */
 export interface ArtifactStore {
@@ -43,7 +43,7 @@ export function createArtifactStore(folder: string): ArtifactStore {
     },
     isIntact: async (digest) => (await digestFile(getArtifactPath(digest)).catch(() => undefined)) === digest,
     async read(digest) {
-      const bytes = await readFileIfExists(getArtifactPath(digest));
+      const bytes = await readOptionalFile(getArtifactPath(digest));
       if (bytes === undefined) return undefined;
       const found = `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
       if (found !== digest) {

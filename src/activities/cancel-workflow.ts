@@ -3,7 +3,7 @@ import { WorkflowNotFoundError } from '@temporalio/client';
 import type { WorkflowClient } from '@temporalio/client';
 
 /** Requests the cancellation of a workflow. Has no effect if it has ended. */
-export async function requestCancellationIfRunning(
+export async function cancelWorkflow(
   workflowId: string,
   workflows: WorkflowClient = Context.current().client.workflow,
 ): Promise<void> {

@@ -1,9 +1,9 @@
 import { ApplicationFailure } from '@temporalio/common';
 import type { Fault } from '../contract/issues.ts';
 import type { FailureType } from '../failures.ts';
-import { requireRequestExistsOrCanOpen } from './approval/open-request.ts';
+import { requireCanOpen } from './approval/open-request.ts';
 import type { RequestDeps } from './approval/request-deps.ts';
-import { requireRunExistsOrCanStart } from './run/open-run.ts';
+import { requireCanStart } from './run/open-run.ts';
 import type { RunDeps } from './run/judge-run.ts';
 
 /** The reason why a run or request would be refused. */
@@ -24,8 +24,8 @@ export interface CheckActivities {
 
 export function createCheckActivities(deps: RequestDeps & RunDeps): CheckActivities {
   return {
-    checkRun: ({ runId, request }) => catchRefusal(requireRunExistsOrCanStart(request, runId, deps)),
-    checkRequest: ({ requestId, request }) => catchRefusal(requireRequestExistsOrCanOpen(request, requestId, deps)),
+    checkRun: ({ runId, request }) => catchRefusal(requireCanStart(request, runId, deps)),
+    checkRequest: ({ requestId, request }) => catchRefusal(requireCanOpen(request, requestId, deps)),
   };
 }
 

@@ -5,7 +5,7 @@ import { summarizeIssues } from '../contract/issues.ts';
 import { ATTEMPT_MS, DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { CallAttempt, Calls } from '../store/dispatch/calls.ts';
-import { redactAndShortenErrorText } from '../lib/without-secrets.ts';
+import { sanitizeError } from '../lib/without-secrets.ts';
 
 interface AttemptOptions<T> {
   /** Name for the log, such as `notify ops` or `witness webhook`. */
@@ -15,7 +15,7 @@ interface AttemptOptions<T> {
   /** Makes the call. Its signal fires at the end of the attempt, after which the result is ignored. */
   readonly call: (signal: AbortSignal, attemptNumber: number) => Promise<T>;
   readonly timeoutMs?: number;
-  readonly log: Pick<Calls, 'saveAttemptAndDeleteExpired'>;
+  readonly log: Pick<Calls, 'saveAttempt'>;
   readonly clock?: Clock;
   /** Fires when the result is no longer needed, for example if the activity is cancelled. */
   readonly signal?: AbortSignal;
@@ -33,7 +33,7 @@ const LOG_PATIENCE_MS = 2_000;
  * Makes one attempt of a repeatable call. The timeout applies even if the call ignores its signal. The attempt is
  * logged at its start, so that it is visible if the process dies. Logging errors never fail the call.
  */
-export async function runAndLogAttempt<T>(options: AttemptOptions<T>, number: number): Promise<T> {
+export async function runLoggedAttempt<T>(options: AttemptOptions<T>, number: number): Promise<T> {
   const { clock = realClock } = options;
   const startedMs = clock.now();
   const end = logAttemptStart(options, number, startedMs);
@@ -42,7 +42,7 @@ export async function runAndLogAttempt<T>(options: AttemptOptions<T>, number: nu
     await end({ outcome: 'ok', error: null, elapsedMs: clock.now() - startedMs });
     return value;
   } catch (error) {
-    const errorText = redactAndShortenErrorText(errorMessage(error));
+    const errorText = sanitizeError(errorMessage(error));
     const outcome = error instanceof AttemptTimedOut ? 'timed_out' : 'failed';
     await end({ outcome, error: errorText, elapsedMs: clock.now() - startedMs });
     throw error;
@@ -69,7 +69,7 @@ export async function callWithRetries<T, F = never>(options: RetryOptions<T, F>)
   const policy = parseRetryPolicy(options.policy);
   for (let number = 1; ; number += 1) {
     try {
-      return { kind: 'ok', value: await runAndLogAttempt(options, number) };
+      return { kind: 'ok', value: await runLoggedAttempt(options, number) };
     } catch (error) {
       // The result is no longer needed, nor is the fallback.
       if (signal?.aborted === true) throw error;
@@ -126,7 +126,7 @@ function logAttemptStart<T>(
   const { name, subject, log } = options;
   const begun = { id: randomUUID(), subject, name, number, time: new Date(startedMs).toISOString() };
   const writeAttempt = async (rest: Ended): Promise<void> => {
-    await log.saveAttemptAndDeleteExpired({ ...begun, ...rest });
+    await log.saveAttempt({ ...begun, ...rest });
   };
   const opened = writeAttempt({ outcome: 'begun', error: null, elapsedMs: 0 }).catch(() => undefined);
   return async (ended) => {

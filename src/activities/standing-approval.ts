@@ -2,8 +2,8 @@ import type { Action } from '../contract/action.ts';
 import { isFullyReversible } from '../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
 import { isVoteEntitled } from '../policy/approval/rights.ts';
-import { checkCoverage } from '../policy/grant/coverage.ts';
-import type { Coverage, CoverageQuery } from '../policy/grant/coverage.ts';
+import { checkCoverage } from '../policy/standing-approval/coverage.ts';
+import type { Coverage, CoverageQuery } from '../policy/standing-approval/coverage.ts';
 import type { Store } from '../store/open.ts';
 import { findEntitled } from './approval/current-rights.ts';
 import type { RequestDeps } from './approval/request-deps.ts';
@@ -24,22 +24,22 @@ export interface DraftToCover {
  * Returns whether a standing approval covers a draft now. One that the draft has already used still applies. Counts
  * no use.
  */
-export async function checkStandingApprovalCoversDraft(
+export async function checkDraftCoverage(
   { standingApprovals }: Pick<Store, 'standingApprovals'>,
   id: string,
   draft: DraftToCover,
 ): Promise<Coverage> {
-  const mandate = await standingApprovals.get(id);
-  if (mandate === undefined) return { ok: false, reason: `standing approval ${id} was not found` };
+  const standingApproval = await standingApprovals.get(id);
+  if (standingApproval === undefined) return { ok: false, reason: `standing approval ${id} was not found` };
   const used = (await standingApprovals.findUsedStandingApprovalId(draft.draftId)) === id;
-  return checkCoverage(mandate, { ...toCoverageQuery(draft), used }, Date.now());
+  return checkCoverage(standingApproval, { ...toCoverageQuery(draft), used }, Date.now());
 }
 
 /**
  * Returns the standing approval for a draft: the one that it already used, otherwise the first to expire that covers
  * it. Ignores those in `notCoveredBy`, and withdraws one whose granter has lost the right to grant it.
  */
-export async function findUsedOrCoveringApproval(
+export async function findStandingApproval(
   deps: RequestDeps,
   draft: DraftToCover,
   notCoveredBy: readonly string[] = [],
@@ -51,12 +51,17 @@ export async function findUsedOrCoveringApproval(
   const nowMs = Date.now();
   const question = toCoverageQuery(draft);
   const live = await standingApprovals.list({ liveAt: new Date(nowMs).toISOString() });
-  for (const mandate of live) {
-    if (notCoveredBy.includes(mandate.id) || !checkCoverage(mandate, question, nowMs).ok) continue;
-    const granter = await findLapsedGranter(mandate.requestId, deps);
-    if (granter === undefined) return mandate.id;
+  for (const standingApproval of live) {
+    if (notCoveredBy.includes(standingApproval.id) || !checkCoverage(standingApproval, question, nowMs).ok) continue;
+    const granter = await findLapsedGranter(standingApproval.requestId, deps);
+    if (granter === undefined) return standingApproval.id;
     const reason = `${granter} granted it, and has since lost the right to do so`;
-    await standingApprovals.withdraw({ id: mandate.id, by: 'policy', reason, time: new Date(nowMs).toISOString() });
+    await standingApprovals.withdraw({
+      id: standingApproval.id,
+      by: 'policy',
+      reason,
+      time: new Date(nowMs).toISOString(),
+    });
   }
   return undefined;
 }

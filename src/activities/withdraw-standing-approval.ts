@@ -1,5 +1,5 @@
-import { StandingApproval, MANDATE_GRANT } from '../contract/grant.ts';
-import type { GrantRequestStatus, WithdrawalOutcome } from '../contract/grant.ts';
+import { StandingApproval, MANDATE_GRANT } from '../contract/standing-approval.ts';
+import type { StandingRequestStatus, WithdrawalOutcome } from '../contract/standing-approval.ts';
 import type { StandingApprovalWithdrawal } from '../store/standing-approvals.ts';
 import type { Store } from '../store/open.ts';
 
@@ -7,10 +7,10 @@ import type { Store } from '../store/open.ts';
  * Withdraws a standing approval, or cancels its request if it was not granted yet. Returns undefined if there is
  * neither.
  */
-export async function withdrawOrCancelStandingApproval(
+export async function withdrawStandingApproval(
   withdrawal: StandingApprovalWithdrawal,
   { standingApprovals, requests }: Pick<Store, 'standingApprovals' | 'requests'>,
-  cancelGrantRequest: (mandateId: string) => Promise<GrantRequestStatus | undefined>,
+  cancelStandingApproval: (mandateId: string) => Promise<StandingRequestStatus | undefined>,
 ): Promise<WithdrawalOutcome | undefined> {
   let withdrawn = await standingApprovals.withdraw(withdrawal);
   if (withdrawn === undefined) {
@@ -19,7 +19,7 @@ export async function withdrawOrCancelStandingApproval(
     // Other requests have ids of the same form.
     const asked = (await requests.get(id))?.state.question?.approval.action.kind;
     if (asked !== undefined && asked !== MANDATE_GRANT) return undefined;
-    const status = await cancelGrantRequest(id);
+    const status = await cancelStandingApproval(id);
     if (status === 'pending') return { outcome: 'asked' };
     if (status === 'taken_back') {
       await standingApprovals.recordWithdrawalBeforeGrant(withdrawal);

@@ -4,7 +4,7 @@ import { LedgerProofs } from '../activities/approval/ledger-proofs.ts';
 import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
-import { parseLinesOrYieldErrors, verifyLedger } from '../policy/verify-ledger.ts';
+import { parseLedgerLines, verifyLedger } from '../policy/verify-ledger.ts';
 import type { Verification } from '../policy/verify-ledger.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';
 import { printAnswer, colors } from './output.ts';
@@ -35,7 +35,7 @@ export function addLedgerCommands(program: Command): void {
       'after',
       '\nExamples:\n  mandate ledger verify\n  mandate ledger export | mandate ledger verify -\n\nExit codes: 0 intact, 1 broken',
     )
-    .action(verifyLedgerAndPrintResult);
+    .action(printVerification);
   ledger
     .command('export')
     .description('print the entries of the audit log as JSON Lines')
@@ -45,10 +45,7 @@ export function addLedgerCommands(program: Command): void {
     .action(({ run }: { run?: string }) => printLedgerEntries(run));
 }
 
-async function verifyLedgerAndPrintResult(
-  file: string | undefined,
-  { head, run, json = false }: VerifyOptions,
-): Promise<void> {
+async function printVerification(file: string | undefined, { head, run, json = false }: VerifyOptions): Promise<void> {
   if (head !== undefined && !/^sha256:[0-9a-f]{64}$/.test(head)) {
     throw usageError(`--head ${quoteInvalidValue(head)} is invalid: use sha256: and 64 lower-case hex digits.`, {
       field: 'head',
@@ -56,13 +53,12 @@ async function verifyLedgerAndPrintResult(
     });
   }
   const proofs = new LedgerProofs();
-  const rememberTokenOrValidateProof = (entry: LedgerEntry): string | undefined =>
-    proofs.rememberTokenOrValidateDecision(entry);
-  const options = { expectHead: head, whole: run === undefined, check: rememberTokenOrValidateProof };
+  const checkProof = (entry: LedgerEntry): string | undefined => proofs.checkEntry(entry);
+  const options = { expectHead: head, whole: run === undefined, check: checkProof };
   const found =
     file === undefined
       ? await withStoreOrApi((store) => verifyLedger(store.ledger.streamEntries(run), options))
-      : await verifyLedger(parseLinesOrYieldErrors(readTextChunks(file)), options);
+      : await verifyLedger(parseLedgerLines(readTextChunks(file)), options);
   if (run !== undefined && found.ok && found.entries === 0) throw createUnknownRunError(run);
   printAnswer(json, found, () => verificationText(found, proofs.verified));
   process.exitCode = found.ok ? EXIT.ok : EXIT.failed;

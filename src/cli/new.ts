@@ -37,7 +37,7 @@ async function createPipelineFolder(folderPath: string, { language }: { readonly
   const folder = path.resolve(expandHome(folderPath));
   const pipeline = path.basename(folder);
   requireValidPipelineName(folderPath, pipeline);
-  await createFolderOrThrowIfNotEmpty(folder);
+  await createEmptyFolder(folder);
   const files =
     language === 'python'
       ? await createPythonFiles(folder, pipeline)
@@ -80,7 +80,7 @@ const REASONS: Readonly<Partial<Record<string, string>>> = {
   ENOSPC: 'the disk is full',
 };
 
-async function createFolderOrThrowIfNotEmpty(folder: string): Promise<void> {
+async function createEmptyFolder(folder: string): Promise<void> {
   let present: readonly string[];
   try {
     await createFolderWithParents(folder);

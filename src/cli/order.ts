@@ -2,9 +2,9 @@ import type { AgentOrderOutcome, Mandate, OrderOutcome } from '../client.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
-import { withExistingServerStartedIfNeeded } from './access/session.ts';
+import { withMandate } from './access/session.ts';
 import type { Session } from './access/session.ts';
-import { getTokenRejectingAsConflict, getAsOrLoginName } from './access/current-user.ts';
+import { getTokenRejectingAsConflict, currentUser } from './access/current-user.ts';
 
 export interface OrderOptions {
   readonly reason?: string;
@@ -13,22 +13,22 @@ export interface OrderOptions {
 }
 
 /** Signs an operator's order with the token, or adds the user's name without one. */
-export function signOrderOrAddUser<Wanted extends object, Proven>(
+export function attributeOrder<Wanted extends object, Proven>(
   as: string | undefined,
   order: Wanted,
   prove: (token: string, wanted: Wanted) => Proven,
 ): Proven | (Wanted & { readonly by: string }) {
   const token = getTokenRejectingAsConflict(as);
-  return token === undefined ? { ...order, by: getAsOrLoginName(as) } : prove(token, order);
+  return token === undefined ? { ...order, by: currentUser(as) } : prove(token, order);
 }
 
 /** Sends an order for a run or an agent, and prints the answer. */
-export async function sendOrderAndPrintAnswer(
+export async function runOrder(
   target: { readonly runId: string } | { readonly agent: string },
   json: boolean,
   sendOrder: (mandate: Mandate, environment: Session['environment']) => Promise<OrderOutcome | AgentOrderOutcome>,
 ): Promise<void> {
-  const outcome = await withExistingServerStartedIfNeeded(sendOrder);
+  const outcome = await withMandate(sendOrder);
   printAnswer(json, { ...target, ...outcome }, () => {
     const isStatusMissing =
       'runId' in target && 'status' in outcome && !outcome.message.startsWith(`Run ${target.runId} `);

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import { restoreAndAcceptLostWorkflowEnds } from '../activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows } from '../activities/recovery/accept-lost.ts';
 import type { AcceptedWorkflow } from '../activities/recovery/accept-lost.ts';
-import { stopEverythingIfRecordsLost } from '../activities/recovery/compare.ts';
+import { guardAgainstLoss } from '../activities/recovery/compare.ts';
 import { readConfig } from '../config/config.ts';
-import { connectToConfiguredOrDevServer } from '../dev/environment.ts';
+import { findEnvironment } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { requireOperator } from './access/operator.ts';
 import { withExistingStore } from './access/store.ts';
@@ -16,7 +16,7 @@ interface Options {
   readonly json?: boolean;
 }
 
-export function addMissingWorkflowResultsCommand(program: Command): void {
+export function addRestoredCommand(program: Command): void {
   program
     .command('restored')
     .description('list results that a restored database lacks')
@@ -27,13 +27,13 @@ export function addMissingWorkflowResultsCommand(program: Command): void {
       'after',
       '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nExit codes: 0 the database is complete, 3 results are missing',
     )
-    .action(stopIfRestoredAndPrintLostResults);
+    .action(reportLostResults);
 }
 
-async function stopIfRestoredAndPrintLostResults({ accept = false, as, json = false }: Options): Promise<void> {
+async function reportLostResults({ accept = false, as, json = false }: Options): Promise<void> {
   const config = readConfig(process.env);
   if (accept) await withExistingStore((store) => requireOperator(as, 'restored --accept', store));
-  const environment = await connectToConfiguredOrDevServer(config, process.env);
+  const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NothingHere', 'No Temporal server is running to compare the database with.', {
       hint: 'Set TEMPORAL_ADDRESS, or start a server with: mandate dev',
@@ -43,8 +43,8 @@ async function stopIfRestoredAndPrintLostResults({ accept = false, as, json = fa
     const workflows = environment.client.workflow;
     const limits = { limits: config.hardening, perAgent: config.hardening?.perAgent };
     const found = await withExistingStore(async (store): Promise<AcceptedWorkflow[]> => {
-      await stopEverythingIfRecordsLost({ workflows, store });
-      if (accept) return restoreAndAcceptLostWorkflowEnds({ workflows, store, limits });
+      await guardAgainstLoss({ workflows, store });
+      if (accept) return acceptLostWorkflows({ workflows, store, limits });
       return store.recovery.listUnacceptedLostWorkflows();
     });
     printAnswer(json, { accepted: accept, workflows: found }, () => missingResultsText(found, accept));

@@ -10,7 +10,7 @@ import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { readAndWarnIfStopped } from './access/reader.ts';
+import { withReader } from './access/reader.ts';
 import { findMissingStorePath, withStoreOrApi } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
@@ -61,7 +61,7 @@ async function readActivity(config: Config): Promise<Activity> {
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
     const who = await resolveCurrentPerson();
-    const work = await readAndWarnIfStopped(async (mandate) => {
+    const work = await withReader(async (mandate) => {
       const requests = await mandate.inbox({ who });
       const sessions = await mandate.agentSessions({ limit: LATEST });
       const runs = await mandate.runs({ limit: LATEST });

@@ -41,12 +41,12 @@ export function formatLocalTime(iso: string): string {
 }
 
 /** Returns the time with its distance from now, for example `12 Jan 2027, 10:00:00 (in 2 h)`. */
-export function formatLocalAndRelativeTime(iso: string, now = Date.now()): string {
+export function formatMoment(iso: string, now = Date.now()): string {
   const left = Date.parse(iso) - now;
   return `${formatLocalTime(iso)} (${left >= 0 ? `in ${formatDuration(left)}` : `${formatDuration(-left)} ago`})`;
 }
 
 /** Formats a request with local times. */
 export function formatRequest(item: InboxItem, place: PlaceInRun = {}): string {
-  return textOf(item, formatLocalAndRelativeTime, place);
+  return textOf(item, formatMoment, place);
 }

@@ -9,14 +9,14 @@ import type {
   ReconcileAnswer,
   Reconciliation,
 } from '../contract/dispatch/dispatch.ts';
-import type { GrantRequest } from '../contract/grant.ts';
+import type { GrantRequest } from '../contract/standing-approval.ts';
 import type { RunEvent } from '../contract/run/event.ts';
 import type { IncomingOrder } from '../contract/run/order.ts';
 import type { RunContinuation, RunReport, RunRequest, RunState, RunView } from '../contract/run/run.ts';
 import type { GlobalStopView } from '../contract/global-stop.ts';
 import type { DecisionOutcome } from './approval/decide.ts';
 import type { FollowOptions } from './run/follow.ts';
-import type { StartedGrant } from './grant.ts';
+import type { StartedGrant } from './standing-approval.ts';
 import type { InboxFilters } from './lists.ts';
 import type { OrderOutcome } from './run/operate.ts';
 import type { AskedRequest, PromotionRequest } from './approval/request.ts';

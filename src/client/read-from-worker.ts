@@ -28,7 +28,7 @@ export function registerDirectReads(client: Client, activities: ReadActivities):
  * Reads from the database through an activity on a worker, so that the caller needs only a Temporal client. Throws
  * `NoWorker`.
  */
-export async function readFromStoreOrWorker<Name extends keyof ReadActivities>(
+export async function readRecords<Name extends keyof ReadActivities>(
   client: Client,
   name: Name,
   ...args: Parameters<ReadActivities[Name]>
@@ -36,13 +36,11 @@ export async function readFromStoreOrWorker<Name extends keyof ReadActivities>(
   const direct = localTables.get(client)?.[name] as
     ((...given: typeof args) => ReturnType<ReadActivities[Name]>) | undefined;
   if (direct !== undefined) return await direct(...args);
-  return (await executeActivityAndDeleteRecord(client, name, args, START_TIMEOUT)) as Awaited<
-    ReturnType<ReadActivities[Name]>
-  >;
+  return (await executeTransient(client, name, args, START_TIMEOUT)) as Awaited<ReturnType<ReadActivities[Name]>>;
 }
 
 /** Asks a worker whether it would refuse a request. If none answers, the request is checked after its start. */
-export async function throwIfWorkerRefusesInput<Name extends keyof CheckActivities>(
+export async function precheckInput<Name extends keyof CheckActivities>(
   client: Client,
   name: Name,
   input: Parameters<CheckActivities[Name]>[0],
@@ -50,7 +48,7 @@ export async function throwIfWorkerRefusesInput<Name extends keyof CheckActiviti
 ): Promise<void> {
   let refusal: StartRefusal | null;
   try {
-    refusal = (await executeActivityAndDeleteRecord(client, name, [input], CHECK_TIMEOUT)) as StartRefusal | null;
+    refusal = (await executeTransient(client, name, [input], CHECK_TIMEOUT)) as StartRefusal | null;
   } catch (error) {
     // No worker is running, or one of an earlier version that does not have this check.
     if (error instanceof MandateError || error instanceof ActivityExecutionFailedError) return;
@@ -61,7 +59,7 @@ export async function throwIfWorkerRefusesInput<Name extends keyof CheckActiviti
   throw new MandateError(type as MandateError['type'], message, { faults });
 }
 
-async function executeActivityAndDeleteRecord(
+async function executeTransient(
   client: Client,
   name: string,
   args: unknown[],

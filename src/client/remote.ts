@@ -6,11 +6,11 @@ import type { AnswerOf } from '../contract/api.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { actionWorkflowId, approvalWorkflowId } from '../contract/ids.ts';
-import type { GrantOutcome } from '../contract/grant.ts';
+import type { GrantOutcome } from '../contract/standing-approval.ts';
 import { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RunEvent } from '../contract/run/event.ts';
-import { toGrantResult } from '../policy/grant/admission.ts';
+import { toStandingResult } from '../policy/standing-approval/admission.ts';
 import { isFinalStatus } from '../policy/dispatch/draft-status.ts';
 import { createApiCaller, streamRemainingRunEvents } from './api-client.ts';
 import type { ApiAccess, ApiCall } from './api-client.ts';
@@ -62,7 +62,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       call(
         'operate',
         { runId },
-        addProofIfMissing(order, () => proveOrder(token, runId, order)),
+        withProof(order, () => proveOrder(token, runId, order)),
       ),
 
     async ask(request, { requestId } = {}) {
@@ -82,8 +82,8 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       ),
     request: async (requestId) => call('request', { requestId }),
     async decide(requestId, decision) {
-      const seen = await addDigestIfMissing(decision, () => call('request', { requestId }));
-      const { verdict, ...rest } = addProofIfMissing(seen, () => proveDecision(token, requestId, seen));
+      const seen = await withDigest(decision, () => call('request', { requestId }));
+      const { verdict, ...rest } = withProof(seen, () => proveDecision(token, requestId, seen));
       return call(verdict, { requestId }, rest);
     },
 
@@ -91,7 +91,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       call(
         'askAgain',
         { requestId },
-        addProofIfMissing(order, () => proveAskAgain(token, requestId, order)),
+        withProof(order, () => proveAskAgain(token, requestId, order)),
       ),
 
     async dispatch(request) {
@@ -114,23 +114,23 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       call(
         'reconcile',
         { draftId },
-        addProofIfMissing(settlement, () => proveSettlement(token, draftId, settlement)),
+        withProof(settlement, () => proveSettlement(token, draftId, settlement)),
       ),
 
     async grant(request) {
       const begun = await call('grant', {}, request);
       const { mandateId, digest } = begun;
       // Looks at the request, because the same standing approval cannot be requested again after its expiry.
-      const fetchRemoteGrantOutcome = async (): Promise<GrantOutcome> => {
+      const fetchRemoteOutcome = async (): Promise<GrantOutcome> => {
         const ended = begun.status === 'pending' ? await call('requestResult', { requestId: mandateId }) : null;
-        return ended === null ? begun : { mandateId, digest, requestId: mandateId, ...toGrantResult(ended) };
+        return ended === null ? begun : { mandateId, digest, requestId: mandateId, ...toStandingResult(ended) };
       };
       return {
         mandateId,
         workflowId: approvalWorkflowId(mandateId),
-        fetchOutcome: fetchRemoteGrantOutcome,
-        state: fetchRemoteGrantOutcome,
-        result: () => pollUntil(fetchRemoteGrantOutcome, ({ status }) => status !== 'pending'),
+        fetchOutcome: fetchRemoteOutcome,
+        state: fetchRemoteOutcome,
+        result: () => pollUntil(fetchRemoteOutcome, ({ status }) => status !== 'pending'),
       };
     },
 
@@ -144,14 +144,14 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       return toAskedRequest(call, await call('promote', { agent }, promotion));
     },
     async orderAgent(order) {
-      const { agent, ...rest } = addProofIfMissing(order, () => proveAgentOrder(token, order));
+      const { agent, ...rest } = withProof(order, () => proveAgentOrder(token, order));
       return call('orderAgent', { agent }, rest);
     },
     orderAll: async (order) =>
       call(
         'orderAll',
         {},
-        addProofIfMissing(order, () => proveStandstill(token, order)),
+        withProof(order, () => proveStandstill(token, order)),
       ),
     standstill: async () => call('standstill', {}),
   };
@@ -204,16 +204,13 @@ function requireJsonAction(request: unknown): void {
  * Adds the current digest to a decision without one, because a proof must cover it. Not if the action was edited:
  * then it is unknown which version the person saw.
  */
-async function addDigestIfMissing(
-  decision: DecisionRequest,
-  fetchRequest: () => Promise<InboxItem>,
-): Promise<DecisionRequest> {
+async function withDigest(decision: DecisionRequest, fetchRequest: () => Promise<InboxItem>): Promise<DecisionRequest> {
   if (decision.digest !== undefined || decision.proof !== undefined) return decision;
   const { digest, digests } = await fetchRequest();
   return digests.length === 1 ? { ...decision, digest } : decision;
 }
 
-function addProofIfMissing<Word extends { readonly proof?: string }>(
+function withProof<Word extends { readonly proof?: string }>(
   message: Word,
   prove: () => Word,
 ): Word & { proof: string } {

@@ -2,7 +2,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { signProof } from './prove-order.ts';
 
 /** Adds a proof that the token's owner makes this request. Without a token, returns the request unchanged. */
-export function signRequestIfTokenExists<Request extends object>(
+export function signRequest<Request extends object>(
   token: string | undefined,
   workflowId: string,
   request: Request,

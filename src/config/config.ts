@@ -155,9 +155,9 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     commitStatus: { url: variables.MANDATE_GITHUB_URL, token: variables.MANDATE_GITHUB_STATUS_TOKEN },
     socialAccounts: variables.MANDATE_SOCIAL_ACCOUNTS,
     /** Whether decisions count without proof; undefined if not configured. */
-    trustNamespace: parseYesOrNo(variables.MANDATE_TRUST_NAMESPACE),
+    trustNamespace: parseSwitch(variables.MANDATE_TRUST_NAMESPACE),
     /** Whether runs may inject faults. */
-    isChaosMode: parseYesOrNo(variables.MANDATE_CHAOS) ?? false,
+    isChaosMode: parseSwitch(variables.MANDATE_CHAOS) ?? false,
     /** The user's personal token, for decisions from this machine. */
     token: variables.MANDATE_TOKEN,
     /** The key and the address with which agents of this machine ask a server. */
@@ -168,7 +168,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     notifications: {
       webhooks: variables.MANDATE_NOTIFY_WEBHOOKS,
       secret: variables.MANDATE_NOTIFY_SECRET,
-      mail: getMailHostOrDomain(variables),
+      mail: getMailHost(variables),
       ...toChannelSettings(variables),
       defaults: hardening?.alerts ?? [LOG_CHANNEL],
       approvals,
@@ -185,7 +185,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     },
     hardening,
     /** Approvers of standing approvals. Default: those named in the grant. */
-    mandateApprovers: approvals.mandates,
+    standingApprovers: approvals.mandates,
     approvalRules: approvals.rules,
     operators,
     auditors,
@@ -211,7 +211,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
   };
 }
 
-function parseYesOrNo(text: 'yes' | 'no' | undefined): boolean | undefined {
+function parseSwitch(text: 'yes' | 'no' | undefined): boolean | undefined {
   return text === undefined ? undefined : text === 'yes';
 }
 
@@ -220,7 +220,7 @@ export function getStoreLocation({ dataFolder, databaseUrl }: Config): { url: st
 }
 
 /** Returns the mail server's host, or the sender's domain in processes that cannot send mail. */
-function getMailHostOrDomain(variables: z.infer<typeof Variables>): string | undefined {
+function getMailHost(variables: z.infer<typeof Variables>): string | undefined {
   const { MANDATE_MAIL_FROM: from, MANDATE_SMTP_URL: url } = variables;
   if (from === undefined) return undefined;
   return url === undefined ? from.slice(from.lastIndexOf('@') + 1) : new URL(url).hostname;
@@ -264,14 +264,14 @@ export function removeCredentialsOfOtherRoles(
   roles: readonly string[],
 ): string[] {
   const others = SECRETS.filter((name) => !ROLES_BY_SECRET[name]?.some((role) => roles.includes(role)));
-  const dropped = removeVariablesAndFileVariants(env, others);
+  const dropped = withoutVariables(env, others);
   for (const name of others.flatMap((other) => COMPANIONS[other] ?? [])) delete env[name];
   return dropped;
 }
 
 /** Removes the personal token, which a shared process must not use. Returns the names of the removed variables. */
 export function removePersonalToken(env: Record<string, string | undefined>): string[] {
-  return removeVariablesAndFileVariants(env, ['MANDATE_TOKEN']);
+  return withoutVariables(env, ['MANDATE_TOKEN']);
 }
 
 /** Returns whether the environment names a Temporal server. Otherwise, Mandate starts one on this machine. */
@@ -294,11 +294,11 @@ function isAgentEnvironment(env: Environment): boolean {
  * Removes the settings of Mandate, Temporal and the database, so that programs started later do not inherit them.
  * The variables of PostgreSQL stay, because each new connection reads them.
  */
-export function removeMandateAndConnectionSettings(env: Record<string, string | undefined>): void {
+export function withoutOwnSettings(env: Record<string, string | undefined>): void {
   for (const name of Object.keys(env)) if (/^(MANDATE_|TEMPORAL_|DATABASE_URL)/.test(name)) delete env[name];
 }
 
-function removeVariablesAndFileVariants(env: Record<string, string | undefined>, names: readonly string[]): string[] {
+function withoutVariables(env: Record<string, string | undefined>, names: readonly string[]): string[] {
   const dropped = names.flatMap((name) => [name, `${name}_FILE`]).filter((name) => env[name] !== undefined);
   for (const name of dropped) delete env[name];
   return dropped;

@@ -48,7 +48,7 @@ export function describeInvalidSettings(
     const [name = '', ...place] = issue.path.map(String);
     const value = place.length === 0 ? env[name] : issue.input;
     const isShown = typeof value === 'string' && !secrets.includes(name) && !ADDRESSES.has(name);
-    return `${name}${formatEntryAndPartNumbers(place)}: ${getIssueMessage(issue)}${isShown ? `, given ${quoteInvalidValue(value)}` : ''}`;
+    return `${name}${formatPosition(place)}: ${getIssueMessage(issue)}${isShown ? `, given ${quoteInvalidValue(value)}` : ''}`;
   });
   return faults.join('; ');
 }
@@ -60,7 +60,7 @@ function getIssueMessage(issue: z.core.$ZodIssue): string {
 }
 
 /** Returns, for example, ` (entry 1, part 2)`. */
-function formatEntryAndPartNumbers([entry, part]: readonly string[]): string {
+function formatPosition([entry, part]: readonly string[]): string {
   if (entry === undefined) return '';
   return ` (entry ${Number(entry) + 1}${part === undefined ? '' : `, ${/^\d+$/.test(part) ? `part ${Number(part) + 1}` : part}`})`;
 }

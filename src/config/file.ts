@@ -4,7 +4,7 @@ import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
 import { Kind } from '../contract/dispatch/kinds.ts';
 import { Hardening } from '../contract/dispatch/limits.ts';
-import { StandingApprovalApprovers } from '../contract/grant.ts';
+import { StandingApprovalApprovers } from '../contract/standing-approval.ts';
 import { createSecondsSchema } from '../contract/duration.ts';
 import { listFaults } from '../contract/issues.ts';
 import { ChannelName, Priority, RouteName } from '../contract/notification.ts';
@@ -80,20 +80,20 @@ export function readConfigFile(file: string): ConfigFile {
 
 /** Resolves paths against the folder of the configuration file. Modules that are no files are names of packages. */
 function resolvePathsInConfigFile(file: string, { enforcement, kinds, events, ...others }: ConfigFile): ConfigFile {
-  const resolveModuleIfFile = <Each extends PlugIn>(plugIn: Each): Each => {
+  const resolveModule = <Each extends PlugIn>(plugIn: Each): Each => {
     const module = expandHome(plugIn.module);
     const location = path.resolve(path.dirname(file), module);
     const isFile = /^[./]/.test(module) || existsSync(location);
     return isFile ? { ...plugIn, module: pathToFileURL(location).href } : plugIn;
   };
-  const handlers = enforcement.handlers.map(resolveModuleIfFile);
+  const handlers = enforcement.handlers.map(resolveModule);
   const github = events.github.map((each) => ({
     ...each,
     run: path.resolve(path.dirname(file), expandHome(each.run)),
   }));
   return {
     ...others,
-    kinds: kinds.map(resolveModuleIfFile),
+    kinds: kinds.map(resolveModule),
     enforcement: { ...enforcement, handlers },
     events: { github },
   };

@@ -3,7 +3,7 @@ import { AGENT_PROMOTION } from '../contract/agent/trust.ts';
 import { BuiltInKind, REPLACEABLE_KINDS, setConfiguredKinds } from '../contract/dispatch/kinds.ts';
 import type { Kind } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
-import { ANY_REVERSIBLE_KIND, MANDATE_GRANT } from '../contract/grant.ts';
+import { ANY_REVERSIBLE_KIND, MANDATE_GRANT } from '../contract/standing-approval.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import { IRREVERSIBLE } from '../policy/approval/approval-rules.ts';
 import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';

@@ -9,7 +9,7 @@ import { describeReadError, readUserFile } from '../files/read-file.ts';
  * Loads the modules of the configured kinds, which workers of all roles need. Returns the names of the environment
  * variables with their credentials. Throws {@link BadConfiguration}.
  */
-export async function loadKindsAndListCredentialNames({ kinds }: Pick<Config, 'kinds'>): Promise<readonly string[]> {
+export async function loadConfiguredKinds({ kinds }: Pick<Config, 'kinds'>): Promise<readonly string[]> {
   try {
     const loaded = await Promise.all(kinds.map(loadKind));
     replaceConfiguredKinds(loaded);
@@ -26,10 +26,7 @@ const taken = new Map<string, string>();
  * Removes credentials from the environment and returns them, so that programs started later do not inherit them.
  * `NAME_FILE` names a file that contains `NAME`.
  */
-export function moveCredentialsOutOfEnvironment(
-  env: NodeJS.ProcessEnv,
-  names: readonly string[],
-): Readonly<Record<string, string>> {
+export function takeCredentials(env: NodeJS.ProcessEnv, names: readonly string[]): Readonly<Record<string, string>> {
   for (const name of names) {
     const { [name]: value, [`${name}_FILE`]: file } = env;
     delete env[name];

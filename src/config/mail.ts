@@ -27,7 +27,7 @@ export interface IncomingMail {
 export function readOutgoingMailSettings({ smtpUrl, from, secret, oauth }: MailSettings): OutgoingMail | undefined {
   if (smtpUrl === undefined && from === undefined) return undefined;
   if (smtpUrl !== undefined && from !== undefined && secret !== undefined) return { smtpUrl, from, secret, oauth };
-  throw createIncompleteMailSettingsError('Mail to people', {
+  throw incompleteMailError('Mail to people', {
     MANDATE_SMTP_URL: smtpUrl,
     MANDATE_MAIL_FROM: from,
     MANDATE_MAIL_SECRET: secret,
@@ -46,7 +46,7 @@ export function readIncomingMailSettings({
 }: MailSettings): IncomingMail | undefined {
   if (url === undefined && authservId === undefined) return undefined;
   if (url !== undefined && authservId !== undefined && secret !== undefined) return { url, authservId, secret, oauth };
-  throw createIncompleteMailSettingsError('The role mail', {
+  throw incompleteMailError('The role mail', {
     MANDATE_IMAP_URL: url,
     MANDATE_MAIL_AUTHSERV_ID: authservId,
     MANDATE_MAIL_SECRET: secret,
@@ -98,10 +98,7 @@ export interface MailSettings {
   readonly oauth: MailOauth | undefined;
 }
 
-function createIncompleteMailSettingsError(
-  feature: string,
-  needed: Readonly<Record<string, string | undefined>>,
-): BadConfiguration {
+function incompleteMailError(feature: string, needed: Readonly<Record<string, string | undefined>>): BadConfiguration {
   const missing = Object.entries(needed).flatMap(([name, value]) => (value === undefined ? [name] : []));
   return new BadConfiguration(
     `${feature} is only partly configured; missing: ${missing.join(', ')}. Set all of ${Object.keys(needed).join(', ')}, or none; see docs/mail.md.`,

@@ -13,7 +13,7 @@ const SignIn = z.strictObject({
       error: 'the address of the sign-in provider must be an https:// address',
     })
     .refine(
-      isHttpsOrLocal,
+      isSecureUrl,
       'the address of the sign-in provider must begin with https://; http:// is allowed only for this machine',
     ),
   clientId: Text.min(1).max(500),
@@ -60,7 +60,7 @@ export const PageSettings = z
   });
 export type PageSettings = z.infer<typeof PageSettings>;
 
-export function isHttpsOrLocal(text: string): boolean {
+export function isSecureUrl(text: string): boolean {
   const { protocol, hostname } = new URL(text);
   return protocol === 'https:' || hostname === 'localhost' || isLoopbackAddress(hostname.replaceAll(/[[\]]/g, ''));
 }

@@ -152,7 +152,7 @@ function describeMisreadValue(
   return isAlone && typeof value === 'string' ? findCommonMistake(value)?.message : undefined;
 }
 
-function findNodeIfPresent(document: Document, segments: Fault['segments']): unknown {
+function findNode(document: Document, segments: Fault['segments']): unknown {
   let node: unknown = document.contents;
   for (const segment of segments) {
     if (isAlias(node)) node = node.resolve(document);
@@ -164,7 +164,7 @@ function findNodeIfPresent(document: Document, segments: Fault['segments']): unk
 }
 
 function findSourceOfNonTextValue(document: Document, segments: Fault['segments']): string | undefined {
-  const node = findNodeIfPresent(document, segments);
+  const node = findNode(document, segments);
   return isScalar(node) && node.type === Scalar.PLAIN && typeof node.value !== 'string' ? node.source : undefined;
 }
 

@@ -9,7 +9,7 @@ import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './ap
 import { ApprovalStatus } from './approval/terms.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
-import { GrantInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './grant.ts';
+import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
 import { JsonObject } from './json.ts';
 import { LedgerEntry, LedgerEntryType } from './ledger.ts';
 import { Priority } from './notification.ts';
@@ -87,7 +87,7 @@ const Event = z.object({
   body: JsonObject,
 });
 
-const createDecisionOperationDetails = (verdict: 'approve' | 'reject') => ({
+const decisionOperation = (verdict: 'approve' | 'reject') => ({
   what: `${verdict} a request`,
   input: DecisionWithoutVerdict.safeExtend({ proof }),
   answer: z.union([DecisionAnswer, RecordedDecision]),
@@ -134,8 +134,8 @@ export const OPERATIONS = {
     what: 'return the result of a request; null while it is open',
     answer: ApprovalResult.nullable(),
   }),
-  approve: definePost('/requests/{requestId}/approve', createDecisionOperationDetails('approve')),
-  reject: definePost('/requests/{requestId}/reject', createDecisionOperationDetails('reject')),
+  approve: definePost('/requests/{requestId}/approve', decisionOperation('approve')),
+  reject: definePost('/requests/{requestId}/reject', decisionOperation('reject')),
 
   askAgain: definePost('/requests/{requestId}/ask-again', {
     what: 'allow an action that you rejected to be proposed again in its run',
@@ -241,7 +241,7 @@ export const OPERATIONS = {
   }),
   grant: definePost('/mandates', {
     what: 'request a standing approval; send the same request again to see the status',
-    input: GrantInput.partial(BY_CALLER),
+    input: StandingApprovalInput.partial(BY_CALLER),
     answer: GrantOutcome,
     operators: true,
   }),

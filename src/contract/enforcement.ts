@@ -28,7 +28,7 @@ export interface Unsupported {
 }
 
 /** A detector's result for a proposed action. */
-export interface DetectorVerdict {
+export interface Detection {
   readonly confidence: Confidence;
   /** One line, for people and for the agent. */
   readonly reason: string;
@@ -36,7 +36,7 @@ export interface DetectorVerdict {
 }
 
 /** A verdict with the intervention that the policy recommends; the input of a handler. */
-export interface Recommendation extends DetectorVerdict {
+export interface Recommendation extends Detection {
   /** The kind of the action. */
   readonly tool: string;
   /** The name of a rung on the ladder of interventions. */

@@ -10,7 +10,7 @@ export function runWorkflowId(runId: string): string {
 
 /** Returns the run id of a workflow. A workflow that was started under another id uses that id. */
 export function runIdOf(workflowId: string): string {
-  return stripPrefixIfPresent(workflowId, RUN);
+  return stripPrefix(workflowId, RUN);
 }
 
 export function scheduleId(name: string): string {
@@ -42,7 +42,7 @@ export function actionWorkflowId(draftId: string): string {
 
 /** Returns the request id, which is also the draft id, of a workflow. */
 export function requestIdOf(workflowId: string): string {
-  return stripPrefixIfPresent(stripPrefixIfPresent(workflowId, APPROVAL), ACTION);
+  return stripPrefix(stripPrefix(workflowId, APPROVAL), ACTION);
 }
 
 /** Returns the ledger section of a standing approval: its request, grant and withdrawal. */
@@ -83,6 +83,6 @@ export const SEARCH_ATTRIBUTES = {
   MandatePriority: 'Keyword',
 } as const;
 
-function stripPrefixIfPresent(id: string, prefix: string): string {
+function stripPrefix(id: string, prefix: string): string {
   return id.startsWith(prefix) ? id.slice(prefix.length) : id;
 }

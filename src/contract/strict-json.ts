@@ -21,7 +21,7 @@ export function parseJsonWithUniqueNames(text: string): unknown {
   } catch (cause) {
     if (!(cause instanceof SyntaxError || cause instanceof NotCanonical)) throw cause;
     const [, fault = '', at] = /^(.*?)(?: in JSON)? at position (\d+)(?: \(line .*)?$/s.exec(cause.message) ?? [];
-    throw new InvalidJson(at === undefined ? cause.message : `${formatLineAndColumn(text, Number(at))}: ${fault}`, {
+    throw new InvalidJson(at === undefined ? cause.message : `${formatLocation(text, Number(at))}: ${fault}`, {
       cause,
     });
   }
@@ -39,7 +39,7 @@ export function parseStrictJsonInput(text: string): unknown {
   const value = parseJsonWithUniqueNames(text);
   for (const { 0: token, index } of text.matchAll(STRINGS_AND_NUMBERS)) {
     const message = token.startsWith('"') ? undefined : validateIntegerSize(Number(token), token);
-    if (message !== undefined) throw new InvalidJson(`${formatLineAndColumn(text, index)}: ${message}`);
+    if (message !== undefined) throw new InvalidJson(`${formatLocation(text, index)}: ${message}`);
   }
   return value;
 }
@@ -62,7 +62,7 @@ function rejectDuplicateNames(text: string): void {
         const names = objects.at(-1);
         if (names?.has(name) === true) {
           const fault = `duplicate field ${JSON.stringify(name)}; use each field name only once`;
-          throw new InvalidJson(`${formatLineAndColumn(text, start)}: ${fault}`);
+          throw new InvalidJson(`${formatLocation(text, start)}: ${fault}`);
         }
         names?.add(name);
       }
@@ -72,7 +72,7 @@ function rejectDuplicateNames(text: string): void {
 }
 
 /** Returns `line:column`, counted from 1. */
-function formatLineAndColumn(text: string, index: number): string {
+function formatLocation(text: string, index: number): string {
   const lines = text.slice(0, index).split(/\r\n|\r|\n/);
   return `${lines.length}:${(lines.at(-1) ?? '').length + 1}`;
 }

@@ -50,14 +50,14 @@ export const Title = z
   .max(200)
   .refine((text) => /\S/.test(text), 'the text must not be blank')
   // Format characters can reorder or hide text on a screen.
-  .refine((text) => replaceControlAndFormatCharacters(text) === text, NO_CONTROL_CHARACTERS);
+  .refine((text) => replaceInvisible(text) === text, NO_CONTROL_CHARACTERS);
 
 /** Converts a text to a valid title: truncated, with question marks for control characters. */
-export function truncateAndSanitizeTitle(text: string): string {
-  return truncate(replaceControlAndFormatCharacters(text), 200);
+export function toValidTitle(text: string): string {
+  return truncate(replaceInvisible(text), 200);
 }
 
-function replaceControlAndFormatCharacters(text: string): string {
+function replaceInvisible(text: string): string {
   return replaceHiddenCharacters(text, (character) => character.replace(/[\p{Cc}\p{Cf}]/u, '?'));
 }
 

@@ -5,14 +5,14 @@ import type { Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { requireValidMailAndChannelSettings, ROLES } from '../worker/required-settings.ts';
-import { getDevServerFilePath, connectToConfiguredOrDevServer, getTemporalDatabasePath } from './environment.ts';
+import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
+import { getDevServerFilePath, findEnvironment, getTemporalDatabasePath } from './environment.ts';
 import type { DevServer, TemporalEnvironment } from './environment.ts';
-import { chooseAndSaveStablePorts } from './stable-ports.ts';
+import { reserveStablePorts } from './stable-ports.ts';
 import { withFileLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
-import { findOrInstallTemporal } from './temporal-binary.ts';
-import { spawnTemporalServerWithoutWaiting } from './temporal-server.ts';
+import { ensureTemporal } from './temporal-binary.ts';
+import { spawnTemporalServer } from './temporal-server.ts';
 
 interface EnvironmentOptions {
   readonly config: Config;
@@ -22,16 +22,16 @@ interface EnvironmentOptions {
 }
 
 /**
- * Connects to the server that {@link connectToConfiguredOrDevServer} finds. Without one, starts an embedded server with
+ * Connects to the server that {@link findEnvironment} finds. Without one, starts an embedded server with
  * its store and the workers of all roles, which end with this process.
  * @throws NoServer if the configured server cannot be reached.
  */
-export async function connectOrStartTemporalEnvironment(options: EnvironmentOptions): Promise<TemporalEnvironment> {
+export async function openEnvironment(options: EnvironmentOptions): Promise<TemporalEnvironment> {
   const { config, env, onProgress } = options;
-  const found = await connectToConfiguredOrDevServer(config, env);
-  if (found?.source === 'given') await registerSearchAttributesOrClose(found);
+  const found = await findEnvironment(config, env);
+  if (found?.source === 'given') await prepareNewNamespace(found);
   if (found !== undefined) return found;
-  requireValidMailAndChannelSettings(ROLES, config);
+  requireChannelSettings(ROLES, config);
   await prepareDataFolder(config.dataFolder, onProgress);
   const reportWaitForServer = (seconds: number): void => {
     if (seconds > 0) onProgress(`Waiting for another process that is starting the Temporal server: ${seconds} s`);
@@ -40,12 +40,12 @@ export async function connectOrStartTemporalEnvironment(options: EnvironmentOpti
     path.join(config.dataFolder, 'dev.lock'),
     { onWait: reportWaitForServer },
     // Another process may have started a server while this process waited for the lock.
-    async () => (await connectToConfiguredOrDevServer(config, env)) ?? startEmbeddedServerAndWorkers(options),
+    async () => (await findEnvironment(config, env)) ?? startEmbedded(options),
   );
 }
 
 /** Prepares a new namespace for its first run. */
-async function registerSearchAttributesOrClose(environment: TemporalEnvironment): Promise<void> {
+async function prepareNewNamespace(environment: TemporalEnvironment): Promise<void> {
   try {
     const { registerSearchAttributes } = await import('../temporal/registration.ts');
     await registerSearchAttributes(environment.connection, environment.namespace, SEARCH_ATTRIBUTES);
@@ -55,18 +55,14 @@ async function registerSearchAttributesOrClose(environment: TemporalEnvironment)
   }
 }
 
-async function startEmbeddedServerAndWorkers({
-  config: given,
-  env,
-  onProgress,
-}: EnvironmentOptions): Promise<TemporalEnvironment> {
+async function startEmbedded({ config: given, env, onProgress }: EnvironmentOptions): Promise<TemporalEnvironment> {
   // The embedded server accepts connections only from this machine.
   const config = { ...given, trustNamespace: given.trustNamespace ?? true };
   const serverEnv = { ...env };
   removePersonalToken(serverEnv);
-  const binary = await findOrInstallTemporal({ env, cacheFolder: getCacheFolder(env), onProgress });
-  const { temporal: port, pages: uiPort } = await chooseAndSaveStablePorts(config.dataFolder, ['temporal', 'pages']);
-  const server = await spawnTemporalServerWithoutWaiting({
+  const binary = await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress });
+  const { temporal: port, pages: uiPort } = await reserveStablePorts(config.dataFolder, ['temporal', 'pages']);
+  const server = await spawnTemporalServer({
     binary: binary.path,
     port,
     uiPort,
@@ -78,8 +74,8 @@ async function startEmbeddedServerAndWorkers({
   let closeWorkers = (): Promise<void> => Promise.resolve();
   try {
     // Imported here, so that the modules load while the server starts.
-    const { migrateStoreAndStartWorkers } = await import('./embedded-workers.ts');
-    const workers = await migrateStoreAndStartWorkers(server, config);
+    const { startEmbeddedWorkers } = await import('./embedded-workers.ts');
+    const workers = await startEmbeddedWorkers(server, config);
     closeWorkers = () => workers.close();
     const { serverVersion } = await workers.connection.workflowService.getSystemInfo({});
     onProgress(

@@ -13,14 +13,14 @@ import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { openStore } from '../store/open.ts';
 import { registerSearchAttributes } from '../temporal/registration.ts';
 import { ROLES } from '../worker/required-settings.ts';
-import { prepareProcessAndCreateWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
+import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
 import type { TemporalConnection } from './connect.ts';
 import type { TemporalServer } from './temporal-server.ts';
 
 const NAMESPACE = 'default';
 
 /** Starts the workers of all roles in this process. Closing the returned connection stops them. */
-export async function migrateStoreAndStartWorkers(server: TemporalServer, config: Config): Promise<TemporalConnection> {
+export async function startEmbeddedWorkers(server: TemporalServer, config: Config): Promise<TemporalConnection> {
   Runtime.install({
     logger: createLoggerQuietByDefault(config.log),
     telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
@@ -28,7 +28,7 @@ export async function migrateStoreAndStartWorkers(server: TemporalServer, config
     shutdownSignals: [],
   });
   const { address } = server;
-  const connection = await server.retryConnectingWithinStartTimeout(() => NativeConnection.connect({ address }));
+  const connection = await server.connectWhenReady(() => NativeConnection.connect({ address }));
   const store = await openStore(
     getStoreLocation(config),
     config.notifications.approvals.notify,
@@ -37,7 +37,7 @@ export async function migrateStoreAndStartWorkers(server: TemporalServer, config
   try {
     // Workers save their approval rules during creation.
     await store.migrate();
-    const making = prepareProcessAndCreateWorkers({
+    const making = createWorkers({
       connection,
       namespace: NAMESPACE,
       config,

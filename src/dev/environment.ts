@@ -39,7 +39,7 @@ export interface DevServer {
  * embedded server of this data folder. Loads Temporal's client only if a server is found, because loading it is slow.
  * @throws NoServer if the configured server cannot be reached.
  */
-export async function connectToConfiguredOrDevServer(
+export async function findEnvironment(
   config: Config,
   env: NodeJS.ProcessEnv,
 ): Promise<TemporalEnvironment | undefined> {

@@ -6,7 +6,7 @@ import { findFreePorts, isFreePort } from './temporal-server.ts';
  * Returns a free port for each name. Uses the ports of the last start if they are still free, so that exported
  * addresses and bookmarks keep working.
  */
-export async function chooseAndSaveStablePorts<Name extends string>(
+export async function reserveStablePorts<Name extends string>(
   dataFolder: string,
   names: readonly Name[],
 ): Promise<Record<Name, number>> {

@@ -7,7 +7,7 @@ import { expandHome } from '../files/home.ts';
 import { createFileOnce } from './make-once.ts';
 import { listInstallMethodsToTry } from './temporal-install.ts';
 import type { InstallMethod, InstallOptions } from './temporal-install.ts';
-import { toExecutableName, readPinAndCachePath } from './temporal-pin.ts';
+import { toExecutableName, readCachedPin } from './temporal-pin.ts';
 
 // The first version with standalone activities.
 const OLDEST_SERVER = [1, 31] as const;
@@ -23,13 +23,13 @@ export interface TemporalBinary {
  * @throws if TEMPORAL_CLI_PATH cannot be used, or if all sources fail. The message then lists each failure with its
  * remedy.
  */
-export async function findOrInstallTemporal(
+export async function ensureTemporal(
   options: InstallOptions & { readonly cacheFolder: string },
 ): Promise<TemporalBinary> {
   const { env, onProgress } = options;
   const explicit = env['TEMPORAL_CLI_PATH'];
   if (explicit) return { path: (await requireTemporalBinary(explicit)).path, source: 'TEMPORAL_CLI_PATH' };
-  const pin = await readPinAndCachePath(options.cacheFolder);
+  const pin = await readCachedPin(options.cacheFolder);
   const cached = path.join(pin.versionCacheFolder, toExecutableName('temporal'));
   // Programs are cached only after a successful version check.
   if (existsSync(cached)) return { path: cached, source: 'cache' };
@@ -50,11 +50,11 @@ export async function findOrInstallTemporal(
 
   const source = await createFileOnce(cached, onProgress, async (target) => {
     for (const method of listInstallMethodsToTry(pin, options)) {
-      const installAndRequireSupportedVersion = async (): Promise<void> => {
+      const installSupported = async (): Promise<void> => {
         await method.install(target);
         await requireSupportedServerVersion(target, env);
       };
-      if (await trySource(method.name, method.remedy, installAndRequireSupportedVersion)) return method.source;
+      if (await trySource(method.name, method.remedy, installSupported)) return method.source;
     }
     throw new Error(
       [

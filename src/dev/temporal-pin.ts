@@ -13,7 +13,7 @@ export interface TemporalPin {
   readonly versionCacheFolder: string;
 }
 
-export async function readPinAndCachePath(parentCacheFolder: string): Promise<TemporalPin> {
+export async function readCachedPin(parentCacheFolder: string): Promise<TemporalPin> {
   const moduleFolder = fileURLToPath(new URL('../tools/temporal/', CODE_FOLDER));
   const module = await readFile(path.join(moduleFolder, 'go.mod'), 'utf8');
   const sums = await readFile(path.join(moduleFolder, 'go.sum'));

@@ -68,20 +68,20 @@ export async function spawnProcessEndingWithParent(
     await log.close();
   }
 
-  const killAndRemoveTemporaryLog = (): void => {
-    killProcessOrGroup(child, hasProcessGroup);
+  const dispose = (): void => {
+    killTree(child, hasProcessGroup);
     if (options.logFile === undefined) rmSync(logPath, { force: true });
   };
-  process.once('exit', killAndRemoveTemporaryLog);
+  process.once('exit', dispose);
   // Neither the program nor its pipe keeps this process running.
   child.unref();
   (child.stdin as Socket).unref();
 
   let stopping: Promise<void> | undefined;
   const killThenRemoveTemporaryLog = async (): Promise<void> => {
-    process.off('exit', killAndRemoveTemporaryLog);
+    process.off('exit', dispose);
     child.ref();
-    killProcessOrGroup(child, hasProcessGroup);
+    killTree(child, hasProcessGroup);
     await ended;
     if (options.logFile === undefined) await rm(logPath, { force: true });
   };
@@ -102,7 +102,7 @@ function hasEnded(child: ChildProcess): boolean {
   return child.exitCode !== null || child.signalCode !== null;
 }
 
-function killProcessOrGroup(child: ChildProcess, hasProcessGroup: boolean): void {
+function killTree(child: ChildProcess, hasProcessGroup: boolean): void {
   if (!hasProcessGroup) {
     child.kill('SIGKILL');
     return;

@@ -46,7 +46,7 @@ export interface TemporalServer {
    * Calls `connect` until it succeeds, and returns its result. Throws if the server ends or does not answer within 30
    * seconds.
    */
-  retryConnectingWithinStartTimeout<Connection>(connect: () => Promise<Connection>): Promise<Connection>;
+  connectWhenReady<Connection>(connect: () => Promise<Connection>): Promise<Connection>;
   /** Stops the server. The next server with the same `dataFile` resumes its workflows. */
   stop(): Promise<void>;
 }
@@ -55,7 +55,7 @@ export interface TemporalServer {
  * Starts a Temporal development server on 127.0.0.1, which may not answer yet. The server ends with this process, even
  * if this process is killed.
  */
-export async function spawnTemporalServerWithoutWaiting(options: TemporalServerOptions): Promise<TemporalServer> {
+export async function spawnTemporalServer(options: TemporalServerOptions): Promise<TemporalServer> {
   if (options.dataFile) await mkdir(dirname(options.dataFile), { recursive: true });
   const [freePort = 0, freeUiPort = 0] = await findFreePorts(2);
   const { port = freePort, uiPort = freeUiPort } = options;
@@ -70,8 +70,8 @@ export async function spawnTemporalServerWithoutWaiting(options: TemporalServerO
     ...(uiPort !== null && { uiAddress: `http://${IP}:${uiPort}` }),
     pid: server.pid,
     hasEnded: () => server.hasEnded(),
-    retryConnectingWithinStartTimeout: (connect) =>
-      retryConnectingWithinStartTimeout(server, address, `The Temporal server (${options.binary})`, connect),
+    connectWhenReady: (connect) =>
+      connectWhenReady(server, address, `The Temporal server (${options.binary})`, connect),
     stop: () => server.stop(),
   };
 }
@@ -80,7 +80,7 @@ export async function spawnTemporalServerWithoutWaiting(options: TemporalServerO
  * Waits until a new server answers, and connects to it.
  * @throws if the server ends or does not answer within 30 seconds, with the last lines of its log.
  */
-export async function retryConnectingWithinStartTimeout<Connected>(
+export async function connectWhenReady<Connected>(
   server: ServerProcess,
   address: string,
   subject: string,
@@ -134,7 +134,7 @@ async function createStartError(fact: string, server: ServerProcess, cause: unkn
 export async function findFreePorts(count: number): Promise<number[]> {
   const servers = await Promise.all(Array.from({ length: count }, () => listenOnPort()));
   const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map(closeAndReservePortBriefly));
+  await Promise.all(servers.map(closeHoldingPort));
   return ports;
 }
 
@@ -184,7 +184,7 @@ async function listenOnPort(port = 0): Promise<Server> {
 
 // If the listening side closes a connection, the port stays in TIME_WAIT. Programs can still bind it by number, but the
 // kernel does not assign it to programs that ask for any free port.
-async function closeAndReservePortBriefly(server: Server): Promise<void> {
+async function closeHoldingPort(server: Server): Promise<void> {
   const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
   client.resume();
   await once(client, 'close');

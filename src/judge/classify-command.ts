@@ -1,7 +1,7 @@
 import { findRestrictedBotCommands } from '../policy/classify/comment.ts';
 import { classifyFileWrite } from '../policy/classify/file-write.ts';
-import { removeDuplicateFindings, createFinding } from '../policy/classify/finding.ts';
-import type { Classification, Finding } from '../policy/classify/finding.ts';
+import { uniqueMatches, restriction } from '../policy/classify/restriction.ts';
+import type { Classification, Restriction } from '../policy/classify/restriction.ts';
 import { classifyHttp } from '../policy/classify/http.ts';
 import { matchCatalogue } from './catalogue/match.ts';
 import { isHarmlessMandateCommand } from './detect/mandate.ts';
@@ -25,11 +25,11 @@ const MAX_MS = 1_500;
  * Finds the non-delegable effects of a command line. Parts that are known only at run time, or are read from a file,
  * are reported as unreadable. This catches mistakes, not attacks: against attacks, limit the permissions of the shell.
  */
-export function findRestrictedEffectsOfCommand(script: string): Classification {
-  const findings: Finding[] = [];
+export function classifyCommand(script: string): Classification {
+  const findings: Restriction[] = [];
   const unreadable: string[] = [];
   const collectRestrictedEffects = (invocation: Invocation): void => {
-    const found = findRestrictedEffectsOfProgram(invocation);
+    const found = classifyProgram(invocation);
     findings.push(...found.findings);
     unreadable.push(...found.unreadable);
   };
@@ -46,10 +46,10 @@ export function findRestrictedEffectsOfCommand(script: string): Classification {
   );
   const printed = runWithin(MAX_MS, () => walker.simulateScript(script, new Scope('/project', '~')));
   if (printed === undefined) unreadable.push('the command takes too long to read; split the command');
-  return { findings: removeDuplicateFindings(findings), unreadable: [...new Set(unreadable)] };
+  return { findings: uniqueMatches(findings), unreadable: [...new Set(unreadable)] };
 }
 
-function findRestrictedEffectsOfProgram({ words, input, isCarrier }: Invocation): Classification {
+function classifyProgram({ words, input, isCarrier }: Invocation): Classification {
   const [program = '', ...args] = words.map(formatPlaceholders);
   const [source] = listRuntimePlaceholders(words[0] ?? '');
   if (source?.kind === 'network') return { findings: [], unreadable: [`runs a script from ${source.name}`] };
@@ -69,16 +69,16 @@ function findRestrictedEffectsOfProgram({ words, input, isCarrier }: Invocation)
   }
   const text = formatPlaceholders(input).slice(0, LONGEST_LINE);
   const listed = matchCatalogue('effect', name, args, text).flatMap(({ effect, does }) =>
-    effect === undefined ? [] : [createFinding(effect, does === undefined ? line : `${name}: ${does}`)],
+    effect === undefined ? [] : [restriction(effect, does === undefined ? line : `${name}: ${does}`)],
   );
   // Rejecting a request grants nothing.
   const isDecision = name === 'mandate' && args[0] !== 'reject' && !isHarmlessMandateCommand(args);
   return {
     findings: [
       ...listed,
-      ...(isDecision ? [createFinding('permission_escalation', line)] : []),
+      ...(isDecision ? [restriction('permission_escalation', line)] : []),
       ...(/^(?:git|hub)$/.test(name) ? findSharedBranchPushes(args) : []),
-      ...findRestrictedHttpRequestsAndBotCommands(line, args, words, input),
+      ...classifyRequests(line, args, words, input),
       ...findRestrictedFileChanges(line, [name, ...args], input),
     ],
     unreadable: listUnreadParts(name, args, isCarrier),
@@ -86,29 +86,29 @@ function findRestrictedEffectsOfProgram({ words, input, isCarrier }: Invocation)
 }
 
 /** Finds git commands that delete a shared branch or push to it by force. */
-function findSharedBranchPushes(args: readonly string[]): readonly Finding[] {
+function findSharedBranchPushes(args: readonly string[]): readonly Restriction[] {
   const command = parseGitCommand(args);
   return listRewrittenBranches(command).map((branch) => {
     const target = `the shared branch ${/^\*?$/.test(branch) ? 'of the remote' : branch}`;
     const what = command.has('-d', '--delete') ? `git push deletes ${target}` : `git push with force to ${target}`;
-    return createFinding('force_push_shared', what);
+    return restriction('force_push_shared', what);
   });
 }
 
 /** Finds restricted effects of API requests, and of comments that control the bots of a forge. */
-function findRestrictedHttpRequestsAndBotCommands(
+function classifyRequests(
   line: string,
   args: readonly string[],
   words: readonly string[],
   input: string,
-): readonly Finding[] {
+): readonly Restriction[] {
   if (/^(?:gh|glab) (?:pr|mr|issue) /.test(line)) return args.flatMap(findRestrictedBotCommands);
   return listHttpRequests(words, input).flatMap(classifyHttp);
 }
 
 const EDITORS = /^(?:n?vim?(?! -R)|nano|emacs|code|ed|git (?:rm|mv|checkout|restore)) /;
 
-function findRestrictedFileChanges(line: string, words: readonly string[], input: string): readonly Finding[] {
+function findRestrictedFileChanges(line: string, words: readonly string[], input: string): readonly Restriction[] {
   const operands = words.slice(1).filter((arg) => !arg.startsWith('-'));
   const downloaded = /^(?:curl|wget) (?:.* )?(?:-o|-O|--output(?:-document)?)[= ](\S+)/.exec(line)?.[1];
   const content = /^(?:git )?rm /.test(line)

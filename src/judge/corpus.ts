@@ -1,5 +1,5 @@
 import type { Context } from './context.ts';
-import type { Verdict } from './rules.ts';
+import type { Permission } from './rules.ts';
 import { judgeCall } from './rule-set.ts';
 import type { Judgement, RuleSet } from './rule-set.ts';
 import type { ToolCall } from './tools.ts';
@@ -11,7 +11,7 @@ interface ExampleCall extends ToolCall {
 }
 
 export interface ExpectedCall extends ExampleCall {
-  readonly verdict: Verdict;
+  readonly verdict: Permission;
 }
 
 /** Judges calls in an example project, without reading files of this machine. */

@@ -3,7 +3,7 @@ import { parseSource } from './code/source.ts';
 import type { Context } from './context.ts';
 import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
-import { findRemoteShellsAndChanges } from './detect/elsewhere.ts';
+import { findRemoteActivity } from './detect/elsewhere.ts';
 import { findGitRisks } from './detect/git.ts';
 import { findMandateBypass } from './detect/guardrails.ts';
 import { findRiskyHttpRequests } from './detect/http.ts';
@@ -12,18 +12,18 @@ import { findBroadKill, findMachineDamage } from './detect/machine.ts';
 import { findMandateCommand } from './detect/mandate.ts';
 import { findRiskyFileChanges, judgeShellWrite } from './detect/paths.ts';
 import { findProductionChange } from './detect/production.ts';
-import { findRemoteOrDecodedText, findRemoteOrDecodedProgram } from './detect/script.ts';
+import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
-import { createRuleFinding } from './rules.ts';
-import type { Finding } from './rules.ts';
+import { ruleMatch } from './rules.ts';
+import type { RuleMatch } from './rules.ts';
 import { Files } from './shell/files.ts';
 import { Scope } from './shell/scope.ts';
 import { ScriptSimulator } from './shell/walker.ts';
 import type { Invocation, Visitor } from './shell/visitor.ts';
 import { translateWindowsScript } from './windows/translate.ts';
 
-const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonly Finding[])[] = [
-  findRemoteOrDecodedProgram,
+const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonly RuleMatch[])[] = [
+  findUnseenProgram,
   findRiskyFileChanges,
   findMandateBypass,
   findMandateCommand,
@@ -32,7 +32,7 @@ const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonl
   findLeakedSecrets,
   findMachineDamage,
   findBroadKill,
-  findRemoteShellsAndChanges,
+  findRemoteActivity,
   findRiskyHttpRequests,
   findCatalogueCommands,
   findProductionChange,
@@ -42,7 +42,7 @@ const DETECTORS: readonly ((invocation: Invocation, context: Context) => readonl
 /** A program that a command runs, or a file that it writes (`>` and its path), with the findings. */
 export interface JudgedCommand {
   readonly words: readonly string[];
-  readonly findings: readonly Finding[];
+  readonly findings: readonly RuleMatch[];
   readonly isWrite?: boolean;
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
@@ -51,7 +51,7 @@ export interface JudgedCommand {
 /** Judges each program that a shell command would run. */
 export function judgeCommand(command: string, context: Context): readonly JudgedCommand[] {
   const judged: JudgedCommand[] = [];
-  const record = (words: readonly string[], findings: readonly Finding[], isWrite = false): void => {
+  const record = (words: readonly string[], findings: readonly RuleMatch[], isWrite = false): void => {
     judged.push({ words, findings, isWrite, callers: simulator.callers });
   };
   const visitor: Visitor = {
@@ -61,11 +61,11 @@ export function judgeCommand(command: string, context: Context): readonly Judged
         DETECTORS.flatMap((detect) => detect(invocation, context)),
       ),
     onFileWrite: (write) => record(['>', write.path], judgeShellWrite(write, context), true),
-    onUnreadablePart: (why) => record([], [createRuleFinding('unreadable', why)]),
+    onUnreadablePart: (why) => record([], [ruleMatch('unreadable', why)]),
     // The shell does not run a script with a syntax error.
     onSyntaxError: () => undefined,
     onCode: (language, text, scope) => {
-      record([language], findRemoteOrDecodedText(text));
+      record([language], findUnseenText(text));
       if (language === 'powershell' || language === 'cmd') {
         simulator.simulateScript(translateWindowsScript(text, language), scope);
         return;
@@ -75,7 +75,7 @@ export function judgeCommand(command: string, context: Context): readonly Judged
       for (const each of translateToShell(source, language, scope)) simulator.simulateScript(each, scope.fork());
     },
     onForkBomb: () =>
-      record([], [createRuleFinding('damage-machine', 'the command has a function that starts itself endlessly')]),
+      record([], [ruleMatch('damage-machine', 'the command has a function that starts itself endlessly')]),
   };
   const simulator = new ScriptSimulator(visitor, new Files(context));
   simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home));

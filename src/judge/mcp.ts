@@ -1,12 +1,12 @@
 import type { Context } from './context.ts';
 import { judgeHttpRequest } from './detect/http.ts';
-import { isLocalOrTestAddress } from './detect/request.ts';
+import { isHarmlessAddress } from './detect/request.ts';
 import { judgeSqlText } from './detect/sql.ts';
 import { classifyDatabase } from './detect/target.ts';
 import { judgeCommand } from './judge.ts';
 import type { JudgedCommand } from './judge.ts';
-import { createRuleFinding } from './rules.ts';
-import type { Finding, RuleName } from './rules.ts';
+import { ruleMatch } from './rules.ts';
+import type { RuleMatch, RuleName } from './rules.ts';
 import { quoteForShell } from './shell/arguments.ts';
 import { Scope } from './shell/scope.ts';
 
@@ -73,9 +73,9 @@ export function judgeMcpCall(
     scope,
   );
   const sqlFields = DATABASE_TOOLS.test(tool) ? /sql|query|queries|statement/i : /sql|statement/i;
-  const findings: Finding[] = listTexts(input, sqlFields).flatMap((sql) => judgeSqlText(sql, target));
+  const findings: RuleMatch[] = listTexts(input, sqlFields).flatMap((sql) => judgeSqlText(sql, target));
   const [url = ''] = listTexts(input, /^url$/);
-  if (/^https?:/.test(url) && !isLocalOrTestAddress(url)) {
+  if (/^https?:/.test(url) && !isHarmlessAddress(url)) {
     const [method = 'GET'] = listTexts(input, /^method$/);
     findings.push(...judgeHttpRequest({ method: method.toUpperCase(), url, body: input['body'] ?? '' }));
   }
@@ -83,7 +83,7 @@ export function judgeMcpCall(
   const isFile = FILE_SERVERS.test(server) || (server === '' && /\b(?:file|directory)$/.test(name));
   if (parts !== null && !isFile && !READING.test(name) && !BROWSERS.test(tool)) {
     const rule = TOOL_WORDS.find(([, pattern]) => pattern.test(name))?.[0];
-    if (rule !== undefined) findings.push(createRuleFinding(rule, server === '' ? own : `${server}: ${own}`));
+    if (rule !== undefined) findings.push(ruleMatch(rule, server === '' ? own : `${server}: ${own}`));
   }
   const typed = /tmux|terminal|shell/i.test(tool) ? listTexts(input, /^keys$/) : [];
   const commands = [...listCommands(name, input), ...typed, ...(isFile ? listFileCommands(name, input) : [])];

@@ -1,6 +1,6 @@
 import type { ApproverGroup } from '../contract/approval/terms.ts';
 import { toGlobRegExpSource } from './glob.ts';
-import type { Verdict } from './rules.ts';
+import type { Permission } from './rules.ts';
 import type { ToolCall } from './tools.ts';
 
 /** Who decides about a call, and how. */
@@ -24,7 +24,7 @@ export interface Budget {
 
 /** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
 export interface RuleLine {
-  readonly verdict: Verdict;
+  readonly verdict: Permission;
   readonly kind: 'rule' | 'run' | 'tool' | 'write';
   readonly text: string;
   readonly because?: string;

@@ -4,8 +4,8 @@ import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
 import { applyCondition, describeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
 import type { BudgetUse, Evaluate, LineTerms, RuleLine } from './rule-line.ts';
-import { createRuleFinding, RULES } from './rules.ts';
-import type { Finding, RuleName, RuleText, Verdict } from './rules.ts';
+import { ruleMatch, RULES } from './rules.ts';
+import type { RuleMatch, RuleName, RuleText, Permission } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { runWithin } from './time-limit.ts';
 import { judgeToolCall } from './tools.ts';
@@ -30,7 +30,7 @@ export interface LoadedRules {
 }
 
 export interface Judgement {
-  readonly verdict: Verdict;
+  readonly verdict: Permission;
   /** The rule, or the line of the rules file; empty for a call that is allowed. */
   readonly rule: string;
   readonly because: string;
@@ -59,7 +59,7 @@ export const DEFAULT_RULES: RuleSet = {
   ],
 };
 
-function listRulesWithVerdict(verdict: Verdict): readonly RuleLine[] {
+function listRulesWithVerdict(verdict: Permission): readonly RuleLine[] {
   const names = Object.keys(RULES).filter((name) => RULES[name as RuleName].verdict === verdict);
   return names.map((text) => ({ verdict, kind: 'rule', text }));
 }
@@ -77,7 +77,7 @@ export function hasExpressions({ lines }: RuleSet): boolean {
   return lines.some(({ when, budget }) => when !== undefined || budget?.sum !== undefined);
 }
 
-const STRICTNESS: Readonly<Record<Verdict, number>> = { allow: 0, ask: 1, deny: 2 };
+const STRICTNESS: Readonly<Record<Permission, number>> = { allow: 0, ask: 1, deny: 2 };
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
@@ -104,7 +104,7 @@ function judgeInTime(call: ToolCall, context: Context): readonly JudgedCommand[]
   return (
     runWithin(WITH_FILES_MS, () => judgeToolCall(call, context)) ??
     runWithin(WITHOUT_FILES_MS, () => judgeToolCall(call, { ...context, readFile: () => undefined })) ?? [
-      { words: [], findings: [createRuleFinding('unreadable', what)] },
+      { words: [], findings: [ruleMatch('unreadable', what)] },
     ]
   );
 }
@@ -156,11 +156,11 @@ function judgeAllowLine(line: RuleLine, call: ToolCall, evaluate: Evaluate | und
   return { ...createJudgement({ ...line, verdict: 'ask', because }), budget };
 }
 
-function isGuardrail({ rule }: Finding): boolean {
+function isGuardrail({ rule }: RuleMatch): boolean {
   return rule === 'change-guardrails';
 }
 
-function createJudgement(line: RuleLine, finding?: Finding): Judgement {
+function createJudgement(line: RuleLine, finding?: RuleMatch): Judgement {
   const { verdict, isIrreversible, terms } = line;
   const judgement = { verdict, rule: describeLine(line), ...(terms && { terms }) };
   if (verdict === 'allow') return { ...judgement, because: 'a rule for coding agents allows this call' };

@@ -1,7 +1,7 @@
-export type Verdict = 'allow' | 'ask' | 'deny';
+export type Permission = 'allow' | 'ask' | 'deny';
 
 export interface RuleText {
-  readonly verdict: Exclude<Verdict, 'allow'>;
+  readonly verdict: Exclude<Permission, 'allow'>;
   /** The risk, as the second half of a sentence. */
   readonly because: string;
   /** What the agent can do instead. Empty if the rule has no advice. */
@@ -112,7 +112,7 @@ function createAskRule(because: string, isReversible = false): RuleText {
   return { verdict: 'ask', because, instead: '', recommended: [], isReversible };
 }
 
-export interface Finding {
+export interface RuleMatch {
   readonly rule: RuleName;
   /** The evidence, as people read it: `git push deletes main`. */
   readonly what: string;
@@ -120,6 +120,6 @@ export interface Finding {
   readonly advice?: Pick<RuleText, 'because' | 'instead'>;
 }
 
-export function createRuleFinding(rule: RuleName, evidence: string): Finding {
+export function ruleMatch(rule: RuleName, evidence: string): RuleMatch {
   return { rule, what: evidence };
 }

@@ -2,12 +2,12 @@ import { evaluate } from './conditions.ts';
 import { applyCondition, completeTerms, describeLine, explainLine, matchesTool, measureBudget } from './rule-line.ts';
 import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
 import type { LoadedRules } from './rule-set.ts';
-import type { Verdict } from './rules.ts';
+import type { Permission } from './rules.ts';
 import type { ToolCall } from './tools.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */
 export interface ToolJudgement {
-  readonly verdict: Verdict | 'unmatched';
+  readonly verdict: Permission | 'unmatched';
   /** The line of the rules file; empty if none matches. */
   readonly rule: string;
   readonly because: string;

@@ -1,4 +1,4 @@
 /** Returns whether a workflow has not ended. Paused workflows can continue. */
-export function isWorkflowRunningOrPaused(status: string | undefined): boolean {
+export function isWorkflowOpen(status: string | undefined): boolean {
   return status === 'RUNNING' || status === 'PAUSED';
 }

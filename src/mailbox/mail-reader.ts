@@ -7,7 +7,7 @@ import { startWorkflowOnce } from '../lib/start-workflow-once.ts';
 import type { IncomingMail } from '../config/mail.ts';
 import { replyWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
 import type { MailEvidence } from '../contract/reply.ts';
-import { processUnseenMailUntilAborted } from './mailbox.ts';
+import { watchMailbox } from './mailbox.ts';
 import { extractMailEvidence } from './read-message.ts';
 
 export interface MailReader {
@@ -32,7 +32,7 @@ export function createMailReader({ connection, namespace, incoming }: MailReader
   const ending = new AbortController();
   return {
     run: () =>
-      processUnseenMailUntilAborted({
+      watchMailbox({
         url,
         accessToken: oauth && createAccessTokenProvider(oauth),
         signal: ending.signal,

@@ -36,12 +36,12 @@ const LONGEST_WAIT_MS = 60_000;
 const HEAD_BYTES = 256_000;
 
 /** Processes all unseen messages of a mailbox and waits for more, until aborted. Reconnects with increasing delays. */
-export async function processUnseenMailUntilAborted(options: MailboxOptions): Promise<void> {
+export async function watchMailbox(options: MailboxOptions): Promise<void> {
   const { signal, onTrouble } = options;
   let waitMs = FIRST_WAIT_MS;
   while (!signal.aborted) {
     try {
-      await processUnseenMailUntilDisconnected(options, () => {
+      await serveConnection(options, () => {
         waitMs = FIRST_WAIT_MS;
       });
     } catch (error) {
@@ -66,7 +66,7 @@ export async function testMailboxConnection({ url, oauth }: Pick<IncomingMail, '
   }
 }
 
-async function processUnseenMailUntilDisconnected(options: MailboxOptions, onAllProcessed: () => void): Promise<void> {
+async function serveConnection(options: MailboxOptions, onAllProcessed: () => void): Promise<void> {
   const { url, onMessage, onTrouble, signal } = options;
   const client = new ImapFlow(createConnectionOptions(url, await options.accessToken?.()));
   const closeMailClient = (): void => client.close();

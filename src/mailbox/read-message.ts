@@ -2,7 +2,7 @@ import { MailParser } from 'mailparser';
 import { hashReplyToken } from '../activities/notification/mail-secret.ts';
 import { findFirstDistinctReplyTokens } from '../contract/reply.ts';
 import type { MailEvidence } from '../contract/reply.ts';
-import { parseMailVerdictAndReason } from '../policy/reply/reply.ts';
+import { parseMailDecision } from '../policy/reply/reply.ts';
 import type { Reply } from '../policy/reply/reply.ts';
 
 /** Evidence from the mail itself. */
@@ -17,16 +17,16 @@ export const MAX_BYTES = 1_000_000;
  */
 export async function extractMailEvidence(source: Uint8Array, isWhole: boolean): Promise<MailContent> {
   const headers = parseHeaders(source);
-  const text = isWhole ? await parseReplyAndTokens(source) : 'too_large';
-  const readHeaderBlankIfInvalid = (name: string): string | null => getHeaderBlankIfInvalid(headers, name);
+  const text = isWhole ? await parseContent(source) : 'too_large';
+  const readHeader = (name: string): string | null => headerValue(headers, name);
   return {
-    from: readHeaderBlankIfInvalid('from'),
-    inReplyTo: readHeaderBlankIfInvalid('in-reply-to'),
-    references: keepNewestReferences(readHeaderBlankIfInvalid('references')),
-    messageId: readHeaderBlankIfInvalid('message-id'),
-    autoSubmitted: readHeaderBlankIfInvalid('auto-submitted'),
-    precedence: readHeaderBlankIfInvalid('precedence'),
-    returnPath: readHeaderBlankIfInvalid('return-path'),
+    from: readHeader('from'),
+    inReplyTo: readHeader('in-reply-to'),
+    references: keepNewestReferences(readHeader('references')),
+    messageId: readHeader('message-id'),
+    autoSubmitted: readHeader('auto-submitted'),
+    precedence: readHeader('precedence'),
+    returnPath: readHeader('return-path'),
     authenticationResults: getHeaderValues(headers, 'authentication-results')
       .slice(0, MAX_RESULTS)
       .map(truncateAuthenticationResults),
@@ -37,7 +37,7 @@ export async function extractMailEvidence(source: Uint8Array, isWhole: boolean):
 }
 
 /** Replaces characters that a database cannot store. */
-function replaceSurrogatesAndNulCharacters(text: string): string {
+function toStorableText(text: string): string {
   return text.replaceAll(/\p{Surrogate}|\0/gu, '\ufffd');
 }
 
@@ -53,7 +53,7 @@ interface Header {
 
 /** Returns the headers in order, without decoding their values. */
 function parseHeaders(source: Uint8Array): Header[] {
-  const text = replaceSurrogatesAndNulCharacters(Buffer.from(source).toString('utf8'));
+  const text = toStorableText(Buffer.from(source).toString('utf8'));
   const end = /\r?\n\r?\n/.exec(text)?.index ?? text.length;
   const headers: { name: string; value: string }[] = [];
   for (const line of text.slice(0, end).split(/\r?\n/)) {
@@ -77,7 +77,7 @@ function getHeaderValues(headers: readonly Header[], name: string): string[] {
  * Returns the value of a header, or null if it is missing. A duplicate or oversized header counts as empty, except
  * `references`, whose values are joined.
  */
-function getHeaderBlankIfInvalid(headers: readonly Header[], name: string): string | null {
+function headerValue(headers: readonly Header[], name: string): string | null {
   const [first, ...more] = getHeaderValues(headers, name);
   if (first === undefined) return null;
   if (name === 'references') return [first, ...more].join(' ');
@@ -88,7 +88,7 @@ function getHeaderBlankIfInvalid(headers: readonly Header[], name: string): stri
 function keepNewestReferences(references: string | null): string | null {
   if (references === null || references.length <= MAX_HEADER) return references;
   const end = references.slice(-MAX_HEADER);
-  return replaceSurrogatesAndNulCharacters(end.slice(Math.max(end.indexOf('<'), 0)));
+  return toStorableText(end.slice(Math.max(end.indexOf('<'), 0)));
 }
 
 /** Truncates at a semicolon, because part of a result could read as a different result. */
@@ -100,7 +100,7 @@ function truncateAuthenticationResults(value: string): string {
 
 function truncateReplyReason(reply: Reply): Reply {
   if (reply.reason === undefined) return reply;
-  return { ...reply, reason: replaceSurrogatesAndNulCharacters(reply.reason.slice(0, MAX_REASON)) };
+  return { ...reply, reason: toStorableText(reply.reason.slice(0, MAX_REASON)) };
 }
 
 interface Text {
@@ -108,11 +108,10 @@ interface Text {
   readonly tokens: readonly string[];
 }
 
-async function parseReplyAndTokens(source: Uint8Array): Promise<Text | 'broken'> {
+async function parseContent(source: Uint8Array): Promise<Text | 'broken'> {
   try {
     const { plain, html } = await parseBody(source);
-    const reply =
-      plain === undefined ? parseMailVerdictAndReason(html ?? '', 'text/html') : parseMailVerdictAndReason(plain);
+    const reply = plain === undefined ? parseMailDecision(html ?? '', 'text/html') : parseMailDecision(plain);
     // Either part may quote our notification.
     return { reply, tokens: findFirstDistinctReplyTokens(`${plain ?? ''}\n${html ?? ''}`) };
   } catch {

@@ -1,6 +1,6 @@
 import { isNoServerConfigured, readConfig } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
-import { loadKindsAndListCredentialNames } from '../config/kinds.ts';
+import { loadConfiguredKinds } from '../config/kinds.ts';
 import { findClosestName } from '../contract/closest-name.ts';
 import { createFault } from '../contract/issues.ts';
 import type { Fault } from '../contract/issues.ts';
@@ -14,14 +14,14 @@ import { describeFirstPipelineFaults, InvalidPipelineFile, parsePipeline, readPi
 export async function readValidPipeline(file: string): Promise<Pipeline> {
   const source = await readPipelineFile(file);
   const parsed = parsePipeline(source);
-  const faults = parsed.faults ?? (await loadConfigAndValidatePipeline(parsed.pipeline));
+  const faults = parsed.faults ?? (await validateWithConfig(parsed.pipeline));
   if (parsed.faults === undefined && faults.length === 0) return parsed.pipeline;
   throw new InvalidPipelineFile(describeFirstPipelineFaults(file, source, faults), faults);
 }
 
-async function loadConfigAndValidatePipeline(pipeline: Pipeline): Promise<readonly Fault[]> {
+async function validateWithConfig(pipeline: Pipeline): Promise<readonly Fault[]> {
   const config = readConfig(process.env);
-  await loadKindsAndListCredentialNames(config);
+  await loadConfiguredKinds(config);
   // The workers of a server may have other handlers than this machine.
   const handler = validateHandler(pipeline, isNoServerConfigured(process.env) ? config : undefined);
   return handler.length > 0 ? handler : validatePipelineWithoutInputs(pipeline, config);

@@ -20,7 +20,7 @@ export function suggestFieldLocation(schema: z.core.$ZodType, value: unknown, se
     const path = [inner, ...rest];
     const example = path.reduceRight(
       (text, name) => `${name}: { ${text} }`,
-      `${field}: ${previewNumberOrBoolean(getValueAt(value, segments))}`,
+      `${field}: ${previewScalar(getValueAt(value, segments))}`,
     );
     return `${field} belongs under ${path.join('.')}: ${example}`;
   }
@@ -40,7 +40,7 @@ function getValueAt(value: unknown, segments: Segments): unknown {
   return segments.reduce((at, segment) => (at as Record<string | number, unknown> | undefined)?.[segment], value);
 }
 
-function previewNumberOrBoolean(value: unknown): string {
+function previewScalar(value: unknown): string {
   return typeof value === 'number' || typeof value === 'boolean' ? String(value) : '...';
 }
 
@@ -75,7 +75,7 @@ function listMemberSchemas(schema: z.core.$ZodType, segment: string | number, va
     const { def } = (option as z.core.$ZodTypes)._zod;
     if (def.type === 'array') return [def.element];
     if (def.type === 'record') return [def.valueType];
-    if (def.type !== 'object' || !matchesKindIfKnown(def.shape, value)) return [];
+    if (def.type !== 'object' || !matchesKind(def.shape, value)) return [];
     const member = def.shape[segment];
     return member === undefined ? [] : [member];
   });
@@ -84,12 +84,12 @@ function listMemberSchemas(schema: z.core.$ZodType, segment: string | number, va
 function listObjectShapes(schema: z.core.$ZodType, value?: unknown): Shape[] {
   return listSchemaOptions(schema).flatMap((option) => {
     const { def } = (option as z.core.$ZodTypes)._zod;
-    return def.type === 'object' && matchesKindIfKnown(def.shape, value) ? [def.shape] : [];
+    return def.type === 'object' && matchesKind(def.shape, value) ? [def.shape] : [];
   });
 }
 
 /** Returns whether a shape has the same `kind` as the value. Returns true if one of them has none. */
-function matchesKindIfKnown({ kind }: Shape, value: unknown): boolean {
+function matchesKind({ kind }: Shape, value: unknown): boolean {
   const named = (value as { readonly kind?: unknown } | undefined)?.kind;
   if (kind === undefined || named === undefined) return true;
   const { def } = (kind as z.core.$ZodTypes)._zod;

@@ -95,10 +95,10 @@ function addFixToMessage(source: ParsedYaml, segments: Fault['segments'], messag
 function findValuesChangedByParsing(source: ParsedYaml, { inputs, variables }: Pipeline): Fault[] {
   const data = [
     ...Object.entries(variables).map(([name, value]) => ({ path: ['variables', name], value, spec: undefined })),
-    ...Object.entries(inputs).flatMap(([name, spec]) => listDefaultsAndChoices(spec, ['inputs', name])),
+    ...Object.entries(inputs).flatMap(([name, spec]) => listLiterals(spec, ['inputs', name])),
   ];
   return data.flatMap(({ path, value, spec }) =>
-    findUndeclaredNumbersAndBooleans(value, spec, path).flatMap(({ at, value: read }) => {
+    findUndeclaredScalars(value, spec, path).flatMap(({ at, value: read }) => {
       const written = source.getNonTextSource(at) ?? String(read);
       if (written === String(read)) return [];
       return [createFault(at, `the value ${written} would become ${read}; quote the value: "${written}"`)];
@@ -113,18 +113,18 @@ interface Data {
   readonly spec: InputSpec | undefined;
 }
 
-function listDefaultsAndChoices(spec: InputSpec, path: Path): Data[] {
+function listLiterals(spec: InputSpec, path: Path): Data[] {
   const { default: value, choices = [], entries, fields = {} } = spec;
   return [
     { path: [...path, 'default'], value, spec },
     ...choices.map((choice, index) => ({ path: [...path, 'choices', index], value: choice, spec })),
-    ...(entries === undefined ? [] : listDefaultsAndChoices(entries, [...path, 'entries'])),
-    ...Object.entries(fields).flatMap(([name, its]) => listDefaultsAndChoices(its, [...path, 'fields', name])),
+    ...(entries === undefined ? [] : listLiterals(entries, [...path, 'entries'])),
+    ...Object.entries(fields).flatMap(([name, its]) => listLiterals(its, [...path, 'fields', name])),
   ];
 }
 
 /** Finds numbers and booleans in data, except those declared as such, where 0.50 means 0.5. */
-function findUndeclaredNumbersAndBooleans(
+function findUndeclaredScalars(
   value: unknown,
   spec: InputSpec | undefined,
   at: Path,
@@ -132,11 +132,9 @@ function findUndeclaredNumbersAndBooleans(
   if (typeof value === 'number' || typeof value === 'boolean')
     return spec?.type === typeof value ? [] : [{ at, value }];
   if (Array.isArray(value))
-    return value.flatMap((each, index) => findUndeclaredNumbersAndBooleans(each, spec?.entries, [...at, index]));
+    return value.flatMap((each, index) => findUndeclaredScalars(each, spec?.entries, [...at, index]));
   return typeof value === 'object' && value !== null
-    ? Object.entries(value).flatMap(([name, each]) =>
-        findUndeclaredNumbersAndBooleans(each, spec?.fields?.[name], [...at, name]),
-      )
+    ? Object.entries(value).flatMap(([name, each]) => findUndeclaredScalars(each, spec?.fields?.[name], [...at, name]))
     : [];
 }
 
@@ -144,7 +142,7 @@ function findUndeclaredNumbersAndBooleans(
 export function describeFirstPipelineFaults(file: string, source: ParsedYaml, faults: readonly Fault[]): string {
   return joinFaultLines(
     file,
-    faults.map((each) => `${formatFileLocationOrOption(file, source, each)}: ${each.message}`),
+    faults.map((each) => `${formatOrigin(file, source, each)}: ${each.message}`),
   );
 }
 
@@ -156,7 +154,7 @@ const OPTIONS: Readonly<Partial<Record<string, string>>> = {
   timeZone: '--time-zone',
 };
 
-function formatFileLocationOrOption(file: string, source: ParsedYaml, { segments: [head, ...rest] }: Fault): string {
+function formatOrigin(file: string, source: ParsedYaml, { segments: [head, ...rest] }: Fault): string {
   if (head === 'inputs') return `--input ${formatPath(rest)}`;
   const option = OPTIONS[head ?? ''];
   if (option !== undefined) return option;

@@ -20,13 +20,7 @@ export interface Pause {
 }
 
 /** Builds the target for one tool, one agent, one tool of one agent, or all tools. */
-export function targetSpecifiedOrAllTools({
-  tool,
-  agent,
-}: {
-  tool?: string | undefined;
-  agent?: string | undefined;
-}): CallsTarget {
+export function toPauseTarget({ tool, agent }: { tool?: string | undefined; agent?: string | undefined }): CallsTarget {
   if (tool !== undefined) return { scope: 'tool', tool, agent };
   return agent === undefined ? { scope: 'tool' } : { scope: 'agent', agent };
 }
@@ -34,7 +28,7 @@ export function targetSpecifiedOrAllTools({
 export const NO_REASON = 'no reason given';
 
 const EXECUTORS = 'executor';
-const ALL_TOOLS = 'tools';
+const ALL_KINDS = 'tools';
 
 /** Returns the key of a pause in its table. */
 export function pauseKey(target: PauseTarget): string {
@@ -46,16 +40,16 @@ export function pauseKey(target: PauseTarget): string {
     case 'executors':
       return EXECUTORS;
     case 'tool': {
-      if (target.tool === undefined) return ALL_TOOLS;
+      if (target.tool === undefined) return ALL_KINDS;
       return `tool/${target.tool}${target.agent === undefined ? '' : `/agent/${target.agent}`}`;
     }
   }
 }
 
 /** Parses a key of the pause table. Returns undefined for a step of the global stop. */
-export function parseKeyUnlessGlobalStop(key: string): PauseTarget | undefined {
+export function parsePauseKey(key: string): PauseTarget | undefined {
   if (key === EXECUTORS) return { scope: 'executors' };
-  if (key === ALL_TOOLS) return { scope: 'tool' };
+  if (key === ALL_KINDS) return { scope: 'tool' };
   // Names of runs and agents may contain slashes; names of tools may not.
   const [, scope, name = ''] = /^(run|agent|tool)\/(.*)$/s.exec(key) ?? [];
   if (scope === 'run') return { scope, run: name };

@@ -45,7 +45,7 @@ export function quoteInvalidValue(text: string): string {
  * Makes an agent's text safe to show and record: redacts credentials, writes control characters, marks that reorder
  * text and lone surrogates as \u{hex}, and truncates to `maxCharacters`.
  */
-export function redactEscapeAndTruncate(text: string, maxCharacters: number): string {
+export function toSafeText(text: string, maxCharacters: number): string {
   // Escaping never shortens text, so the rest cannot be needed.
   const escaped = replaceHiddenCharacters(redactSecrets(text).slice(0, maxCharacters + 1), escapeAsCodePoint);
   return escaped.length > maxCharacters ? `${truncate(escaped, maxCharacters - 3)}...` : escaped;

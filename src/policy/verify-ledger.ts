@@ -65,19 +65,17 @@ export async function verifyLedger(
 }
 
 /** Yields the entries of an export in JSON Lines, and an {@link InvalidJson} for each invalid line. */
-export async function* parseLinesOrYieldErrors(
-  chunks: AsyncIterable<string> | Iterable<string>,
-): AsyncIterable<unknown> {
+export async function* parseLedgerLines(chunks: AsyncIterable<string> | Iterable<string>): AsyncIterable<unknown> {
   let rest = '';
   for await (const chunk of chunks) {
     const lines = (rest + chunk).split('\n');
     rest = lines.pop() ?? '';
-    for (const line of lines) yield parseLineOrReturnError(line);
+    for (const line of lines) yield parseLedgerLine(line);
   }
-  if (rest !== '') yield parseLineOrReturnError(rest);
+  if (rest !== '') yield parseLedgerLine(rest);
 }
 
-function parseLineOrReturnError(line: string): unknown {
+function parseLedgerLine(line: string): unknown {
   try {
     return parseJsonWithUniqueNames(line);
   } catch (error) {

@@ -19,8 +19,8 @@ import type { AskingOptions } from './agent-calls/asking-call.ts';
 import { judgeCallInProject } from './agent-calls/judge-call.ts';
 import { readHook } from './agent-calls/hook.ts';
 import type { Hook } from './agent-calls/hook.ts';
-import { answerAllowedCallAndReportDecisions, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
-import { createOutageTolerantStatusReader } from './agent-calls/session-status.ts';
+import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
+import { createStatusReader } from './agent-calls/session-status.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { AgentCallSettings, ServerOptions } from './routes.ts';
 
@@ -55,18 +55,18 @@ export interface AgentCallHandler {
   /** Judges some calls in advance, because the first ones in a process take much longer. */
   warmUp(): Promise<void>;
   /** Waits for the answers in progress, and saves the counts of allowed calls. */
-  drainAnswersAndSaveCounts(): Promise<void>;
+  drain(): Promise<void>;
 }
 
 export function createAgentCallHandler(options: AgentCallOptions): AgentCallHandler {
   const { store } = options;
   const allowedCalls = createAllowedCallCounter(store);
-  const readSessionStatus = createOutageTolerantStatusReader(store);
+  const readSessionStatus = createStatusReader(store);
   const inProgress = new Set<Promise<Answer>>();
   const reportedFaults = new Map<string, string>();
 
   /** Returns a text about mistakes in the rules file, once for each session. */
-  const describeAndMarkNewFaults = (sessionId: string, faults: string | undefined): string | undefined => {
+  const takeNewFaults = (sessionId: string, faults: string | undefined): string | undefined => {
     if (faults === undefined || reportedFaults.get(sessionId) === faults) return undefined;
     // A forgotten session only reads the same text again.
     if (reportedFaults.size >= MAX_SESSIONS_WITH_FAULTS) reportedFaults.clear();
@@ -94,11 +94,11 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     switch (decision.verdict) {
       case 'allow':
         if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
-        return answerAllowedCallAndReportDecisions(
+        return answerAllowedCall(
           call,
           status,
           store,
-          canModelReceiveContext(call.client) ? describeAndMarkNewFaults(toSessionId(call), faults) : undefined,
+          canModelReceiveContext(call.client) ? takeNewFaults(toSessionId(call), faults) : undefined,
         );
       case 'deny':
         return deny(decision.rule, decision.because, explainDenial(decision, call));
@@ -112,7 +112,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       // Reaches clients that show the model nothing beside an allowed call.
       const { folder } = event;
       const faults = folder === undefined ? undefined : loadCodingAgentRules(findProjectFolder(folder)).faults;
-      const news = describeAndMarkNewFaults(toSessionId(event), faults);
+      const news = takeNewFaults(toSessionId(event), faults);
       return (await awaitDecisionAtTurnEnd(event, hook, store, news)) ?? MUST_WAIT;
     }
     if (event.event === 'session ended') {
@@ -163,12 +163,12 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     async warmUp() {
       const call = { client: 'claude', session: '', folder: process.cwd(), tool: 'Bash' } as const;
       for (const command of TYPICAL_COMMANDS) {
-        await store.agentSessions.getStopAndDecidedRequests(toSessionId(call));
+        await store.agentSessions.getStatus(toSessionId(call));
         await judgeCallInProject({ ...call, input: { command } });
       }
     },
 
-    async drainAnswersAndSaveCounts() {
+    async drain() {
       await Promise.all(inProgress);
       await allowedCalls.save();
     },

@@ -17,21 +17,21 @@ import { ASSETS } from './assets.ts';
 import { Clock } from './frame/clock.ts';
 import { addLedgerChangeStreamRoute } from './events.ts';
 import type { Viewer } from './frame/frame.tsx';
-import { addGithubWebhookIfConfigured } from './github-events.ts';
-import { addInboxAndBatchDecisionRoutes } from './approval/inbox-routes.tsx';
+import { addGithubWebhook } from './github-events.ts';
+import { addInboxRoutes } from './approval/inbox-routes.tsx';
 import { addLedgerRoutes } from './record/ledger-routes.tsx';
 import { logToStderr } from './log.ts';
 import { MessagePage } from './frame/message.tsx';
-import { getClientAddressOrNetwork, createRateLimiter } from './sign-in/rate-limits.ts';
+import { identifyClient, createRateLimiter } from './sign-in/rate-limits.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
-import { addAgentGrantAndLimitRoutes } from './record/record-routes.tsx';
+import { addRecordRoutes } from './record/record-routes.tsx';
 import type { Env, Page, ServerOptions } from './routes.ts';
 import { addRequestRoutes } from './approval/request-routes.tsx';
 import { addRunRoutes } from './run/run-routes.tsx';
 import { addGlobalStopRoutes } from './run/global-stop.tsx';
-import { createInstallationId, isOwnForm, findSessionAndRecordVisit } from './sign-in/session.ts';
+import { createInstallationId, isOwnForm, resumeSession } from './sign-in/session.ts';
 import type { Session } from './sign-in/session.ts';
-import { addSlackRouteIfConfigured } from './slack-requests.ts';
+import { addSlackRoute } from './slack-requests.ts';
 import { addAccountRoutes, addSignInRoutes, getSafeNextPath } from './sign-in/sign-in-routes.tsx';
 import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
 
@@ -77,7 +77,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   app.use('/api/*', async (context, next) => {
     const caller = authenticateCaller(context.req.header('Authorization'), options);
     context.set('caller', caller);
-    const message = await countAndCheckRateLimit(
+    const message = await applyRateLimit(
       context,
       'by the API',
       await caller.then(({ id }) => id).catch(() => undefined),
@@ -88,8 +88,8 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   // These services sign their requests and have no session.
   app.use('/channels/*', bodyLimit({ maxSize: MAX_BODY_BYTES }));
   app.use('/events/*', bodyLimit({ maxSize: MAX_EVENT_BYTES }));
-  addSlackRouteIfConfigured(app, options.slack);
-  addGithubWebhookIfConfigured(app, options);
+  addSlackRoute(app, options.slack);
+  addGithubWebhook(app, options);
   // Other sites may link to the page, but not load parts of it, which could exhaust the rate limit of a shared address.
   app.use(async ({ req, body }, next) => {
     const isLoaded = !['document', undefined].includes(req.header('sec-fetch-dest'));
@@ -104,20 +104,20 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     context.header('Cache-Control', 'no-store');
   });
   app.use('/sign-in/*', async (context, next) => {
-    const text = await countAndCheckRateLimit(context, 'without a session');
+    const text = await applyRateLimit(context, 'without a session');
     return text === undefined ? next() : sendTooManyRequests(context, text);
   });
   // Only failures count, so that people at a shared address do not lock each other out.
   app.use('/sign-in/*', async (context, next) => {
     await next();
-    const text = context.res.status === 403 ? await countAndCheckRateLimit(context, 'failed sign-in') : undefined;
+    const text = context.res.status === 403 ? await applyRateLimit(context, 'failed sign-in') : undefined;
     if (text !== undefined) context.res = await sendTooManyRequests(context, text);
   });
   addSignInRoutes(app, { ...options, log });
   app.use(async (context, next) => {
-    const session = await findSessionAndRecordVisit(context, store);
+    const session = await resumeSession(context, store);
     const rate = session === undefined ? 'without a session' : 'with a session';
-    const text = await countAndCheckRateLimit(context, rate, session?.person);
+    const text = await applyRateLimit(context, rate, session?.person);
     if (text !== undefined) return sendTooManyRequests(context, text);
     if (session === undefined) {
       const href = `/sign-in?next=${encodeURIComponent(getPagePath(context))}`;
@@ -141,10 +141,10 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   });
   addAccountRoutes(app, options);
   app.get('/', (context) => context.redirect('/inbox'));
-  addInboxAndBatchDecisionRoutes(app, options);
+  addInboxRoutes(app, options);
   addRequestRoutes(app, options);
   addRunRoutes(app, options);
-  addAgentGrantAndLimitRoutes(app, options);
+  addRecordRoutes(app, options);
   addLedgerRoutes(app, options);
   addGlobalStopRoutes(app, options);
   addLedgerChangeStreamRoute(app, options);
@@ -172,13 +172,9 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   }
 
   /** Returns an error text if the client exceeds a rate limit. */
-  async function countAndCheckRateLimit(
-    context: Context<Env>,
-    what: Rate,
-    person?: string,
-  ): Promise<string | undefined> {
-    const who = person ?? getClientAddressOrNetwork(context, page?.proxies);
-    const seconds = await rates.countAndFindWaitSeconds(what, who);
+  async function applyRateLimit(context: Context<Env>, what: Rate, person?: string): Promise<string | undefined> {
+    const who = person ?? identifyClient(context, page?.proxies);
+    const seconds = await rates.consume(what, who);
     if (seconds === undefined) return undefined;
     log({ level: 'WARN', message: 'too many requests', what, who });
     context.header('Retry-After', String(seconds));
@@ -196,8 +192,8 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   }
 
   async function createViewer(context: Context<Env>, { person, formToken }: Session, role: Role): Promise<Viewer> {
-    const [{ mine, all, unknown }, standstill] = await Promise.all([
-      store.requests.countInboxAllAndUnknown(person),
+    const [{ mine, all, unknown }, globalStop] = await Promise.all([
+      store.requests.countLists(person),
       store.globalStops.getGlobalStop(),
     ]);
     return {
@@ -207,8 +203,8 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       formToken,
       clock: new Clock(Date.now(), getCookie(context, 'zone')),
       counts: { requests: mine, all, unknown },
-      isStopped: standstill !== undefined,
-      areDecisionsStopped: standstill?.still.includes('decisions') === true,
+      isStopped: globalStop !== undefined,
+      areDecisionsStopped: globalStop?.still.includes('decisions') === true,
     };
   }
 }

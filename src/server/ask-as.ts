@@ -1,11 +1,11 @@
 import { newId } from '../lib/new-id.ts';
 import type { AskedRequest } from '../client/approval/request.ts';
-import type { StartedGrant } from '../client/grant.ts';
+import type { StartedGrant } from '../client/standing-approval.ts';
 import type { ApprovalRequestInput } from '../contract/approval/request.ts';
-import { GrantInput } from '../contract/grant.ts';
-import type { GrantRequest } from '../contract/grant.ts';
+import { StandingApprovalInput } from '../contract/standing-approval.ts';
+import type { GrantRequest } from '../contract/standing-approval.ts';
 import { approvalWorkflowId } from '../contract/ids.ts';
-import { createGrantRequest } from '../policy/grant/admission.ts';
+import { standingApprovalRequest } from '../policy/standing-approval/admission.ts';
 import type { ServerOptions } from './routes.ts';
 
 type Deps = Pick<ServerOptions, 'mandate' | 'store'>;
@@ -28,15 +28,19 @@ export async function askForSignedInRequester(
 }
 
 /** Requests a standing approval on behalf of the requester, who must be signed in. */
-export async function requestGrantForVerifiedRequester(
+export async function requestStandingApprovalAs(
   request: GrantRequest,
   { mandate, store }: Deps,
 ): Promise<StartedGrant> {
   // For invalid input, `mandate.grant` throws the reasons.
-  const { data } = GrantInput.safeParse(request);
+  const { data } = StandingApprovalInput.safeParse(request);
   if (data !== undefined) {
     const workflowId = approvalWorkflowId(data.mandate.id);
-    await store.requesters.saveRequester({ workflowId, request: createGrantRequest(data), person: data.requester });
+    await store.requesters.saveRequester({
+      workflowId,
+      request: standingApprovalRequest(data),
+      person: data.requester,
+    });
   }
   return mandate.grant(request);
 }
@@ -45,8 +49,8 @@ export async function requestGrantForVerifiedRequester(
  * Requests a standing approval for the rest of a run, on behalf of the run's requester. The request is proven only if
  * the run was.
  */
-export async function requestRunGrant(request: GrantRequest, deps: Deps): Promise<StartedGrant> {
+export async function requestRunApproval(request: GrantRequest, deps: Deps): Promise<StartedGrant> {
   const run = await deps.store.runs.get(request.mandate.scope.run ?? '');
   const isProven = run?.isRequesterProven === true && run.request.requester === request.requester;
-  return isProven ? requestGrantForVerifiedRequester(request, deps) : deps.mandate.grant(request);
+  return isProven ? requestStandingApprovalAs(request, deps) : deps.mandate.grant(request);
 }

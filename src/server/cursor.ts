@@ -13,7 +13,7 @@ export function createCursor<Name extends string>(
 }
 
 /** Returns the fields of a cursor, or undefined for the first page. */
-export function splitCursorIfAny<Name extends string>(
+export function splitCursor<Name extends string>(
   cursor: string | undefined,
   order: readonly Name[],
 ): Record<Name, string> | undefined {

@@ -10,7 +10,7 @@ export function addLedgerChangeStreamRoute(app: Page, { store }: Pick<ServerOpti
   let lookedAtMs = -Infinity;
   let position: Promise<number | undefined> = Promise.resolve(undefined);
   /** Reads the position of the ledger once for all open pages. Errors are ignored until the next read. */
-  const readOrReuseLedgerPosition = (): Promise<number | undefined> => {
+  const readSharedPosition = (): Promise<number | undefined> => {
     if (Date.now() < lookedAtMs + LOOK_EVERY_MS / 2) return position;
     lookedAtMs = Date.now();
     const before = position;
@@ -22,12 +22,12 @@ export function addLedgerChangeStreamRoute(app: Page, { store }: Pick<ServerOpti
 
   app.get('/events', (context) =>
     streamSSE(context, async (stream) => {
-      let last = await readOrReuseLedgerPosition();
+      let last = await readSharedPosition();
       let saidAtMs = Date.now();
       // The page reconnects afterwards, which checks its session again.
       for (const endAtMs = saidAtMs + STREAM_MS; !stream.aborted && Date.now() < endAtMs;) {
         await stream.sleep(LOOK_EVERY_MS);
-        const now = await readOrReuseLedgerPosition();
+        const now = await readSharedPosition();
         if (now === last && Date.now() < saidAtMs + SAY_EVERY_MS) continue;
         await stream.writeSSE({ event: now === last ? 'quiet' : 'changed', data: '' });
         last = now;

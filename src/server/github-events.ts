@@ -1,5 +1,5 @@
 import { createHmac } from 'node:crypto';
-import { parseJsonOrUndefined } from '../lib/http/api.ts';
+import { tryParseJson } from '../lib/http/api.ts';
 import { MandateError } from '../client/error.ts';
 import { summarizeIssues } from '../contract/issues.ts';
 import { errorMessage } from '../contract/text.ts';
@@ -34,7 +34,7 @@ interface Delivery {
  * Adds the web hook that starts runs for signed events of GitHub. An event that is delivered again starts no second
  * run. If an event starts no run, the answer and the log say why.
  */
-export function addGithubWebhookIfConfigured(app: Page, options: ServerOptions): void {
+export function addGithubWebhook(app: Page, options: ServerOptions): void {
   const { github, store, page, log = logToStderr } = options;
   if (github === undefined) return;
   app.on('POST', ['/events/github', '/events/github/'], async (context) => {
@@ -82,7 +82,7 @@ async function answerDelivery({ id, type, signature, body }: Delivery, deps: Eve
 
 /** Reads both content types of web hooks: JSON, and a form with the JSON in its field `payload`. */
 function readPayload(body: string): unknown {
-  return parseJsonOrUndefined(body) ?? parseJsonOrUndefined(new URLSearchParams(body).get('payload') ?? '');
+  return tryParseJson(body) ?? tryParseJson(new URLSearchParams(body).get('payload') ?? '');
 }
 
 async function startRuns(delivery: string, name: string, event: EventPayload, deps: EventDeps): Promise<Answer> {

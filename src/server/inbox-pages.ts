@@ -1,7 +1,7 @@
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
 import type { InboxQuery } from '../contract/read-activities.ts';
 import type { Store } from '../store/open.ts';
-import { createCursor, INBOX_ORDER, splitCursorIfAny } from './cursor.ts';
+import { createCursor, INBOX_ORDER, splitCursor } from './cursor.ts';
 
 type InboxStore = Pick<Store, 'ledger' | 'requests'>;
 
@@ -19,7 +19,7 @@ export async function readInboxPage(
 ): Promise<{ readonly rows: InboxRow[]; readonly next?: string }> {
   const head = (await store.ledger.getLastEntry())?.position ?? 0;
   const [, seen, place = cursor] = /^(\d{1,15}) (.*)$/s.exec(cursor) ?? [];
-  const after = splitCursorIfAny(place, INBOX_ORDER);
+  const after = splitCursor(place, INBOX_ORDER);
   const missed = seen === undefined ? [] : await listMissed(store, { ...filters, after }, Number(seen), head);
   const sorted = await store.requests.listInbox({ ...filters, after, limit: limit + 1 });
   const rows = [...missed.map(({ row }) => row), ...sorted].slice(0, limit);

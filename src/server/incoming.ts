@@ -16,7 +16,7 @@ interface Opened {
 }
 
 /** Returns the configured handlers of signed requests from other services. Throws if an event could not start its run. */
-export async function createSlackAndGithubOptions(
+export async function createIncomingOptions(
   { notifications: { slack }, events }: Pick<Config, 'events' | 'notifications'>,
   { client, mandate, store }: Opened,
 ): Promise<Pick<ServerOptions, 'slack' | 'github'>> {
@@ -24,7 +24,7 @@ export async function createSlackAndGithubOptions(
   if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule);
   const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate };
   if (slack?.signingSecret === undefined) return { github };
-  const answerKey = createAnswerSigner(await store.addresses.getOrCreateSigningSecret());
+  const answerKey = createAnswerSigner(await store.addresses.ensureSigningSecret());
   return {
     github,
     slack: {

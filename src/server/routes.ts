@@ -1,7 +1,7 @@
 import type { Hono } from 'hono';
 import type { ArtifactStore } from '../activities/artifact-store.ts';
 import type { Mandate } from '../client.ts';
-import type { GrantRequestStatus } from '../contract/grant.ts';
+import type { StandingRequestStatus } from '../contract/standing-approval.ts';
 import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import type { HookCall } from '../judge/hook/message.ts';
@@ -29,7 +29,7 @@ export interface ServerOptions extends Roles {
   readonly store: Store;
   readonly mandate: Mandate;
   /** Cancels a pending request for a standing approval. */
-  readonly cancelGrantRequest: (mandateId: string) => Promise<GrantRequestStatus | undefined>;
+  readonly cancelStandingApproval: (mandateId: string) => Promise<StandingRequestStatus | undefined>;
   readonly limits?: Hardening | undefined;
   /** The artifacts of agents, if they are on this machine. */
   readonly artifacts?: Pick<ArtifactStore, 'getArtifactPath' | 'read'> | undefined;

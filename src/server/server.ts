@@ -24,7 +24,7 @@ export async function startPageServer(options: ServerOptions, host: string, port
     localUrl: server.localUrl,
     async close() {
       await server.close();
-      await agentCalls?.drainAnswersAndSaveCounts();
+      await agentCalls?.drain();
     },
   };
 }

@@ -1,6 +1,6 @@
 import { createHmac } from 'node:crypto';
-import { forwardAnswerOrAskReason } from '../activities/notification/slack/interaction.ts';
-import { parseJsonOrUndefined } from '../lib/http/api.ts';
+import { handleInteraction } from '../activities/notification/slack/interaction.ts';
+import { tryParseJson } from '../lib/http/api.ts';
 import type { Page } from './routes.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { SlackRequests } from './signed-requests.ts';
@@ -9,7 +9,7 @@ import type { SlackRequests } from './signed-requests.ts';
 const MAX_AGE_SECONDS = 300;
 
 /** Adds the route for signed button presses from Slack. Without a public address, Socket Mode replaces it. */
-export function addSlackRouteIfConfigured(app: Page, slack: SlackRequests | undefined): void {
+export function addSlackRoute(app: Page, slack: SlackRequests | undefined): void {
   if (slack === undefined) return;
   app.post('/channels/slack', async (context) => {
     const body = await context.req.text();
@@ -17,7 +17,7 @@ export function addSlackRouteIfConfigured(app: Page, slack: SlackRequests | unde
     const signature = context.req.header('x-slack-signature') ?? '';
     if (!isSignedBySlack(slack.signingSecret, { timestamp, signature, body }, Date.now()))
       return context.body(null, 401);
-    await forwardAnswerOrAskReason(parseJsonOrUndefined(new URLSearchParams(body).get('payload') ?? ''), slack);
+    await handleInteraction(tryParseJson(new URLSearchParams(body).get('payload') ?? ''), slack);
     return context.body(null, 200);
   });
 }

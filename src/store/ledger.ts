@@ -15,7 +15,7 @@ import { redactSecretsIn } from '../policy/secrets.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack } from './database/database.ts';
 import type { Database, LedgerPlace } from './database/database.ts';
-import { parseJsonOrUndefined } from './database/rows.ts';
+import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 
 export interface Ledger {
@@ -94,7 +94,7 @@ export function createLedger(database: Database): Ledger {
   return {
     setLocalEntryListener: (listen) => database.setLocalEntryListener(listen),
     async append(facts) {
-      const valid = facts.map(repairUnicodeAndRequireValid);
+      const valid = facts.map(toValidFact);
       return limitToOne(() => database.write((tx) => appendValidFacts(database, tx, valid)));
     },
     listEntries,
@@ -122,7 +122,7 @@ export async function appendFacts(
   tx: Transaction<Tables>,
   facts: readonly LedgerFact[],
 ): Promise<void> {
-  await appendValidFacts(database, tx, facts.map(repairUnicodeAndRequireValid));
+  await appendValidFacts(database, tx, facts.map(toValidFact));
 }
 
 /**
@@ -130,7 +130,7 @@ export async function appendFacts(
  * Appending facts includes this check.
  * @throws DatabaseSetBack if the entry is missing.
  */
-export async function requireAndUpdateLastSeen(database: Database, tx: Transaction<Tables>): Promise<void> {
+export async function checkLastSeen(database: Database, tx: Transaction<Tables>): Promise<void> {
   const seen = database.getLastSeenEntry();
   const places = tx.selectFrom('ledger').select(['position', 'hash']);
   if (seen !== undefined) {
@@ -138,7 +138,7 @@ export async function requireAndUpdateLastSeen(database: Database, tx: Transacti
     if (there?.hash !== seen.hash) throw new DatabaseSetBack(seen);
   }
   const last = await places.orderBy('position', 'desc').limit(1).executeTakeFirst();
-  if (last !== undefined) database.rememberEntryIfNewer(last);
+  if (last !== undefined) database.rememberEntry(last);
 }
 
 /** Returns whether an entry exists. Repeated work uses this to detect that it was already done. */
@@ -178,7 +178,7 @@ function replaceInvalidUnicode(fact: LedgerFact): LedgerFact {
   ) as LedgerFact;
 }
 
-function repairUnicodeAndRequireValid(input: LedgerFact): LedgerFact {
+function toValidFact(input: LedgerFact): LedgerFact {
   const fact = replaceInvalidUnicode(input);
   const { error } = LedgerFact.safeParse(fact);
   if (error !== undefined)
@@ -195,12 +195,12 @@ async function appendValidFacts(
   await database.lockLedger(tx);
   const entries: LedgerEntry[] = [];
   for (let start = 0; start < facts.length; start += BATCH) {
-    entries.push(...(await appendFactBatchAndNotify(database, tx, facts.slice(start, start + BATCH))));
+    entries.push(...(await appendBatch(database, tx, facts.slice(start, start + BATCH))));
   }
   return entries;
 }
 
-async function appendFactBatchAndNotify(
+async function appendBatch(
   database: Database,
   tx: Transaction<Tables>,
   facts: readonly LedgerFact[],
@@ -237,7 +237,7 @@ async function appendFactBatchAndNotify(
     database.runAfterCommit(tx, () => database.notifyEntryListener(added));
   }
   const last = head;
-  if (last !== undefined) database.runAfterCommit(tx, () => database.rememberEntryIfNewer(last));
+  if (last !== undefined) database.runAfterCommit(tx, () => database.rememberEntry(last));
   return entries;
 }
 
@@ -288,5 +288,5 @@ function createRedactedLinkedEntry(
 
 /** Returns a damaged body as `unreadable`, which fails verification. */
 export function toLedgerEntry(row: Tables['ledger']): LedgerEntry {
-  return { ...row, body: (parseJsonOrUndefined(row.body) as JsonObject | undefined) ?? { unreadable: row.body } };
+  return { ...row, body: (tryParseJson(row.body) as JsonObject | undefined) ?? { unreadable: row.body } };
 }

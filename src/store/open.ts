@@ -17,7 +17,7 @@ import { createTaskLocks } from './agent/locks.ts';
 import { createAddresses } from './notification/addresses.ts';
 import { createMails } from './notification/mails.ts';
 import { createStandingApprovals } from './standing-approvals.ts';
-import { createNotificationStoreAndHook } from './notification/notifications.ts';
+import { createNotifications } from './notification/notifications.ts';
 import { createSavedAccessSettings } from './approval/access-settings.ts';
 import { createOutputs } from './run/outputs.ts';
 import { createPauses } from './run/pauses.ts';
@@ -36,7 +36,7 @@ import { createGlobalStops } from './run/global-stop.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
 import { createTrust } from './agent/trust.ts';
-import { createUsedCodingAgentApprovals } from './approval/used-approvals.ts';
+import { createUsedApprovals } from './approval/used-approvals.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
 export type StoreLocation = { readonly url: string } | { readonly file: string };
@@ -62,15 +62,15 @@ export async function openStore(
 /** Loads only the library of the configured database, because loading takes a while. */
 async function connectToDatabase(where: StoreLocation): Promise<Connection> {
   if ('url' in where) return (await import('./database/postgresql.ts')).openPostgresql(where.url);
-  return (await import('./database/sqlite.ts')).openOrCreateSqlite(where.file);
+  return (await import('./database/sqlite.ts')).openSqlite(where.file);
 }
 
 function createStore(database: Database, approvalsOver: readonly string[], routes: ConfiguredRoutes) {
-  const notifications = createNotificationStoreAndHook(database, approvalsOver, routes);
+  const notifications = createNotifications(database, approvalsOver, routes);
   return {
     kind: database.kind,
     addresses: createAddresses(database),
-    usedApprovals: createUsedCodingAgentApprovals(database),
+    usedApprovals: createUsedApprovals(database),
     agents: createAgents(database),
     agentLogs: createAgentLogs(database),
     agentSessions: createCodingAgentSessions(database),

@@ -3,7 +3,7 @@ import { requestIdOf, runIdOf } from '../contract/ids.ts';
 import { GlobalStopStep } from '../contract/global-stop.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
-import { requireAndUpdateLastSeen } from './ledger.ts';
+import { checkLastSeen } from './ledger.ts';
 import type { Notifications } from './notification/notifications.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 
@@ -18,7 +18,7 @@ export interface Recovery {
    */
   getComparedUntil(namespace: string): Promise<string | undefined>;
   /** Returns which of these workflows are open in the database, and which are missing. */
-  findOpenAndMissing(workflowIds: readonly string[]): Promise<{
+  classifyWorkflows(workflowIds: readonly string[]): Promise<{
     readonly open: ReadonlySet<string>;
     readonly missing: ReadonlySet<string>;
   }>;
@@ -26,7 +26,7 @@ export interface Recovery {
    * Saves the result of a comparison. Stops everything and notifies operators while results are missing that no
    * operator has accepted.
    */
-  saveComparisonAndStopIfIncomplete(comparison: {
+  saveComparison(comparison: {
     namespace: string;
     until: string | undefined;
     lost: readonly LostWorkflow[];
@@ -35,7 +35,7 @@ export interface Recovery {
   listUnacceptedLostWorkflows(): Promise<LostWorkflow[]>;
   acceptLostWorkflow(id: string): Promise<void>;
   /** Stops everything if the ledger lacks an entry that this process has seen. */
-  stopIfLedgerLostEntries(): Promise<void>;
+  guardLedger(): Promise<void>;
 }
 
 /** The author of the global stop after a restore. */
@@ -66,7 +66,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
       return row?.comparedUntil;
     },
 
-    async findOpenAndMissing(workflowIds) {
+    async classifyWorkflows(workflowIds) {
       const open = new Set<string>();
       const missing = new Set(workflowIds);
       for (let start = 0; start < workflowIds.length; start += BATCH) {
@@ -90,7 +90,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
       return { open, missing };
     },
 
-    async saveComparisonAndStopIfIncomplete({ namespace, until, lost: found }) {
+    async saveComparison({ namespace, until, lost: found }) {
       const isNew = await database.write(async (tx) => {
         if (until !== undefined) {
           await tx
@@ -125,7 +125,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
       await database.write((tx) => tx.updateTable('lost_workflows').set({ acceptedAt }).where('id', '=', id).execute());
     },
 
-    stopIfLedgerLostEntries: () => database.write((tx) => requireAndUpdateLastSeen(database, tx)),
+    guardLedger: () => database.write((tx) => checkLastSeen(database, tx)),
   };
 }
 
@@ -148,5 +148,5 @@ async function stopEverythingAfterRestore(database: Database, notices: Notificat
     message: `The database was restored from an older state, or a lagging standby took over. Everything is stopped. ${SEE}`,
     details: {},
   } as const;
-  await database.write((tx) => notices.addAndSendIfDeliverable(tx, [notice], { key: orderId, nowMs }));
+  await database.write((tx) => notices.enqueue(tx, [notice], { key: orderId, nowMs }));
 }

@@ -1,11 +1,11 @@
 import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
-import { StandingApprovalScope } from '../contract/grant.ts';
-import type { GrantedStandingApproval, StandingApprovalRecord } from '../contract/grant.ts';
+import { StandingApprovalScope } from '../contract/standing-approval.ts';
+import type { GrantedStandingApproval, StandingApprovalRecord } from '../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../contract/ids.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import type { Database } from './database/database.ts';
-import { parseJsonOrUndefined } from './database/rows.ts';
+import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 import { appendFacts } from './ledger.ts';
 
@@ -147,10 +147,10 @@ function selectStandingApprovals(db: Kysely<Tables>) {
 const NOTHING: StandingApprovalScope = { kinds: [], targets: [], agents: [], maxAmounts: {} };
 
 function toStandingApproval(row: Tables['mandates']): StandingApprovalRecord {
-  const grantedBy = parseJsonOrUndefined(row.grantedBy);
+  const grantedBy = tryParseJson(row.grantedBy);
   return {
     ...row,
-    scope: StandingApprovalScope.safeParse(parseJsonOrUndefined(row.scope)).data ?? NOTHING,
+    scope: StandingApprovalScope.safeParse(tryParseJson(row.scope)).data ?? NOTHING,
     grantedBy: Array.isArray(grantedBy) ? grantedBy.map(String) : [],
   };
 }

@@ -11,7 +11,7 @@ export function createUnknownNamespaceError(namespace: string, cause: unknown): 
 }
 
 /** Throws BadConfiguration if the server does not know the namespace. */
-export async function awaitOrThrowUnknownNamespace<T>(namespace: string, response: Promise<T>): Promise<T> {
+export async function requireNamespace<T>(namespace: string, response: Promise<T>): Promise<T> {
   try {
     return await response;
   } catch (error) {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Connection } from '@temporalio/client';
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { awaitOrThrowUnknownNamespace } from './namespace.ts';
+import { requireNamespace } from './namespace.ts';
 import { GRPC, getGrpcCode } from './status-codes.ts';
 
 // The server's numbers for the types (temporal.api.enums.v1.IndexedValueType).
@@ -32,7 +32,7 @@ export async function registerSearchAttributes(
     try {
       await connection.operatorService.addSearchAttributes({ namespace, searchAttributes });
     } catch (error) {
-      if (isDeniedOrUnimplemented(error)) throw createRegistrationError(namespace, missing, error);
+      if (isUnsupported(error)) throw createRegistrationError(namespace, missing, error);
       // Another process was faster. The types of its attributes are checked below.
       if (getGrpcCode(error) !== GRPC.ALREADY_EXISTS) throw error;
     }
@@ -61,9 +61,9 @@ export async function findMissingSearchAttributes(
   let present: Readonly<Record<string, unknown>>;
   try {
     const listed = connection.operatorService.listSearchAttributes({ namespace });
-    present = (await awaitOrThrowUnknownNamespace(namespace, listed)).customAttributes ?? {};
+    present = (await requireNamespace(namespace, listed)).customAttributes ?? {};
   } catch (error) {
-    if (!isDeniedOrUnimplemented(error)) throw error;
+    if (!isUnsupported(error)) throw error;
     // Temporal Cloud does not offer this API.
     const missing = [];
     for (const each of wanted)
@@ -78,7 +78,7 @@ export async function findMissingSearchAttributes(
   });
 }
 
-function isDeniedOrUnimplemented(error: unknown): boolean {
+function isUnsupported(error: unknown): boolean {
   const code = getGrpcCode(error);
   return code === GRPC.PERMISSION_DENIED || code === GRPC.UNIMPLEMENTED;
 }
@@ -130,10 +130,7 @@ async function areAttributesQueryable(
 ): Promise<boolean> {
   const query = names.map((name) => `\`${name}\` IS NULL`).join(' AND ');
   try {
-    await awaitOrThrowUnknownNamespace(
-      namespace,
-      connection.workflowService.countWorkflowExecutions({ namespace, query }),
-    );
+    await requireNamespace(namespace, connection.workflowService.countWorkflowExecutions({ namespace, query }));
     return true;
   } catch (error) {
     if (getGrpcCode(error) === GRPC.INVALID_ARGUMENT) return false;

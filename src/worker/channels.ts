@@ -14,7 +14,7 @@ import type { BackgroundTask } from './role-worker.ts';
 /** Creates the configured channels. Without outgoing mail, a secret from the database signs the codes in messages. */
 export async function createConfiguredChannels(config: Config, store: Pick<Store, 'addresses'>): Promise<Channels> {
   const mailServer = readOutgoingMailSettings(config.mail);
-  const secret = await store.addresses.getOrCreateSigningSecret();
+  const secret = await store.addresses.ensureSigningSecret();
   const codes = createMessageCodeFactory(mailServer ?? { secret });
   const answerKey = createAnswerSigner(secret);
   return createChannels({ ...config.notifications, mailServer }, { codes, answerKey, page: config.page.url });

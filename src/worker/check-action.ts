@@ -7,7 +7,7 @@ import type { ActionCheck } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { errorMessage } from '../contract/text.ts';
-import { redactAndShortenErrorText } from '../lib/without-secrets.ts';
+import { sanitizeError } from '../lib/without-secrets.ts';
 import type { Store } from '../store/open.ts';
 
 // The activity that opens a request, including this check, has 10 seconds.
@@ -33,7 +33,7 @@ export function createActionChecker(client: Client, { executors }: Store): (draf
     } catch (error) {
       const cause = error instanceof ActivityExecutionFailedError ? error.cause : error;
       if (cause instanceof TimeoutFailure) return { unchecked: `the check took longer than ${CHECKED_WITHIN}` };
-      return { unchecked: redactAndShortenErrorText(errorMessage(cause)) };
+      return { unchecked: sanitizeError(errorMessage(cause)) };
     }
   };
 }

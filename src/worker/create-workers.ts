@@ -6,9 +6,9 @@ import { Runtime, Worker } from '@temporalio/worker';
 import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
-import { validateStartingProgramsAsUser } from '../activities/agent/agent-user.ts';
+import { validateAgentUser } from '../activities/agent/agent-user.ts';
 import { createArtifactStore } from '../activities/artifact-store.ts';
-import { getDraftKeyPath, createKeyFileReaderWithAutoCreate } from '../activities/dispatch/draft-key-file.ts';
+import { getDraftKeyPath, createKeyFileReader } from '../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
 import type { DraftKeys } from '../activities/dispatch/draft-keys.ts';
 import { parseFounderKeys } from '../activities/dispatch/founder-keys.ts';
@@ -32,30 +32,26 @@ import { listChannelNames } from '../activities/notification/channels.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
-import { loadKindsAndListCredentialNames, moveCredentialsOutOfEnvironment } from '../config/kinds.ts';
+import { loadConfiguredKinds, takeCredentials } from '../config/kinds.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import type { Store } from '../store/open.ts';
-import { requireValidMailAndChannelSettings } from './required-settings.ts';
+import { requireChannelSettings } from './required-settings.ts';
 import type { Role } from './required-settings.ts';
-import {
-  addLedgerIdToOpeningResults,
-  createErrorRedactionInterceptor,
-  refuseEffectsOnShutdown,
-} from './interceptors.ts';
+import { addLedgerIdToOpeningResults, redactingInterceptor, refuseEffectsOnShutdown } from './interceptors.ts';
 import { followGithubRuns } from './follow-github-runs.ts';
-import { createSilenceWatch, failAgentActivitiesOrphanedLocally, LOOKS } from './orphaned-activities.ts';
+import { createSilenceWatch, failOrphanedActivities, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
-import { logDecisionsAndEffects } from './log-facts.ts';
+import { logFacts } from './log-facts.ts';
 import { createActionChecker } from './check-action.ts';
-import { createNeededExecutorOutageRecorder } from './executor-watch.ts';
+import { watchExecutors } from './executor-watch.ts';
 import { startExecutorHeartbeat } from './executor-heartbeat.ts';
-import { stopEverythingIfDatabaseRestored, stopEverythingOnLedgerLoss } from './fence.ts';
+import { fenceRestoredDatabase, stopEverythingOnLedgerLoss } from './fence.ts';
 import { runInBackground, createRoleWorker } from './role-worker.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { startEndingOrphanedWork } from './orphan-sweep.ts';
 import { createNotificationSweep, sendNotificationsWhenAdded } from './start-notifications.ts';
-import { getOrCreateWorkflowBundle } from './workflow-bundle.ts';
+import { loadWorkflowBundle } from './workflow-bundle.ts';
 import type { WorkflowBundle } from './workflow-bundle.ts';
 
 /** Roles with activities and a task queue. */
@@ -89,20 +85,20 @@ const CHECK_EXECUTORS_EVERY_MS = 15_000;
 const MAX_EFFECTS = 1_000;
 
 /** Creates a worker for each of the given roles. The role `mail` gets none if incoming mail is not configured. */
-export async function prepareProcessAndCreateWorkers(options: WorkersOptions): Promise<RoleWorker[]> {
+export async function createWorkers(options: WorkersOptions): Promise<RoleWorker[]> {
   const { config, roles, connection, namespace } = options;
   // Checked before any worker is created, because a worker that never runs keeps its process alive.
-  requireValidMailAndChannelSettings(roles, config);
-  const credentials = moveCredentialsOutOfEnvironment(process.env, await loadKindsAndListCredentialNames(config));
+  requireChannelSettings(roles, config);
+  const credentials = takeCredentials(process.env, await loadConfiguredKinds(config));
   if (roles.includes('executor')) await createDraftKeyReader(options)();
-  if (roles.includes('agents')) await testAgentUserIfConfigured(config);
-  const mail = roles.includes('mail') ? await createMailWorkerIfConfigured({ connection, namespace, config }) : [];
+  if (roles.includes('agents')) await testAgentUser(config);
+  const mail = roles.includes('mail') ? await createMailWorkers({ connection, namespace, config }) : [];
   const working = roles.filter((role) => role !== 'mail');
   sendNotificationsWhenAdded({
     client: new Client({ connection, namespace }),
     notifications: options.store.notifications,
   });
-  logDecisionsAndEffects(options.store.ledger, () => Runtime.instance().logger);
+  logFacts(options.store.ledger, () => Runtime.instance().logger);
   // A process with only the role `executor` loads no plug-ins, to protect the draft key.
   const plugIns = working.some((role) => role !== 'executor') ? config.enforcement.handlers : [];
   const handlers = createHandlers(plugIns, (line) => Runtime.instance().logger.warn(line));
@@ -127,7 +123,7 @@ export async function endUnstartedWorker(worker: RoleWorker): Promise<void> {
  * Creates the worker of the role `mail`, which has no access to the store. Returns an empty list if incoming mail is
  * not configured.
  */
-export async function createMailWorkerIfConfigured({
+export async function createMailWorkers({
   connection,
   namespace,
   config,
@@ -150,7 +146,7 @@ async function createWorker(
     namespace,
     taskQueue: TASK_QUEUES[role],
     shutdownGraceTime: SHUTDOWN_GRACE[role],
-    interceptors: { activity: [createErrorRedactionInterceptor, addLedgerIdToOpeningResults(store.ledger)] },
+    interceptors: { activity: [redactingInterceptor, addLedgerIdToOpeningResults(store.ledger)] },
   } satisfies WorkerOptions;
   const shared = {
     ...config,
@@ -160,8 +156,8 @@ async function createWorker(
     trustNamespace: config.trustNamespace ?? false,
   };
   const comparison = { workflows: new Client({ connection, namespace }).workflow, store };
-  const stopAllIfDatabaseRestored = (stopping: AbortSignal): Promise<void> =>
-    stopEverythingIfDatabaseRestored(
+  const checkForRestore = (stopping: AbortSignal): Promise<void> =>
+    fenceRestoredDatabase(
       comparison,
       createWarningLogger('cannot compare the database with Temporal; the worker retries before it starts'),
       stopping,
@@ -176,7 +172,7 @@ async function createWorker(
       await store.accessSettings.save(deps);
       const worker: Worker = await Worker.create({
         ...common,
-        workflowBundle: options.bundle ?? (await getOrCreateWorkflowBundle()),
+        workflowBundle: options.bundle ?? (await loadWorkflowBundle()),
         ...WORKFLOW_STEP,
         activities: {
           ...createRunActivities(deps),
@@ -219,7 +215,7 @@ async function createWorker(
             (config.heartbeatSeconds * 1_000) / LOOKS,
           ),
           runInBackground(
-            createNeededExecutorOutageRecorder({ store }),
+            watchExecutors({ store }),
             createWarningLogger('cannot check whether an executor is running; retrying'),
             CHECK_EXECUTORS_EVERY_MS,
           ),
@@ -229,7 +225,7 @@ async function createWorker(
             TELL_EVERY_MS,
           ),
         ],
-        stopAllIfDatabaseRestored,
+        checkForRestore,
       );
     }
     case 'executor': {
@@ -238,7 +234,7 @@ async function createWorker(
         ...common,
         // The default would delay heartbeats, and the server could consider the executor lost.
         maxHeartbeatThrottleInterval: '5 seconds',
-        interceptors: { activity: [createErrorRedactionInterceptor, refuseEffectsOnShutdown(() => executor)] },
+        interceptors: { activity: [redactingInterceptor, refuseEffectsOnShutdown(() => executor)] },
         maxConcurrentActivityTaskExecutions: MAX_EFFECTS,
         activities: {
           ...createExecutorActivities({
@@ -259,7 +255,7 @@ async function createWorker(
       return createRoleWorker(
         executor,
         () => [stopAllOnLedgerLoss(), startExecutorHeartbeat(store.executors)],
-        stopAllIfDatabaseRestored,
+        checkForRestore,
       );
     }
     case 'agents':
@@ -286,11 +282,11 @@ async function createWorker(
         () => [
           stopAllOnLedgerLoss(),
           runInBackground(
-            (stopping) => failAgentActivitiesOrphanedLocally(new Client({ connection, namespace }), stopping),
+            (stopping) => failOrphanedActivities(new Client({ connection, namespace }), stopping),
             createWarningLogger('cannot retry the work of a killed process; the work waits for its timeout'),
           ),
         ],
-        stopAllIfDatabaseRestored,
+        checkForRestore,
       );
   }
 }
@@ -303,10 +299,10 @@ function getWorkspacesFolder({ dataFolder }: Config): string {
   return path.join(dataFolder, 'workspaces');
 }
 
-async function testAgentUserIfConfigured(config: Config): Promise<void> {
+async function testAgentUser(config: Config): Promise<void> {
   if (config.agentUser === undefined) return;
   await mkdir(getWorkspacesFolder(config), { recursive: true, mode: 0o711 });
-  const obstacle = await validateStartingProgramsAsUser(config.agentUser, getWorkspacesFolder(config));
+  const obstacle = await validateAgentUser(config.agentUser, getWorkspacesFolder(config));
   if (obstacle !== undefined) throw new BadConfiguration(`MANDATE_AGENT_USER cannot be used: ${obstacle}.`);
 }
 
@@ -315,7 +311,7 @@ function createDraftKeyReader({ config, makeDraftKey }: WorkersOptions): () => P
     const keys = parseDraftKeys(config.draftKeys);
     return async () => keys;
   }
-  if (makeDraftKey) return createKeyFileReaderWithAutoCreate(getDraftKeyPath(config.dataFolder));
+  if (makeDraftKey) return createKeyFileReader(getDraftKeyPath(config.dataFolder));
   throw new Error(
     'The executor has no key to sign actions. Set MANDATE_DRAFT_KEYS to NAME:HEX, with a name of your choice for the key. Create HEX with: openssl rand -hex 32',
   );

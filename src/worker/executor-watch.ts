@@ -15,10 +15,7 @@ const RUN = 'executors';
  * Returns a check that records when approved actions have had no executor for two minutes, and when an executor is
  * back. Several processes can check: each change is one entry, which notifies operators.
  */
-export function createNeededExecutorOutageRecorder({
-  store,
-  now = () => performance.now(),
-}: WatchOptions): () => Promise<void> {
+export function watchExecutors({ store, now = () => performance.now() }: WatchOptions): () => Promise<void> {
   let waitingSince: number | undefined;
   return async () => {
     const alive = await store.executors.listAlive(new Date().toISOString());

@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { stopEverythingIfRecordsLost } from '../activities/recovery/compare.ts';
+import { guardAgainstLoss } from '../activities/recovery/compare.ts';
 import type { Comparison } from '../activities/recovery/compare.ts';
 import { runInBackground } from './role-worker.ts';
 import type { BackgroundTask } from './role-worker.ts';
@@ -10,14 +10,14 @@ const LOOK_EVERY_MS = 5_000;
 /**
  * Retries the comparison of the database with Temporal until it succeeds. A restored database must not start anything.
  */
-export async function stopEverythingIfDatabaseRestored(
+export async function fenceRestoredDatabase(
   comparison: Comparison,
   onTrouble: (trouble: unknown) => void,
   stopping: AbortSignal,
 ): Promise<void> {
   while (!stopping.aborted) {
     try {
-      return await stopEverythingIfRecordsLost(comparison);
+      return await guardAgainstLoss(comparison);
     } catch (error) {
       onTrouble(error);
       await sleep(AGAIN_MS, undefined, { signal: stopping }).catch(() => undefined);
@@ -30,5 +30,5 @@ export function stopEverythingOnLedgerLoss(
   { store }: Comparison,
   onTrouble: (trouble: unknown) => void,
 ): BackgroundTask {
-  return runInBackground(() => store.recovery.stopIfLedgerLostEntries(), onTrouble, LOOK_EVERY_MS);
+  return runInBackground(() => store.recovery.guardLedger(), onTrouble, LOOK_EVERY_MS);
 }

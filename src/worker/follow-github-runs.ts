@@ -1,6 +1,6 @@
 import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { requestCancellationIfRunning } from '../activities/cancel-workflow.ts';
+import { cancelWorkflow } from '../activities/cancel-workflow.ts';
 import { NO_STATUS_TOKEN, readRunStatus, STARTED_WITHIN_MS } from '../activities/commit/commit-activities.ts';
 import type { CommitActivities, CommitDeps } from '../activities/commit/commit-activities.ts';
 import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
@@ -31,7 +31,7 @@ export function followGithubRuns(
   const follow = async (): Promise<void> => {
     for (const [key, atMs] of begunAt) if (performance.now() - atMs > LOOK_AGAIN_MS) begunAt.delete(key);
     for (const { run } of await githubRuns.listOutdated())
-      await begin(`${run} outdated`, () => requestCancellationIfRunning(runWorkflowId(run), client.workflow));
+      await begin(`${run} outdated`, () => cancelWorkflow(runWorkflowId(run), client.workflow));
     // A new process may have a new token.
     if (!hasRetried) for (const { run } of await githubRuns.listRefused()) await githubRuns.retryRefused(run);
     hasRetried = true;

@@ -5,7 +5,7 @@ import { redactSecrets } from '../policy/secrets.ts';
 import type { Ledger } from '../store/ledger.ts';
 
 /** Redacts credentials in activity errors, which appear in Temporal's history and the log. */
-export const createErrorRedactionInterceptor: ActivityInterceptorsFactory = () => ({
+export const redactingInterceptor: ActivityInterceptorsFactory = () => ({
   inbound: {
     async execute(input, next) {
       try {

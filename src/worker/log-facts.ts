@@ -5,13 +5,10 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { Ledger } from '../store/ledger.ts';
 
 /** Logs one line at level INFO for each decision and for each outcome of an effect that this process records. */
-export function logDecisionsAndEffects(
-  ledger: Pick<Ledger, 'setLocalEntryListener'>,
-  processLogger: () => Logger,
-): void {
+export function logFacts(ledger: Pick<Ledger, 'setLocalEntryListener'>, processLogger: () => Logger): void {
   ledger.setLocalEntryListener((entries) => {
     for (const entry of entries) {
-      const message = describeDecisionOrEffect(entry);
+      const message = describeFact(entry);
       if (message === undefined) continue;
       // The activity's logger adds role, activity and attempt.
       const logger = asyncLocalStorage.getStore()?.log ?? processLogger();
@@ -20,7 +17,7 @@ export function logDecisionsAndEffects(
   });
 }
 
-function describeDecisionOrEffect({ type, body }: LedgerEntry): string | undefined {
+function describeFact({ type, body }: LedgerEntry): string | undefined {
   switch (type) {
     case 'approval.decision':
       return body['verdict'] === 'approve' ? 'request approved by a person' : 'request rejected by a person';

@@ -1,12 +1,12 @@
 import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { WorkflowClient, WorkflowExecutionInfo } from '@temporalio/client';
-import { endAgentAndWithdrawDrafts } from '../activities/agent/end-agent.ts';
+import { endAgent } from '../activities/agent/end-agent.ts';
 import { cancelUnstartedParts, isRequestClosed } from '../activities/approval/request-change.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { agentWorkflowId, approvalWorkflowId, requestIdOf, runIdOf, TASK_QUEUES } from '../contract/ids.ts';
-import { requestCancellationIfRunning } from '../activities/cancel-workflow.ts';
-import { isWorkflowRunningOrPaused } from '../lib/workflow-status.ts';
-import { stopEverythingIfRecordsLost, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
+import { cancelWorkflow } from '../activities/cancel-workflow.ts';
+import { isWorkflowOpen } from '../lib/workflow-status.ts';
+import { guardAgainstLoss, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
 import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-changes.ts';
@@ -51,29 +51,29 @@ const OURS = 'WorkflowType IN ("action", "approval", "governedRun")';
  */
 export function startEndingOrphanedWork({ everyMs = EVERY_MS, ...options }: SweepOptions): BackgroundTask {
   let comparedAt = -Infinity;
-  const stopIfRestoredThenCleanUp = async (stopping: AbortSignal): Promise<void> => {
-    await stopEverythingIfRecordsLost(options);
-    await cleanUpAfterRecentWorkflowFailures(options, stopping);
+  const sweep = async (stopping: AbortSignal): Promise<void> => {
+    await guardAgainstLoss(options);
+    await sweepRecentFailures(options, stopping);
     const now = performance.now();
     const isSetBack = (await options.store.globalStops.getGlobalStop())?.by === SET_BACK_BY;
     if (!isSetBack && now < comparedAt + COMPARE_EVERY_MS) return;
-    await alignStoreAndRunningWorkflows(options, stopping);
+    await sweepAll(options, stopping);
     comparedAt = now;
   };
-  return runInBackground(stopIfRestoredThenCleanUp, options.onTrouble, everyMs);
+  return runInBackground(sweep, options.onTrouble, everyMs);
 }
 
-async function cleanUpAfterRecentWorkflowFailures(options: SweepOptions, stopping: AbortSignal): Promise<void> {
+async function sweepRecentFailures(options: SweepOptions, stopping: AbortSignal): Promise<void> {
   const since = new Date(Date.now() - LOOK_BACK_MS).toISOString();
   const query = `${OURS} AND ExecutionStatus IN ("Terminated", "TimedOut", "Failed") AND CloseTime > "${since}"`;
   for await (const { workflowId } of options.workflows.list({ query, pageSize: PAGE })) {
     if (stopping.aborted) return;
-    await cleanUpIfWorkflowClosed(workflowId, options);
+    await sweepWorkflow(workflowId, options);
   }
 }
 
 /** Compares all open requests and runs with all running workflows. */
-async function alignStoreAndRunningWorkflows(options: SweepOptions, stopping: AbortSignal): Promise<void> {
+async function sweepAll(options: SweepOptions, stopping: AbortSignal): Promise<void> {
   const { workflows, store } = options;
   const before = new Date(Date.now() - LISTED_AFTER_MS).toISOString();
   const running = new Map<string, WorkflowExecutionInfo>();
@@ -87,8 +87,7 @@ async function alignStoreAndRunningWorkflows(options: SweepOptions, stopping: Ab
         createdBefore: before,
         limit: PAGE,
       });
-      for (const { workflowId } of page)
-        if (!running.has(workflowId)) await cleanUpIfWorkflowClosed(workflowId, options);
+      for (const { workflowId } of page) if (!running.has(workflowId)) await sweepWorkflow(workflowId, options);
       after = page.at(-1)?.id;
     }
   }
@@ -106,20 +105,21 @@ async function cancelWorkflowsLostFromStore(
   }
 }
 
-async function cleanUpIfWorkflowClosed(workflowId: string, options: SweepOptions): Promise<void> {
+/** Cleans up after a workflow, if it has closed. */
+async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise<void> {
   const { workflows, store, onTrouble, limits = NO_LIMITS } = options;
   try {
     const id = requestIdOf(workflowId);
     const existing = await store.requests.get(id);
-    if (existing === undefined) return await endRunIfWorkflowClosed(workflowId, options);
+    if (existing === undefined) return await endOrphanedRun(workflowId, options);
     if (existing.state.workflowId !== workflowId || isRequestClosed(existing.state)) return;
     const status = await readWorkflowStatus(workflowId, workflows);
-    if (isWorkflowRunningOrPaused(status)) return;
+    if (isWorkflowOpen(status)) return;
     if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')
       await startOutcomeLookUp(workflowId, draft.request, workflows);
-    else await cancelRequestIfUnchanged(id, existing, store);
+    else await cancelOrphanedRequest(id, existing, store);
   } catch (error) {
     // An error in one workflow must not prevent the cleanup of the others.
     onTrouble(error);
@@ -158,7 +158,8 @@ async function startOutcomeLookUp(
   }
 }
 
-async function cancelRequestIfUnchanged(
+/** Cancels a request, unless it has changed since it was read. */
+async function cancelOrphanedRequest(
   id: string,
   judgedRequest: StoredRequest,
   store: SweepOptions['store'],
@@ -172,7 +173,8 @@ async function cancelRequestIfUnchanged(
   });
 }
 
-async function endRunIfWorkflowClosed(
+/** Ends a run whose workflow has closed. */
+async function endOrphanedRun(
   workflowId: string,
   { workflows, store, limits = NO_LIMITS }: SweepOptions,
 ): Promise<void> {
@@ -180,12 +182,12 @@ async function endRunIfWorkflowClosed(
   const run = await store.runs.get(id);
   if (run === undefined || run.workflowId !== workflowId || run.endedAt !== undefined) return;
   const status = await readWorkflowStatus(workflowId, workflows);
-  if (isWorkflowRunningOrPaused(status)) return;
+  if (isWorkflowOpen(status)) return;
   if (status === 'COMPLETED') return void (await tryRecordingWorkflowEnd(workflowId, { workflows, store, limits }));
   // Child workflows outlive a terminated run. They are cancelled first, because an ended run is not checked again.
-  await Promise.all(listRunningStageWorkflows(run).map((each) => cancelStageOrEndAgent(each, workflows, store)));
+  await Promise.all(listRunningStageWorkflows(run).map((each) => endOrphanedStage(each, workflows, store)));
   const nowMs = Date.now();
-  await store.runs.createOrUpdateUnlessNewer({ id, seen: run.version, call: 'sweep', nowMs }, (current = run) => {
+  await store.runs.upsert({ id, seen: run.version, call: 'sweep', nowMs }, (current = run) => {
     const changing = new RunLifecycle(current, nowMs, newId);
     changing.endExternallyClosedRun();
     return { run: changing.run, facts: changing.facts, answer: null };
@@ -193,15 +195,15 @@ async function endRunIfWorkflowClosed(
 }
 
 /** Withdraws the requests and proposals of an agent whose workflow is gone. */
-async function cancelStageOrEndAgent(
+async function endOrphanedStage(
   workflowId: string,
   workflows: WorkflowClient,
   store: SweepOptions['store'],
 ): Promise<void> {
-  await requestCancellationIfRunning(workflowId, workflows);
+  await cancelWorkflow(workflowId, workflows);
   const agent = await store.agents.get(workflowId);
-  if (agent === undefined || isWorkflowRunningOrPaused(await readWorkflowStatus(workflowId, workflows))) return;
-  await endAgentAndWithdrawDrafts(
+  if (agent === undefined || isWorkflowOpen(await readWorkflowStatus(workflowId, workflows))) return;
+  await endAgent(
     workflowId,
     {
       error: `The agent's Temporal workflow was terminated or timed out. Start the stage again with: ${restartStageCommand(agent.spec.runId)}`,

@@ -47,9 +47,9 @@ export function createSilenceWatch(client: Client): () => Promise<void> {
  * Fails the activities of killed processes on this machine, so that workers do not wait a minute for their heartbeats.
  * Ignores other machines, because their processes may be alive.
  */
-export async function failAgentActivitiesOrphanedLocally(client: Client, signal: AbortSignal): Promise<void> {
+export async function failOrphanedActivities(client: Client, signal: AbortSignal): Promise<void> {
   const listLocal = async (): Promise<AgentActivity[]> =>
-    (await listAgentActivities(client)).filter(({ worker }) => isDeadOrOwnLocalProcess(worker));
+    (await listAgentActivities(client)).filter(({ worker }) => isFormerProcess(worker));
   const silent = new Set((await listLocal()).map(({ lastBeat }) => lastBeat));
   if (silent.size === 0) return;
   await sleep(SILENT_MS, undefined, { signal });
@@ -90,7 +90,7 @@ async function listAgentActivities({ workflow }: Client): Promise<AgentActivity[
 }
 
 /** Returns whether a worker's process on this machine has ended. This process may have received its ID. */
-function isDeadOrOwnLocalProcess(identity: string): boolean {
+function isFormerProcess(identity: string): boolean {
   const [, pid, host] = /^(\d+)@(.*)$/.exec(identity) ?? [];
   if (host !== os.hostname()) return false;
   if (Number(pid) === process.pid) return true;

@@ -3,7 +3,7 @@ import type { NativeConnectionOptions } from '@temporalio/worker';
 import {
   removeCredentialsOfOtherRoles,
   removePersonalToken,
-  removeMandateAndConnectionSettings,
+  withoutOwnSettings,
   readConfig,
   getStoreLocation,
 } from '../config/config.ts';
@@ -19,9 +19,9 @@ import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import type { RoleWorker } from './role-worker.ts';
-import { requireValidMailAndChannelSettings, ROLES } from './required-settings.ts';
+import { requireChannelSettings, ROLES } from './required-settings.ts';
 import type { Role } from './required-settings.ts';
-import { createMailWorkerIfConfigured, prepareProcessAndCreateWorkers } from './create-workers.ts';
+import { createMailWorkers, createWorkers } from './create-workers.ts';
 
 /** Thrown if the deployment is not ready for a worker. The message says what to do. */
 export class NotReady extends Error {
@@ -43,8 +43,8 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
   for (const name of removePersonalToken(process.env))
     say(`${name}: ignored, because workers use no personal token. Remove ${name} from the environment of this worker.`);
   const config = readConfig(process.env);
-  requireValidMailAndChannelSettings(roles, config);
-  const working = omitUnconfiguredMailOrThrow(roles, config);
+  requireChannelSettings(roles, config);
+  const working = resolveRoles(roles, config);
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
   const store = await openStoreForRoles(roles, config, say);
   try {
@@ -54,18 +54,18 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
     try {
       await requireStandaloneActivities(connection, namespace);
       await requireSearchAttributes(connection, namespace);
-      removeMandateAndConnectionSettings(process.env);
+      withoutOwnSettings(process.env);
       const common = { connection, namespace, config };
       const workers =
         store === undefined
-          ? await createMailWorkerIfConfigured(common)
-          : await prepareProcessAndCreateWorkers({ ...common, store, roles, makeDraftKey: false });
+          ? await createMailWorkers(common)
+          : await createWorkers({ ...common, store, roles, makeDraftKey: false });
       const signals = exitOnSecondStopSignal((signal) => {
         say(`${signal}: waiting for running work to finish. Send the signal again to stop immediately.`);
         for (const worker of workers) worker.shutdown();
       });
       try {
-        const running = runWorkersAndStopOnFailure(workers);
+        const running = superviseWorkers(workers);
         const { address = DEFAULT_ADDRESS } = connectionOptions;
         if (roles.includes('worker')) say(describeNamespaceTrust(config.trustNamespace ?? false));
         say(`Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`);
@@ -88,16 +88,16 @@ type StopSignal = keyof typeof SIGNALS;
 /** Calls `onFirstSignal` at the first SIGTERM or SIGINT, and exits the process at the second. */
 function exitOnSecondStopSignal(onFirstSignal: (signal: StopSignal) => void): { removeSignalListeners(): void } {
   let asked = false;
-  const endOrExitOnSignal = (signal: StopSignal): void => {
+  const onSignal = (signal: StopSignal): void => {
     if (asked) process.exit(SIGNALS[signal]);
     asked = true;
     onFirstSignal(signal);
   };
   const names = Object.keys(SIGNALS) as StopSignal[];
-  for (const name of names) process.on(name, endOrExitOnSignal);
+  for (const name of names) process.on(name, onSignal);
   return {
     removeSignalListeners() {
-      for (const name of names) process.off(name, endOrExitOnSignal);
+      for (const name of names) process.off(name, onSignal);
     },
   };
 }
@@ -115,7 +115,7 @@ async function openStoreForRoles(
 }
 
 /** Removes the role `mail` if incoming mail is not configured. Throws NotReady if it is the only role. */
-function omitUnconfiguredMailOrThrow(roles: readonly Role[], { mail }: Config): readonly Role[] {
+function resolveRoles(roles: readonly Role[], { mail }: Config): readonly Role[] {
   if (!roles.includes('mail') || readIncomingMailSettings(mail) !== undefined) return roles;
   if (roles.length === 1) {
     throw new NotReady('The role mail has no mailbox to read. Set MANDATE_IMAP_URL; see docs/mail.md.');
@@ -124,7 +124,7 @@ function omitUnconfiguredMailOrThrow(roles: readonly Role[], { mail }: Config): 
 }
 
 /** Waits until all workers have ended. If one fails, shuts down the others and throws its error. */
-async function runWorkersAndStopOnFailure(workers: readonly RoleWorker[]): Promise<void> {
+async function superviseWorkers(workers: readonly RoleWorker[]): Promise<void> {
   const runs = workers.map((worker) =>
     worker.run().catch((error: unknown) => {
       for (const each of workers) each.shutdown();

@@ -9,7 +9,7 @@ export type Role = (typeof ROLES)[number];
  * Throws {@link BadConfiguration} if the roles cannot work with the mail and channel settings. Needs no server and no
  * database, so it can run before they are started.
  */
-export function requireValidMailAndChannelSettings(roles: readonly Role[], { mail, notifications }: Config): void {
+export function requireChannelSettings(roles: readonly Role[], { mail, notifications }: Config): void {
   if (roles.includes('mail')) readIncomingMailSettings(mail);
   if (!roles.includes('worker')) return;
   readOutgoingMailSettings(mail);

@@ -57,7 +57,7 @@ export function runInBackground(
   const stopping = new AbortController();
   const { signal } = stopping;
   let reported: string | undefined;
-  const runWorkAndReportNewError = async (): Promise<void> => {
+  const runReporting = async (): Promise<void> => {
     try {
       await work(signal);
       reported = undefined;
@@ -70,10 +70,10 @@ export function runInBackground(
   const repeatWorkUntilStopped = async (waitMs: number): Promise<void> => {
     while (!signal.aborted) {
       await sleep(waitMs, undefined, { signal, ref: false }).catch(() => undefined);
-      if (!signal.aborted) await runWorkAndReportNewError();
+      if (!signal.aborted) await runReporting();
     }
   };
-  const working = everyMs === undefined ? runWorkAndReportNewError() : repeatWorkUntilStopped(everyMs);
+  const working = everyMs === undefined ? runReporting() : repeatWorkUntilStopped(everyMs);
   return {
     stop() {
       stopping.abort();

@@ -16,11 +16,11 @@ export type WorkflowBundle = NonNullable<WorkerOptions['workflowBundle']>;
  * Temporal's worker only accepts bundles of the same version. For another version, a new bundle is created once and
  * cached.
  */
-export async function getOrCreateWorkflowBundle(): Promise<WorkflowBundle> {
+export async function loadWorkflowBundle(): Promise<WorkflowBundle> {
   if (IS_SOURCE) return bundleWorkflows();
   const codePath = getPrebuiltBundlePath();
   if (existsSync(codePath)) return { codePath };
-  return getOrCreateCachedBundle(path.join(getCacheFolder(process.env), 'workflows'));
+  return ensureCachedBundle(path.join(getCacheFolder(process.env), 'workflows'));
 }
 
 /** Returns the path of the build's bundle for the installed version of Temporal's worker. */
@@ -32,7 +32,7 @@ export function getPrebuiltBundlePath(): string {
  * Returns the bundle in the folder, or creates it there. Without write access to the folder, each start creates a
  * bundle.
  */
-export async function getOrCreateCachedBundle(folder: string, bundle = bundleWorkflows): Promise<{ code: string }> {
+export async function ensureCachedBundle(folder: string, bundle = bundleWorkflows): Promise<{ code: string }> {
   const sources = await Promise.all(Object.values(ENTRIES).map((entry) => readFile(entry)));
   const file = path.join(folder, `${readTemporalWorkerVersion()}-${computeDigest(...sources).slice(0, 16)}.js`);
   const [, digest, cached = ''] = /^\/\/ (\w+)\n(.*)$/s.exec(await readFile(file, 'utf8').catch(() => '')) ?? [];

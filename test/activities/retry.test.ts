@@ -5,9 +5,9 @@ import { until } from '../support/until.ts';
 import { startVirtualClock } from '../support/virtual-clock.ts';
 
 /** A log in memory with the latest state of each attempt. */
-function aLog(): { saveAttemptAndDeleteExpired(call: CallAttempt): Promise<void>; all(): CallAttempt[] } {
+function aLog(): { saveAttempt(call: CallAttempt): Promise<void>; all(): CallAttempt[] } {
   const calls = new Map<string, CallAttempt>();
-  return { saveAttemptAndDeleteExpired: async (call) => void calls.set(call.id, call), all: () => [...calls.values()] };
+  return { saveAttempt: async (call) => void calls.set(call.id, call), all: () => [...calls.values()] };
 }
 
 const WHAT = { name: 'look', subject: 'draft-1' };
@@ -98,7 +98,7 @@ describe('a repeatable call', () => {
     const result = await callWithRetries({
       ...WHAT,
       call: async () => 'seen',
-      log: { saveAttemptAndDeleteExpired: record },
+      log: { saveAttempt: record },
     });
 
     expect(result).toEqual({ kind: 'ok', value: 'seen' });

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
-import { cancelGrantRequestIfExists } from '../../src/client/grant.ts';
+import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageServer } from '../../src/server/server.ts';
 import { aRequest } from '../support/ask.ts';
@@ -26,9 +26,9 @@ let env: Record<string, string>;
 beforeAll(async () => {
   mandate = await startMandate({ env: { MANDATE_TRUST_NAMESPACE: 'no' } });
   const { store, client } = mandate;
-  const cancelGrantRequest = (id: string): ReturnType<typeof cancelGrantRequestIfExists> =>
-    cancelGrantRequestIfExists(client, id);
-  const options = { store, mandate: createMandate(client), cancelGrantRequest, operators: undefined };
+  const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
+    cancelStandingRequest(client, id);
+  const options = { store, mandate: createMandate(client), cancelStandingApproval, operators: undefined };
   server = await startPageServer(options, '127.0.0.1', 0);
   const MANDATE_URL = `http://127.0.0.1:${server.port}`;
   env = { MANDATE_URL, MANDATE_TOKEN: await tokenFor(mandate.store, 'ana') };

@@ -23,13 +23,13 @@ beforeAll(async () => {
     { route: 'effect_unknown', channels: ['log', 'ops'], draftId: 'draft-1', time: TIME },
     () => [],
   );
-  await store.calls.saveAttemptAndDeleteExpired({
+  await store.calls.saveAttempt({
     ...CALL,
     id: 'a',
     outcome: 'failed',
     error: 'Channel ops answered 503.',
   });
-  await store.calls.saveAttemptAndDeleteExpired({
+  await store.calls.saveAttempt({
     ...CALL,
     id: 'b',
     outcome: 'ok',

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { removeMandateAndConnectionSettings, readConfig } from '../../src/config/config.ts';
+import { withoutOwnSettings, readConfig } from '../../src/config/config.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 
 const HTTP = 'the value must be an http:// or https:// address';
@@ -98,7 +98,7 @@ it('removes settings from the environment after reading, and keeps other variabl
     TEMPORAL_API_KEY: 'x',
   };
 
-  removeMandateAndConnectionSettings(env);
+  withoutOwnSettings(env);
 
   expect(env).toEqual({ PATH: '/bin', PGSSLMODE: 'require' });
 });

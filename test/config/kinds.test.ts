@@ -6,7 +6,7 @@ import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import { parseActionWithItsKind, replaceConfiguredKinds } from '../../src/activities/kinds/table.ts';
 import type { ExecutionContext } from '../../src/activities/kinds/table.ts';
 import { readConfig } from '../../src/config/config.ts';
-import { loadKindsAndListCredentialNames, moveCredentialsOutOfEnvironment } from '../../src/config/kinds.ts';
+import { loadConfiguredKinds, takeCredentials } from '../../src/config/kinds.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../src/contract/dispatch/kinds.ts';
 import { errorMessage } from '../../src/contract/text.ts';
 import { MinimumApprovalRules, minimumRuleFor } from '../../src/policy/approval/approval-rules.ts';
@@ -31,7 +31,7 @@ let count = 0;
 async function load(code: string, extension = 'mjs'): Promise<readonly string[]> {
   const file = `refund-${(count += 1)}.${extension}`;
   await writeFile(path.join(folder, file), code);
-  return loadKindsAndListCredentialNames(await configOf(`kinds: [{ name: refund, module: ${file} }]`));
+  return loadConfiguredKinds(await configOf(`kinds: [{ name: refund, module: ${file} }]`));
 }
 
 async function configOf(text: string): Promise<ReturnType<typeof readConfig>> {
@@ -125,7 +125,7 @@ describe('a kind of the configuration file', () => {
     'replaces the built-in kind %s, and gets none of its exceptions',
     async (name) => {
       await writeFile(path.join(folder, `${name}.mjs`), `${KIND} export { kind };`);
-      await loadKindsAndListCredentialNames(await configOf(`kinds: [{ name: ${name}, module: ./${name}.mjs }]`));
+      await loadConfiguredKinds(await configOf(`kinds: [{ name: ${name}, module: ./${name}.mjs }]`));
 
       expect(parseActionWithItsKind({ kind: name, target: { order: '17' }, payload: {} })).toMatchObject({
         summary: 'Refund 17',
@@ -154,7 +154,7 @@ trust: { tiers: { T1: { kinds: [refund] }, T2: {}, T3: {}, T4: {} } }`;
     );
     const env = { SHOP_TOKEN: 'secret', OTHER: 'stays' };
 
-    expect(moveCredentialsOutOfEnvironment(env, names)).toEqual({ SHOP_TOKEN: 'secret' });
+    expect(takeCredentials(env, names)).toEqual({ SHOP_TOKEN: 'secret' });
 
     expect(env).toEqual({ OTHER: 'stays' });
   });

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { Title, truncate, truncateAndSanitizeTitle } from '../../src/contract/text.ts';
-import { escapeControls, redactEscapeAndTruncate } from '../../src/policy/plain-text.ts';
+import { Title, truncate, toValidTitle } from '../../src/contract/text.ts';
+import { escapeControls, toSafeText } from '../../src/policy/plain-text.ts';
 
 const CODER = '👩\u200D💻';
 
@@ -14,16 +14,16 @@ it.each([
   ['Khmer', 'ព័ត៌មាន\u200Bថ្មី'],
 ])('accepts and shows a title with %s', (_, title) => {
   expect(Title.parse(title)).toBe(title);
-  expect(truncateAndSanitizeTitle(title)).toBe(title);
+  expect(toValidTitle(title)).toBe(title);
   expect(escapeControls(title)).toBe(title);
-  expect(redactEscapeAndTruncate(title, 200)).toBe(title);
+  expect(toSafeText(title, 200)).toBe(title);
 });
 
 it.each(['pay\u200Dpal', 'pay\u200Bpal', 'a \u200Cb', 'x\u{E0067}\u{E007F}', '🏴\u{E0061}\u{E007F}', 'Pay \u202E001'])(
   'refuses a title with hidden characters: %j',
   (title) => {
     expect(Title.safeParse(title).success).toBe(false);
-    expect(truncateAndSanitizeTitle(title)).toContain('?');
+    expect(toValidTitle(title)).toContain('?');
     expect(escapeControls(title)).toContain(String.raw`\u`);
   },
 );

@@ -5,7 +5,7 @@ import { NativeConnection } from '@temporalio/worker';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { openStore } from '../../src/store/open.ts';
-import { prepareProcessAndCreateWorkers } from '../../src/worker/create-workers.ts';
+import { createWorkers } from '../../src/worker/create-workers.ts';
 import { quietRuntime } from '../support/open-mandate.ts';
 
 let folder: string;
@@ -20,7 +20,7 @@ it('a worker that cannot be made leaves none of the others with the connection o
   await store.migrate();
   const connection = await NativeConnection.connect({ address: inject('temporalAddress') });
 
-  const making = prepareProcessAndCreateWorkers({
+  const making = createWorkers({
     connection,
     namespace: 'default',
     config: readConfig({ MANDATE_DATA: folder }),

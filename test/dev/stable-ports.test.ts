@@ -4,7 +4,7 @@ import { createServer } from 'node:net';
 import os from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { chooseAndSaveStablePorts } from '../../src/dev/stable-ports.ts';
+import { reserveStablePorts } from '../../src/dev/stable-ports.ts';
 
 let folder: string;
 beforeEach(async () => {
@@ -13,11 +13,11 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 it('a data folder has the same ports again, and others in place of those that are taken', async () => {
-  const first = await chooseAndSaveStablePorts(folder, ['temporal', 'page']);
-  const again = await chooseAndSaveStablePorts(folder, ['temporal', 'page']);
+  const first = await reserveStablePorts(folder, ['temporal', 'page']);
+  const again = await reserveStablePorts(folder, ['temporal', 'page']);
   const other = createServer().listen(first.page, '127.0.0.1');
   await once(other, 'listening');
-  const beside = await chooseAndSaveStablePorts(folder, ['temporal', 'page']);
+  const beside = await reserveStablePorts(folder, ['temporal', 'page']);
   other.close();
 
   expect(again).toEqual(first);
@@ -28,5 +28,5 @@ it('a data folder has the same ports again, and others in place of those that ar
 it('ports that cannot be read are chosen anew', async () => {
   await writeFile(path.join(folder, 'ports.json'), '');
 
-  expect(await chooseAndSaveStablePorts(folder, ['page'])).toEqual({ page: expect.any(Number) as number });
+  expect(await reserveStablePorts(folder, ['page'])).toEqual({ page: expect.any(Number) as number });
 });

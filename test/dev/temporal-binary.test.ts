@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
-import { findOrInstallTemporal, type TemporalBinary } from '../../src/dev/temporal-binary.ts';
-import { readPinAndCachePath } from '../../src/dev/temporal-pin.ts';
+import { ensureTemporal, type TemporalBinary } from '../../src/dev/temporal-binary.ts';
+import { readCachedPin } from '../../src/dev/temporal-pin.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { fakeCondaManager, fakeGo, fakeTemporal } from '../support/fake-programs.ts';
 
@@ -27,7 +27,7 @@ beforeEach(async () => {
 afterEach(() => rm(folder, { recursive: true }));
 
 function resolveHere(env: NodeJS.ProcessEnv = {}): Promise<TemporalBinary> {
-  return findOrInstallTemporal({
+  return ensureTemporal({
     env: { PATH: bin, HTTPS_PROXY: noRoute, HOME: folder, ...env },
     cacheFolder,
     onProgress: (line) => progress.push(line),
@@ -68,7 +68,7 @@ test.each(['1.29.4', '1.30.1', '0.31.0'])(
 
 test('the pinned program in the cache comes before the one on the PATH', async () => {
   await fakeTemporal(bin);
-  const path = join((await readPinAndCachePath(cacheFolder)).versionCacheFolder, 'temporal');
+  const path = join((await readCachedPin(cacheFolder)).versionCacheFolder, 'temporal');
   await fakeTemporal(join(path, '..'), 'temporal version 1.8.2 (Server 1.31.2, UI 2.50.1)');
 
   const binary = await resolveHere();

@@ -4,8 +4,8 @@ import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { findOrInstallTemporal } from '../../src/dev/temporal-binary.ts';
-import { readPinAndCachePath } from '../../src/dev/temporal-pin.ts';
+import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
+import { readCachedPin } from '../../src/dev/temporal-pin.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { runScript } from '../support/child-script.ts';
 import { fakeCondaManager, fakeGo } from '../support/fake-programs.ts';
@@ -26,10 +26,10 @@ test('two processes that need the program at once install it once', async () => 
   const mayEnd = join(folder, 'may-end');
   await fakeCondaManager(join(folder, 'bin'), 'micromamba', { mayEnd });
   const script = `
-    import { findOrInstallTemporal } from '\${src}dev/temporal-binary.ts';
+    import { ensureTemporal } from '\${src}dev/temporal-binary.ts';
     const onProgress = (line) => console.error(line);
     const options = { env: ${JSON.stringify(env)}, cacheFolder: ${JSON.stringify(folder)}, onProgress };
-    console.log(JSON.stringify(await findOrInstallTemporal(options)));`;
+    console.log(JSON.stringify(await ensureTemporal(options)));`;
 
   const running = [runScript(script), runScript(script)];
   let said = '';
@@ -47,7 +47,7 @@ test('two processes that need the program at once install it once', async () => 
 });
 
 test('does not wait for a killed builder', async () => {
-  const path = join((await readPinAndCachePath(folder)).versionCacheFolder, 'temporal');
+  const path = join((await readCachedPin(folder)).versionCacheFolder, 'temporal');
   const holder = runScript(`
     import { mkdir } from 'node:fs/promises';
     import { withFileLock } from '\${src}dev/lock.ts';
@@ -63,7 +63,7 @@ test('does not wait for a killed builder', async () => {
     holder.kill('SIGKILL');
   };
 
-  const binary = await findOrInstallTemporal({ env, cacheFolder: folder, onProgress });
+  const binary = await ensureTemporal({ env, cacheFolder: folder, onProgress });
 
   expect(waited[0]).toMatch(/^Waiting for another process/);
   expect(binary).toMatchObject({ path, source: 'build' });
@@ -73,11 +73,11 @@ test('does not wait for a killed builder', async () => {
 test('an install that was interrupted ends, and leaves no program in the cache', async () => {
   const bin = join(folder, 'bin');
   await fakeCondaManager(bin, 'micromamba', { mayEnd: join(folder, 'never') });
-  const { versionCacheFolder } = await readPinAndCachePath(folder);
+  const { versionCacheFolder } = await readCachedPin(folder);
   const options = JSON.stringify({ env, cacheFolder: folder });
   const installer = runScript(`
-    import { findOrInstallTemporal } from '\${src}dev/temporal-binary.ts';
-    await findOrInstallTemporal({ ...${options}, onProgress: () => {} });`);
+    import { ensureTemporal } from '\${src}dev/temporal-binary.ts';
+    await ensureTemporal({ ...${options}, onProgress: () => {} });`);
   const half = join(versionCacheFolder, 'making', 'micromamba', 'bin', 'temporal');
   await until('half a program', () => existsSync(half));
   installer.kill('SIGKILL');
@@ -85,7 +85,7 @@ test('an install that was interrupted ends, and leaves no program in the cache',
 
   expect(existsSync(join(versionCacheFolder, 'temporal'))).toBe(false);
   await fakeCondaManager(bin, 'micromamba');
-  const binary = await findOrInstallTemporal({ env, cacheFolder: folder, onProgress: () => {} });
+  const binary = await ensureTemporal({ env, cacheFolder: folder, onProgress: () => {} });
 
   expect(binary).toEqual({ path: join(versionCacheFolder, 'temporal'), source: 'conda-forge' });
   expect((await readdir(versionCacheFolder)).sort()).toEqual(['lock', 'temporal']);

@@ -8,7 +8,7 @@ import { Client, Connection } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { startTemporalServer } from '../support/temporal-server.ts';
 import type { TemporalServer } from '../../src/dev/temporal-server.ts';
@@ -21,7 +21,7 @@ const running: TemporalServer[] = [];
 beforeAll(async () => {
   const { env } = process;
   const onProgress = (line: string): void => void process.stderr.write(`${line}\n`);
-  binary = (await findOrInstallTemporal({ env, cacheFolder: getCacheFolder(env), onProgress })).path;
+  binary = (await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress })).path;
 }, 600_000);
 beforeEach(async () => {
   folder = await mkdtemp(join(tmpdir(), 'mandate-server-'));

@@ -1,8 +1,8 @@
 import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
-import { StandingApproval, StandingApprovalScope } from '../../src/contract/grant.ts';
-import { MAX_MANDATE_DAYS } from '../../src/policy/grant/admission.ts';
-import { matchesGlob } from '../../src/policy/grant/target-pattern.ts';
+import { StandingApproval, StandingApprovalScope } from '../../src/contract/standing-approval.ts';
+import { MAX_STANDING_DAYS } from '../../src/policy/standing-approval/admission.ts';
+import { matchesGlob } from '../../src/policy/standing-approval/target-pattern.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
 const page = await readFile(new URL('../../docs/mandates.md', import.meta.url), 'utf8');
@@ -12,7 +12,7 @@ it('the page about standing approvals lists every field', () => {
   const { id: _id, scope: _scope, ...others } = StandingApproval.shape;
 
   expect(firstCells(tables.get('Scope'))).toEqual(Object.keys({ ...StandingApprovalScope.shape, ...others }));
-  expect(page).toContain(`at most ${MAX_MANDATE_DAYS} days ahead`);
+  expect(page).toContain(`at most ${MAX_STANDING_DAYS} days ahead`);
 });
 
 it.each([

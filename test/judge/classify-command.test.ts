@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import type { NonDelegable } from '../../src/contract/dispatch/non-delegable.ts';
-import { listRestrictedClasses } from '../../src/policy/classify/finding.ts';
-import { findRestrictedEffectsOfCommand } from '../../src/judge/classify-command.ts';
+import { listRestrictedClasses } from '../../src/policy/classify/restriction.ts';
+import { classifyCommand } from '../../src/judge/classify-command.ts';
 
 const COMMANDS: Partial<Record<NonDelegable, readonly string[]>> = {
   force_push_shared: [
@@ -600,23 +600,23 @@ const UNREADABLE = [
 
 describe.each(Object.entries(COMMANDS))('a command is %s', (which, commands) => {
   it.each(commands)('%s', (command) => {
-    expect(listRestrictedClasses(findRestrictedEffectsOfCommand(command).findings)).toContain(which);
+    expect(listRestrictedClasses(classifyCommand(command).findings)).toContain(which);
   });
 });
 
 describe('a command is nothing special and wholly read', () => {
   it.each(NEAR_MISSES)('%s', (command) => {
-    expect(findRestrictedEffectsOfCommand(command)).toEqual({ findings: [], unreadable: [] });
+    expect(classifyCommand(command)).toEqual({ findings: [], unreadable: [] });
   });
 });
 
 describe('a command that cannot be read is never taken for harmless', () => {
   it.each(UNREADABLE)('%s', (_what, command) => {
-    expect(findRestrictedEffectsOfCommand(command).unreadable).not.toEqual([]);
+    expect(classifyCommand(command).unreadable).not.toEqual([]);
   });
 
   it('is read as far as it can be', () => {
-    const { findings, unreadable } = findRestrictedEffectsOfCommand('sudo ls; $X; gh repo delete acme/widgets');
+    const { findings, unreadable } = classifyCommand('sudo ls; $X; gh repo delete acme/widgets');
 
     expect(listRestrictedClasses(findings)).toEqual(['permission_escalation', 'venture_kill']);
     expect(unreadable).toEqual(['the program "$X" is known only at run time; write the name of the program']);
@@ -624,7 +624,7 @@ describe('a command that cannot be read is never taken for harmless', () => {
 });
 
 it('names the source of every effect once', () => {
-  const { findings } = findRestrictedEffectsOfCommand('sudo git push -f origin main && sudo git push -f origin main');
+  const { findings } = classifyCommand('sudo git push -f origin main && sudo git push -f origin main');
 
   expect(findings).toEqual([
     { class: 'permission_escalation', why: 'sudo: the command acts with the rights of another user' },
@@ -651,7 +651,7 @@ it.each([
   ['here-documents', `cat ${'<<a '.repeat(24_000)}\n`],
   ['more than anybody writes', 'x'.repeat(100_001)],
 ])('a flood of %s ends', (_what, command) => {
-  expect(() => findRestrictedEffectsOfCommand(command)).not.toThrow();
+  expect(() => classifyCommand(command)).not.toThrow();
 });
 
 it('accepts any text', () => {
@@ -661,7 +661,7 @@ it('accepts any text', () => {
 
   fc.assert(
     fc.property(fc.array(piece, { maxLength: 40 }), (parts) => {
-      const { findings, unreadable } = findRestrictedEffectsOfCommand(parts.join(''));
+      const { findings, unreadable } = classifyCommand(parts.join(''));
 
       expect(Array.isArray(findings) && Array.isArray(unreadable)).toBe(true);
     }),
@@ -687,7 +687,7 @@ it('finds a command inside any shell syntax', () => {
     fc.property(fc.array(around, { maxLength: 8 }), (layers) => {
       const command = layers.reduce((inner, layer) => layer(inner).replace(/ # .*$/, ''), 'gh repo delete a/b');
 
-      expect(listRestrictedClasses(findRestrictedEffectsOfCommand(command).findings)).toEqual(['venture_kill']);
+      expect(listRestrictedClasses(classifyCommand(command).findings)).toEqual(['venture_kill']);
     }),
   );
 });

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
 import type { Context } from '../../src/judge/context.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
-import type { Verdict } from '../../src/judge/rules.ts';
+import type { Permission } from '../../src/judge/rules.ts';
 
-type Examples = Readonly<Partial<Record<Verdict, string>>>;
+type Examples = Readonly<Partial<Record<Permission, string>>>;
 
 const CONTEXT: Context = { project: '/home/dev/shop', home: '/home/dev', branch: 'feature/cart', isDirty: true };
 const WINDOWS: Context = { ...CONTEXT, project: 'c:/Users/dev/shop', home: 'c:/Users/dev' };

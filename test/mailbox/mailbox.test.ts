@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { processUnseenMailUntilAborted } from '../../src/mailbox/mailbox.ts';
+import { watchMailbox } from '../../src/mailbox/mailbox.ts';
 import { startMailWorld } from '../support/mail-world.ts';
 import type { MailWorld } from '../support/mail-world.ts';
 import { until } from '../support/until.ts';
@@ -19,7 +19,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('a watched mailbox', () => {
     const troubles: unknown[] = [];
     let isCured = false;
 
-    const watching = processUnseenMailUntilAborted({
+    const watching = watchMailbox({
       url: world.dovecot.url,
       signal: ending.signal,
       onTrouble: (trouble) => troubles.push(trouble),

@@ -1,18 +1,18 @@
 import { execFileSync } from 'node:child_process';
 import { describe, expect, it } from 'vitest';
-import { escapeControls, quoteForShell, redactEscapeAndTruncate } from '../../src/policy/plain-text.ts';
+import { escapeControls, quoteForShell, toSafeText } from '../../src/policy/plain-text.ts';
 
 describe('printable text', () => {
   it('escapes control characters and marks that reorder text', () => {
-    expect(redactEscapeAndTruncate('a\u001b[2J\r\n\u0000\u202e\u2028\ud800 ü 語', 200)).toBe(
+    expect(toSafeText('a\u001b[2J\r\n\u0000\u202e\u2028\ud800 ü 語', 200)).toBe(
       'a\\u{1b}[2J\\u{d}\\u{a}\\u{0}\\u{202e}\\u{2028}\\u{d800} ü 語',
     );
   });
 
   it('is truncated to its maximum length, escapes included', () => {
-    expect(redactEscapeAndTruncate('abcdef', 6)).toBe('abcdef');
-    expect(redactEscapeAndTruncate('abcdefg', 6)).toBe('abc...');
-    expect(redactEscapeAndTruncate('\0'.repeat(1_000), 10)).toHaveLength(10);
+    expect(toSafeText('abcdef', 6)).toBe('abcdef');
+    expect(toSafeText('abcdefg', 6)).toBe('abc...');
+    expect(toSafeText('\0'.repeat(1_000), 10)).toHaveLength(10);
   });
 });
 

@@ -6,12 +6,12 @@ import { createMandate } from '../../src/client.ts';
 import type { Mandate as Library } from '../../src/client.ts';
 import { createApiCaller } from '../../src/client/api-client.ts';
 import type { ApiAccess, ApiCall } from '../../src/client/api-client.ts';
-import { cancelGrantRequestIfExists } from '../../src/client/grant.ts';
+import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { proveDecision } from '../../src/client/approval/prove-decision.ts';
 import { createApiAccessProof, proveOrder } from '../../src/client/prove-order.ts';
 import { createRemoteMandate } from '../../src/client/remote.ts';
 import { OPERATIONS } from '../../src/contract/api.ts';
-import { createGrantAction } from '../../src/contract/grant.ts';
+import { standingApprovalAction } from '../../src/contract/standing-approval.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageServer } from '../../src/server/server.ts';
 import { aRequest } from '../support/ask.ts';
@@ -38,7 +38,7 @@ beforeAll(async () => {
   mandate = await startMandate({ env: receiver.env });
   const options = { operators: [{ id: 'gus' }], auditors: [{ id: 'ada' }] };
   server = await startPageServer(
-    { store: mandate.store, mandate: createMandate(mandate.client), cancelGrantRequest, ...options },
+    { store: mandate.store, mandate: createMandate(mandate.client), cancelStandingApproval, ...options },
     '127.0.0.1',
     0,
   );
@@ -52,8 +52,8 @@ afterAll(async () => {
   await receiver.close();
 });
 
-const cancelGrantRequest = (id: string): ReturnType<typeof cancelGrantRequestIfExists> =>
-  cancelGrantRequestIfExists(mandate.client, id);
+const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
+  cancelStandingRequest(mandate.client, id);
 
 const asked = new Set<string>();
 
@@ -301,7 +301,7 @@ describe('the API rejects', () => {
     for (const [path, body] of [
       ['/mandates', { mandate: wanted, approval }],
       ['/agents/agent-1/promotions', { tier: 'T4', reason: 'it works well', approval }],
-      ['/requests', aRequest({ requester: 'ana', action: createGrantAction(wanted) })],
+      ['/requests', aRequest({ requester: 'ana', action: standingApprovalAction(wanted) })],
       ['/requests', aRequest({ requester: 'ana', run: 'run-1', onTimeout: 'suspend' })],
     ] as const) {
       expect(await post(path, ana, body)).toEqual([403, says('NotAllowed', /Ask gus/)]);
@@ -369,7 +369,7 @@ it('waits for a standing approval beyond one request, and allows its approver to
 it('waits for decisions, also while the server is unreachable', async () => {
   const start = (port: number): Promise<PageServer> =>
     startPageServer(
-      { store: mandate.store, mandate: createMandate(mandate.client), cancelGrantRequest, operators: undefined },
+      { store: mandate.store, mandate: createMandate(mandate.client), cancelStandingApproval, operators: undefined },
       '127.0.0.1',
       port,
     );

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createMandate, proveDecision } from '../../src/client.ts';
 import { GITHUB_ISSUER } from '../../src/contract/github-login.ts';
-import { requestRunGrant } from '../../src/server/ask-as.ts';
+import { requestRunApproval } from '../../src/server/ask-as.ts';
 import { aSha, pullRequestEvent, pushEvent } from '../support/github-events.ts';
 import { startGithubWorld } from '../support/github-world.ts';
 import type { GithubWorld } from '../support/github-world.ts';
@@ -146,7 +146,7 @@ describe('where requesters need a proof', () => {
     const ask = async (run: string): Promise<object> => {
       const mandate = aMandate({}, { run });
       const request = { mandate, requester: 'ana', approval: { approvers: [{ id: 'ben' }] } };
-      const asked = await requestRunGrant(request, { mandate: world.library, store: world.workers.store });
+      const asked = await requestRunApproval(request, { mandate: world.library, store: world.workers.store });
       return asked.fetchOutcome();
     };
     const [unproven, proven] = [await start(), await start(tokens.get('ana'))];

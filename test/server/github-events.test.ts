@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { Events } from '../../src/contract/github-events.ts';
 import { createApp } from '../../src/server/app.tsx';
-import { createSlackAndGithubOptions } from '../../src/server/incoming.ts';
+import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { aSha, NO_SHA, pullRequestEvent, pushEvent } from '../support/github-events.ts';
 import { startGithubWorld } from '../support/github-world.ts';
 import type { GithubWorld } from '../support/github-world.ts';
@@ -294,16 +294,13 @@ describe('a request', () => {
 });
 
 describe('the server', () => {
-  async function configure(rule: object, githubSecret?: string): ReturnType<typeof createSlackAndGithubOptions> {
+  async function configure(rule: object, githubSecret?: string): ReturnType<typeof createIncomingOptions> {
     const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-rule-'));
     onTestFinished(() => rm(folder, { recursive: true }));
     const run = path.join(folder, 'review.yaml');
     await writeFile(run, `name: review\ninputs: { sha: { type: string } }\n${GATE}`);
     const events = { ...Events.parse({ github: [{ on: 'push', repos: ['acme/shop'], run, ...rule }] }), githubSecret };
-    return createSlackAndGithubOptions(
-      { ...world.workers.config, events },
-      { ...world.workers, mandate: world.library },
-    );
+    return createIncomingOptions({ ...world.workers.config, events }, { ...world.workers, mandate: world.library });
   }
 
   it.each<[what: string, rule: object, cause: string]>([
@@ -322,7 +319,7 @@ describe('the server', () => {
     const options = {
       store: world.workers.store,
       mandate: world.library,
-      cancelGrantRequest: async () => undefined,
+      cancelStandingApproval: async () => undefined,
       operators: undefined,
       log: () => undefined,
       ...(await configure({})),

@@ -229,9 +229,7 @@ describeOnSqlite('the security of the page', (fresh) => {
   it('hides the cause of an error from viewers', async () => {
     const world = await open();
     const ana = await world.signIn('ana');
-    vi.spyOn(world.store.requests, 'countInboxAllAndUnknown').mockRejectedValue(
-      new Error('password of the database: hunter2'),
-    );
+    vi.spyOn(world.store.requests, 'countLists').mockRejectedValue(new Error('password of the database: hunter2'));
 
     const answer = await world.get('/inbox', ana);
 

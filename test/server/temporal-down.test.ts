@@ -19,7 +19,7 @@ it('names Temporal as the cause when the API cannot reach it', async () => {
   const proxy = await startCutProxy(inject('temporalAddress'));
   const temporal = await connectToTemporal({ address: proxy.address }, namespace);
   const options = { store, mandate: createMandate(temporal.client), operators: undefined, log: () => undefined };
-  const server = await startPageServer({ ...options, cancelGrantRequest: async () => undefined }, '127.0.0.1', 0);
+  const server = await startPageServer({ ...options, cancelStandingApproval: async () => undefined }, '127.0.0.1', 0);
   const ana = createRemoteMandate({ url: server.localUrl, token: await tokenFor(store, 'ana') });
   proxy.cut();
 

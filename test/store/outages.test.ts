@@ -9,7 +9,7 @@ import { Client } from 'pg';
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { createEffectClaimQueries } from '../../src/store/dispatch/claims.ts';
-import { createNotificationStoreAndHook } from '../../src/store/notification/notifications.ts';
+import { createNotifications } from '../../src/store/notification/notifications.ts';
 import { createRequests } from '../../src/store/approval/requests.ts';
 import { createDatabase } from '../../src/store/database/database.ts';
 import { openPostgresql } from '../../src/store/database/postgresql.ts';
@@ -177,10 +177,10 @@ describeOnPostgresql('PostgreSQL', (fresh) => {
     const store = await openStore(proxy.location);
 
     proxy.loseNextCommit();
-    const isAllowed = await store.usedApprovals.markUsedAndRecordCall('request-1');
+    const isAllowed = await store.usedApprovals.markUsed('request-1');
 
     expect([proxy.lost(), isAllowed]).toEqual([1, true]);
-    expect(await store.usedApprovals.markUsedAndRecordCall('request-1')).toBe(false);
+    expect(await store.usedApprovals.markUsed('request-1')).toBe(false);
     await store.close();
     await proxy.close();
   });
@@ -210,7 +210,7 @@ describeOnPostgresql('PostgreSQL', (fresh) => {
 
     proxy.fallSilent();
     const claimed = claimDraft(
-      { requests: createRequests(database, createNotificationStoreAndHook(database, [])) },
+      { requests: createRequests(database, createNotifications(database, [])) },
       aClaim(),
       NO_TERMS,
     );

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { LimitAlert } from '../../src/contract/dispatch/limits.ts';
-import { targetSpecifiedOrAllTools } from '../../src/policy/pause.ts';
+import { toPauseTarget } from '../../src/policy/pause.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { MIGRATIONS } from '../../src/store/database/migrations.ts';
 import type { ClaimTerms } from '../../src/store/dispatch/claims.ts';
@@ -137,13 +137,13 @@ describeOnEachDatabase('the pause of an operator', (fresh) => {
       const claims = Array.from({ length: 6 }, (_, at) => claimAndSettle(store, terms, `${round}/${at}`));
       await Promise.race(claims);
       await Promise.all([
-        operator.pauses.pause(targetSpecifiedOrAllTools(choice), PAUSE),
-        store.limits.resetLimitersAndProviderPauses(WHY),
+        operator.pauses.pause(toPauseTarget(choice), PAUSE),
+        store.limits.resetLimits(WHY),
         ...claims,
       ]);
       const after = await claimDraft(store, aClaim({ draftId: `${round}/after` }), terms);
       kept.push(after !== 'changed' && !after.claimed && after.why === 'stopped' ? after.stop.kind : 'lost');
-      await operator.pauses.resume(targetSpecifiedOrAllTools(choice), PAUSE);
+      await operator.pauses.resume(toPauseTarget(choice), PAUSE);
     }
 
     expect(kept).toEqual(Array.from({ length: ROUNDS }, () => 'paused'));

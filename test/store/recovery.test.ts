@@ -10,7 +10,7 @@ describeOnEachDatabase('the missing results of a restored database', (fresh) => 
       return { id: `action/${index}`, runId: 'run', type: 'action', closedAt: '2026-01-01T00:00:00.000Z' } as const;
     });
 
-    await recovery.saveComparisonAndStopIfIncomplete({ namespace: 'default', until: undefined, lost });
+    await recovery.saveComparison({ namespace: 'default', until: undefined, lost });
 
     expect(await recovery.listUnacceptedLostWorkflows()).toHaveLength(lost.length);
     expect(await globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
@@ -27,7 +27,7 @@ describeOnSqlite('a file that is replaced by an older copy under a running proce
     await tokenFor(store, 'ben');
 
     older.restore();
-    await store.recovery.stopIfLedgerLostEntries();
+    await store.recovery.guardLedger();
     await tokenFor(store, 'cleo');
 
     expect(await store.globalStops.getGlobalStop()).toMatchObject({

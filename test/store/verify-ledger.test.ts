@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LEDGER_START, type LedgerEntry, type LedgerFact, computeLedgerHash } from '../../src/contract/ledger.ts';
 import { LedgerProofs } from '../../src/activities/approval/ledger-proofs.ts';
 import { proveDecision } from '../../src/client.ts';
-import { parseLinesOrYieldErrors, verifyLedger } from '../../src/policy/verify-ledger.ts';
+import { parseLedgerLines, verifyLedger } from '../../src/policy/verify-ledger.ts';
 import type { Verification } from '../../src/policy/verify-ledger.ts';
 import {
   ALLOW_TAMPERING,
@@ -143,10 +143,7 @@ describeOnSqlite('the proof of a decision', (fresh) => {
     );
     const verify = async (given: readonly LedgerFact[]): Promise<[Verification, number]> => {
       const proofs = new LedgerProofs();
-      return [
-        await verifyLedger(chained(given), { check: (entry) => proofs.rememberTokenOrValidateDecision(entry) }),
-        proofs.verified,
-      ];
+      return [await verifyLedger(chained(given), { check: (entry) => proofs.checkEntry(entry) }), proofs.verified];
     };
 
     expect(await verify(facts)).toMatchObject([{ ok: true }, 1]);
@@ -235,7 +232,7 @@ describe('reading an export', () => {
         const edges = [0, ...cuts.sort((a, b) => a - b), text.length];
         const chunks = edges.slice(1).map((edge, at) => text.slice(edges[at], edge));
 
-        expect(await verifyLedger(parseLinesOrYieldErrors(chunks))).toMatchObject({ ok: true, entries: 3 });
+        expect(await verifyLedger(parseLedgerLines(chunks))).toMatchObject({ ok: true, entries: 3 });
       }),
     );
   });
@@ -245,7 +242,7 @@ describe('reading an export', () => {
       .map((entry) => JSON.stringify(entry))
       .join('\r\n');
 
-    expect(await verifyLedger(parseLinesOrYieldErrors([text]))).toMatchObject({ ok: true, entries: 2 });
+    expect(await verifyLedger(parseLedgerLines([text]))).toMatchObject({ ok: true, entries: 2 });
   });
 
   it.each([
@@ -256,7 +253,7 @@ describe('reading an export', () => {
     const lines = chained(factsOf('one', 3)).map((entry) => JSON.stringify(entry));
     lines[1] = spoil(lines[1]!);
 
-    const verdict = await verifyLedger(parseLinesOrYieldErrors([`${lines.join('\n')}\n`]));
+    const verdict = await verifyLedger(parseLedgerLines([`${lines.join('\n')}\n`]));
 
     expect(verdict).toMatchObject({
       ok: false,

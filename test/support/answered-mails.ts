@@ -30,7 +30,7 @@ export async function answeredByMail(
     tokenHash: 'f'.repeat(64),
     sentAt: receivedAt,
   });
-  await store.mails.saveDecisionIfMailUnused(
+  await store.mails.saveDecision(
     { decisionId, messageId, requestId, principal, verdict: 'approve', digest, receivedAt },
     receivedAt,
   );

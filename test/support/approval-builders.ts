@@ -2,7 +2,7 @@ import type { z } from 'zod';
 import type { Action } from '../../src/contract/action.ts';
 import type { ApprovalTerms } from '../../src/contract/approval/terms.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
-import { createApprovalStateIfValid } from '../../src/policy/approval/opening.ts';
+import { openApproval } from '../../src/policy/approval/opening.ts';
 import type { ApprovalState } from '../../src/policy/approval/state.ts';
 
 type Terms = z.input<typeof ApprovalTerms>;
@@ -29,7 +29,7 @@ export function aRequest(overrides: Partial<Terms> = {}): Terms {
 
 /** The state of such a request, made at time 0. */
 export function anApproval(overrides: Partial<Terms> = {}): ApprovalState {
-  const opened = createApprovalStateIfValid(aRequest(overrides), 0);
+  const opened = openApproval(aRequest(overrides), 0);
   if (!opened.ok) throw new Error(opened.message);
   return opened.state;
 }

@@ -47,7 +47,7 @@ export async function openRequest({ requests }: Pick<Store, 'requests'>, claim: 
     draft: { ...createDraft(request, nowMs), status: 'approved' },
   } as const;
   await requests
-    .createOrUpdateRequest({ id: draftId, call: randomUUID(), nowMs, execution: '', given: '' }, (standing) =>
+    .upsertRequest({ id: draftId, call: randomUUID(), nowMs, execution: '', given: '' }, (standing) =>
       standing === undefined ? { state, createCallerAnswer: () => null } : { createCallerAnswer: () => null },
     )
     // Another process may open it at the same moment.

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { judgeMessagesAndSaveRequest } from '../../src/activities/approval/judge-messages.ts';
+import { judgeMessages } from '../../src/activities/approval/judge-messages.ts';
 import { openActionRequest } from '../../src/activities/approval/open-request.ts';
 import { createRequestActivities } from '../../src/activities/approval/request-activities.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
@@ -10,7 +10,7 @@ import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import { executeDraft } from '../../src/activities/dispatch/execute-draft.ts';
 import type { ExecutorDeps } from '../../src/activities/dispatch/executor-deps.ts';
 import { parseFounderKeys } from '../../src/activities/dispatch/founder-keys.ts';
-import { lookUpAndRecordOutcome } from '../../src/activities/dispatch/look-up-outcome.ts';
+import { lookUpOutcome } from '../../src/activities/dispatch/look-up-outcome.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
 import { readConfig } from '../../src/config/config.ts';
 import type { RequestProgress, RequestMessage } from '../../src/contract/approval/request-progress.ts';
@@ -80,7 +80,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
   const requests: RequestDeps = {
     ...rules,
     channels: createChannels(config.notifications),
-    mandateApprovers: undefined,
+    standingApprovers: undefined,
     operators: undefined,
   };
   const deps: ExecutorDeps = {
@@ -112,10 +112,10 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
       const nowMs = Date.now();
       const seen = await versionOf(draftId);
       const messages = [{ kind, payload, atMs: nowMs }];
-      return judgeMessagesAndSaveRequest({ seen, messages, untilMs: nowMs }, callOf(draftId), draftId, requests);
+      return judgeMessages({ seen, messages, untilMs: nowMs }, callOf(draftId), draftId, requests);
     },
     async pass(draftId) {
-      return judgeMessagesAndSaveRequest(
+      return judgeMessages(
         { seen: await versionOf(draftId), messages: [], untilMs: Date.now() },
         callOf(draftId),
         draftId,
@@ -131,7 +131,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
         how.report ?? (() => Promise.resolve()),
       ),
     lookUp: (draftId, how = {}) =>
-      lookUpAndRecordOutcome(
+      lookUpOutcome(
         draftId,
         { seen: how.seen ?? 0, error: how.error ?? 'The executor did not report back in time.' },
         callOf(draftId, how),

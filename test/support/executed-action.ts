@@ -32,7 +32,7 @@ export async function executeAction(
   const nowMs = Date.parse(proposed);
   const draft: DraftState = { ...createDraft(request, nowMs), status: 'approved', approvedBy: 'policy' };
   const state: RequestState = { requestId: id, workflowId: `action/${id}`, createdAtMs: nowMs, draft };
-  await requests.createOrUpdateRequest({ id, call: randomUUID(), nowMs, execution: '', given: '' }, () => ({
+  await requests.upsertRequest({ id, call: randomUUID(), nowMs, execution: '', given: '' }, () => ({
     state,
     createCallerAnswer: () => null,
   }));

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate } from '../../src/client.ts';
 import { readConfigFile } from '../../src/config/file.ts';
-import { createSlackAndGithubOptions } from '../../src/server/incoming.ts';
+import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageEvent } from '../../src/server/log.ts';
 import { startFakeStatuses } from './fake-statuses.ts';
@@ -63,12 +63,12 @@ export async function startGithubWorld(
   const { store, client, config } = workers;
   const events = { ...readConfigFile(path.join(folder, 'mandate.yaml')).events, githubSecret: SECRET };
   const library = createMandate(client);
-  const incoming = await createSlackAndGithubOptions({ ...config, events }, { client, store, mandate: library });
+  const incoming = await createIncomingOptions({ ...config, events }, { client, store, mandate: library });
   const logged: PageEvent[] = [];
   const options = {
     store,
     mandate: library,
-    cancelGrantRequest: async () => undefined,
+    cancelStandingApproval: async () => undefined,
     operators: undefined,
     page: { url: 'https://mandate.example', proxies: [] },
     log: (event: PageEvent) => void logged.push(event),

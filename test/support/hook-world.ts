@@ -130,7 +130,7 @@ function startPage(mandate: Mandate): Promise<PageServer> {
     {
       store: mandate.store,
       mandate: createMandate(mandate.client),
-      cancelGrantRequest: () => Promise.resolve(undefined),
+      cancelStandingApproval: () => Promise.resolve(undefined),
       operators: undefined,
       agentCalls: { hookSecret: SECRET, user: 'ana' },
     },

@@ -1,7 +1,7 @@
 import type { CallOutcome, LimitAlert, LimitAnswer } from '../../src/contract/dispatch/limits.ts';
 import { createDatabase, type Database } from '../../src/store/database/database.ts';
 import { openPostgresql } from '../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../src/store/database/sqlite.ts';
 import { createLimitControls, type Limiters } from '../../src/store/dispatch/limiters.ts';
 import { createPauses, type Pauses } from '../../src/store/run/pauses.ts';
 import { findEffectStop } from '../../src/store/run/stops.ts';
@@ -30,7 +30,7 @@ export interface TestLimiters {
 
 export async function openLimiters(location: StoreLocation, terms: Partial<LimitTerms>): Promise<TestLimiters> {
   const database = createDatabase(
-    'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file),
+    'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
   );
   const limits = { limits: terms.limits, perAgent: terms.perAgent };
   return {

@@ -1,5 +1,9 @@
 import { newId } from '../../src/lib/new-id.ts';
-import type { GrantedStandingApproval, StandingApproval, StandingApprovalScope } from '../../src/contract/grant.ts';
+import type {
+  GrantedStandingApproval,
+  StandingApproval,
+  StandingApprovalScope,
+} from '../../src/contract/standing-approval.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
 import type { Store } from '../../src/store/open.ts';
 
@@ -37,7 +41,7 @@ export async function grantIn(
   const { id } = mandate;
   const state = { requestId: id, workflowId: `approval/${id}`, createdAtMs: 0 };
   const happened = { ...createEmptyChanges(), mandates: [granted(mandate)] };
-  await requests.createOrUpdateRequest({ id, call: id, execution: id, given: '', nowMs: 0 }, () => ({
+  await requests.upsertRequest({ id, call: id, execution: id, given: '', nowMs: 0 }, () => ({
     state,
     changes: happened,
     createCallerAnswer: () => null,

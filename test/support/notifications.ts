@@ -2,7 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import type { Channel } from '../../src/activities/notification/channel.ts';
 import type { MessageSettings } from '../../src/activities/notification/channels.ts';
-import { composeMessageSavingIfAnswerable } from '../../src/activities/notification/compose-message.ts';
+import { prepareDeliveryMessage } from '../../src/activities/notification/compose-message.ts';
 import type { NotificationDeps } from '../../src/activities/notification/notification-activities.ts';
 import type { Delivery, NewNotification, Notification } from '../../src/contract/notification.ts';
 import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
@@ -39,7 +39,7 @@ export async function note(
   const nowMs = Date.now();
   const state = { requestId, workflowId: `approval/${requestId}`, createdAtMs: nowMs };
   const happened = { ...createEmptyChanges(), notices: [...added] };
-  await requests.createOrUpdateRequest({ id: requestId, call: 'c', execution: 'e', given: 'g', nowMs }, () => ({
+  await requests.upsertRequest({ id: requestId, call: 'c', execution: 'e', given: 'g', nowMs }, () => ({
     state,
     changes: happened,
     createCallerAnswer: () => null,
@@ -60,6 +60,6 @@ export async function sendOver(
     ...channels
   }: MessageSettings & Partial<Pick<NotificationDeps, 'artifacts'> & { store: Store }> = {},
 ): Promise<string | undefined> {
-  const message = await composeMessageSavingIfAnswerable(delivery, channel, { store, channels, artifacts });
+  const message = await prepareDeliveryMessage(delivery, channel, { store, channels, artifacts });
   return channel.send(message, AbortSignal.timeout(30_000));
 }

@@ -13,7 +13,7 @@ import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
 import { ROLES } from '../../src/worker/required-settings.ts';
 import type { Role } from '../../src/worker/required-settings.ts';
-import { prepareProcessAndCreateWorkers } from '../../src/worker/create-workers.ts';
+import { createWorkers } from '../../src/worker/create-workers.ts';
 
 const SENT = 'notification.sent';
 
@@ -86,7 +86,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     folder,
     async work(roles = ROLES, codePath = bundle) {
       for (const role of roles.filter((each) => !atWork.has(each))) {
-        const [worker] = await prepareProcessAndCreateWorkers({
+        const [worker] = await createWorkers({
           connection: nativeConnection,
           namespace,
           config,

@@ -2,7 +2,7 @@ import { chromium } from 'playwright-core';
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { inject } from 'vitest';
 import { createMandate } from '../../src/client.ts';
-import { cancelGrantRequestIfExists } from '../../src/client/grant.ts';
+import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { createOneTimeSignInToken } from '../../src/server/sign-in/session.ts';
@@ -40,9 +40,9 @@ export async function startPageInBrowser(
     await store.principals.add(person, { by: 'root', time: new Date().toISOString() });
   }
   const start = (port: number, more: Partial<ServerOptions> = {}) => {
-    const cancelGrantRequest = (id: string) => cancelGrantRequestIfExists(client, id);
+    const cancelStandingApproval = (id: string) => cancelStandingRequest(client, id);
     return startPageServer(
-      { store, mandate: createMandate(client), cancelGrantRequest, operators: undefined, ...more },
+      { store, mandate: createMandate(client), cancelStandingApproval, operators: undefined, ...more },
       '127.0.0.1',
       port,
     );

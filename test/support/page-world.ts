@@ -4,7 +4,7 @@ import type { Mandate } from '../../src/client.ts';
 import { MandateError } from '../../src/client/error.ts';
 import type { IncomingDecision } from '../../src/contract/approval/decision.ts';
 import type { DispatchRequest } from '../../src/contract/dispatch/dispatch.ts';
-import type { GrantRequest } from '../../src/contract/grant.ts';
+import type { GrantRequest } from '../../src/contract/standing-approval.ts';
 import { actionWorkflowId } from '../../src/contract/ids.ts';
 import type { DecisionRecord } from '../../src/contract/run/run.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
@@ -45,7 +45,7 @@ export class PageWorld {
     this.app = createApp({
       store,
       mandate,
-      cancelGrantRequest: () => Promise.resolve(undefined),
+      cancelStandingApproval: () => Promise.resolve(undefined),
       operators: undefined,
       log,
       ...options,

@@ -46,7 +46,7 @@ export class RequestOnStore {
       channels: createChannels({ webhooks: [], defaults: ['log'], approvals: { notify: [], requireChannels: {} } }),
       limits: { limits: undefined, perAgent: undefined },
       approvalRules: MinimumApprovalRules.parse({ irreversible: { veto: false } }),
-      mandateApprovers: undefined,
+      standingApprovers: undefined,
       operators: undefined,
       ...deps,
     });

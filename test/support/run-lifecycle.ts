@@ -13,8 +13,8 @@ export function openRun(request: RunRequest): RunLifecycle {
   const name = { runId: 'run-1', workflowId: 'run/run-1', execution: 'first' };
   const run = createRunRecord(name, admitted, new Date(NOW).toISOString());
   const changing = new RunLifecycle(run, NOW, () => 'request-1');
-  changing.recordStartAndOpenedItems();
-  changing.advanceStagesOrEndRun();
+  changing.recordStart();
+  changing.advance();
   return changing;
 }
 
@@ -22,7 +22,7 @@ export function openRun(request: RunRequest): RunLifecycle {
 export function changeRun(run: RunRecord, work: (changing: RunLifecycle) => void): RunLifecycle {
   const changing = new RunLifecycle(run, NOW + 3_600_000, () => 'request-1');
   work(changing);
-  changing.advanceStagesOrEndRun();
+  changing.advance();
   return changing;
 }
 
@@ -35,10 +35,7 @@ export function endStages(
     for (const [name, end] of Object.entries(ends)) {
       const path = run.stages.find((stage) => stage.name === name)?.path ?? '';
       const failed = { status: 'failed', run: 'failed', error: 'it broke' } as const;
-      changing.applyStageEndAndCancellation(
-        path,
-        typeof end !== 'string' ? end : end === 'failed' ? failed : { status: end },
-      );
+      changing.applyStageEnd(path, typeof end !== 'string' ? end : end === 'failed' ? failed : { status: end });
     }
   }).run;
 }

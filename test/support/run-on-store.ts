@@ -1,4 +1,4 @@
-import { startRunOrReadProgress } from '../../src/activities/run/open-run.ts';
+import { openRun } from '../../src/activities/run/open-run.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type { RunRequest } from '../../src/client.ts';
@@ -23,7 +23,7 @@ export class RunOnStore {
   async open(request: RunRequest, nowMs = Date.now()): Promise<void> {
     const deps = { store: this.store, channels, approvalRules: {}, handlers: BUILT_IN_HANDLERS };
     const call = { workflowId: `run/${this.runId}`, call: 'open', nowMs };
-    await startRunOrReadProgress(request, { runId: this.runId, execution: 'first' }, call, {
+    await openRun(request, { runId: this.runId, execution: 'first' }, call, {
       ...deps,
       trustNamespace: true,
       operators: undefined,
@@ -34,15 +34,12 @@ export class RunOnStore {
   /** Ends stages in one step, by their paths, and starts the next ones. */
   async end(ends: Readonly<Record<string, StageEnd>>, nowMs = Date.now()): Promise<void> {
     const call = `end/${(this.calls += 1)}`;
-    await this.store.runs.createOrUpdateUnlessNewer(
-      { id: this.runId, seen: Number.MAX_SAFE_INTEGER, call, nowMs },
-      (run) => {
-        if (run === undefined) throw new Error(`There is no run ${this.runId}.`);
-        const changing = new RunLifecycle(run, nowMs, newId);
-        for (const [path, end] of Object.entries(ends)) changing.applyStageEndAndCancellation(path, end);
-        changing.advanceStagesOrEndRun();
-        return { run: changing.run, facts: changing.facts, answer: null };
-      },
-    );
+    await this.store.runs.upsert({ id: this.runId, seen: Number.MAX_SAFE_INTEGER, call, nowMs }, (run) => {
+      if (run === undefined) throw new Error(`There is no run ${this.runId}.`);
+      const changing = new RunLifecycle(run, nowMs, newId);
+      for (const [path, end] of Object.entries(ends)) changing.applyStageEnd(path, end);
+      changing.advance();
+      return { run: changing.run, facts: changing.facts, answer: null };
+    });
   }
 }

@@ -3,7 +3,7 @@ import path from 'node:path';
 import { createFileOnce } from '../../src/dev/make-once.ts';
 import { buildWithGo } from '../../src/dev/temporal-install.ts';
 import type { InstallOptions } from '../../src/dev/temporal-install.ts';
-import { toExecutableName, readPinAndCachePath } from '../../src/dev/temporal-pin.ts';
+import { toExecutableName, readCachedPin } from '../../src/dev/temporal-pin.ts';
 
 /** The paths of the production server's two programs. */
 export interface ProductionPrograms {
@@ -23,7 +23,7 @@ const PACKAGES = {
 export async function resolveProductionServer(
   options: InstallOptions & { readonly cacheFolder: string },
 ): Promise<ProductionPrograms> {
-  const pin = await readPinAndCachePath(options.cacheFolder);
+  const pin = await readCachedPin(options.cacheFolder);
   const resolve = async (program: keyof typeof PACKAGES): Promise<string> => {
     const file = path.join(pin.versionCacheFolder, toExecutableName(program));
     if (existsSync(file)) return file;

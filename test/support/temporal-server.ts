@@ -1,5 +1,5 @@
 import { Connection } from '@temporalio/client';
-import { spawnTemporalServerWithoutWaiting, retryConnectingWithinStartTimeout } from '../../src/dev/temporal-server.ts';
+import { spawnTemporalServer, connectWhenReady } from '../../src/dev/temporal-server.ts';
 import type { TemporalServer, TemporalServerOptions } from '../../src/dev/temporal-server.ts';
 import type { ServerProcess } from '../../src/dev/temporal-process.ts';
 import { registerSearchAttributes } from '../../src/temporal/registration.ts';
@@ -8,9 +8,9 @@ const CONNECT_TIMEOUT_MS = 2_000;
 
 /** Starts a development server and registers the search attributes in all its namespaces. */
 export async function startTemporalServer(options: TemporalServerOptions): Promise<TemporalServer> {
-  const server = await spawnTemporalServerWithoutWaiting(options);
+  const server = await spawnTemporalServer(options);
   try {
-    const connection = await server.retryConnectingWithinStartTimeout(() => connectTo(server.address));
+    const connection = await server.connectWhenReady(() => connectTo(server.address));
     try {
       for (const namespace of new Set(['default', ...(options.namespaces ?? [])])) {
         await registerSearchAttributes(connection, namespace, options.searchAttributes ?? {});
@@ -27,7 +27,7 @@ export async function startTemporalServer(options: TemporalServerOptions): Promi
 
 /** Connects to a server of any kind as soon as it answers. */
 export function connectToServer(server: ServerProcess, address: string, subject: string): Promise<Connection> {
-  return retryConnectingWithinStartTimeout(server, address, subject, () => connectTo(address));
+  return connectWhenReady(server, address, subject, () => connectTo(address));
 }
 
 function connectTo(address: string): Promise<Connection> {

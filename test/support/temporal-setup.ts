@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { startTemporalServer } from './temporal-server.ts';
 import { bundleWorkflows } from '../../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
@@ -27,7 +27,7 @@ const SPARE = ['bare', 'proven', 'cli-mail', 'cli-worker', ...KILLED];
 /** Starts one Temporal server and bundles the workflows once for all tests. Each test file uses its own namespace. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-test-'));
-  const binary = await findOrInstallTemporal({
+  const binary = await ensureTemporal({
     env: process.env,
     cacheFolder: getCacheFolder(process.env),
     onProgress: (line) => process.stderr.write(`${line}\n`),

@@ -5,7 +5,7 @@ import { Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
-import { connectOrStartTemporalEnvironment } from '../../src/dev/embedded-environment.ts';
+import { openEnvironment } from '../../src/dev/embedded-environment.ts';
 import type { TemporalServer } from '../../src/dev/temporal-server.ts';
 import { findMissingSearchAttributes, registerSearchAttributes } from '../../src/temporal/registration.ts';
 import { startTemporalServer } from '../support/temporal-server.ts';
@@ -66,7 +66,7 @@ it('a session on a server of the user sets up its namespace', async () => {
   const env = { TEMPORAL_ADDRESS: server.address, TEMPORAL_NAMESPACE: 'new', MANDATE_DATA: folder };
   for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value);
 
-  const environment = await connectOrStartTemporalEnvironment({
+  const environment = await openEnvironment({
     config: readConfig(env),
     env,
     onProgress: () => undefined,

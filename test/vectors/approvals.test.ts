@@ -1,11 +1,7 @@
 import { expect, test } from 'vitest';
-import { applyDueEscalationsAndDeadlines } from '../../src/policy/approval/deadline.ts';
-import {
-  cancelRequestIfOpen,
-  applyDeadlinesAndJudgeDecision,
-  supersedeRequestIfOpen,
-} from '../../src/policy/approval/decide.ts';
-import { createApprovalStateIfValid } from '../../src/policy/approval/opening.ts';
+import { advanceRequest } from '../../src/policy/approval/deadline.ts';
+import { cancelRequest, applyDecision, supersedeRequest } from '../../src/policy/approval/decide.ts';
+import { openApproval } from '../../src/policy/approval/opening.ts';
 import type { DecisionResult } from '../../src/policy/approval/decide.ts';
 import type { ApprovalState } from '../../src/policy/approval/state.ts';
 import { casesOf } from './cases.ts';
@@ -33,7 +29,7 @@ test.each(casesOf('approvals') as readonly [string, ApprovalCase][])('%s', (_nam
 });
 
 function run({ request, events }: ApprovalCase): { expect: unknown; end?: unknown } {
-  const opened = createApprovalStateIfValid(request, 0);
+  const opened = openApproval(request, 0);
   if (!opened.ok) return { expect: { error: opened.error } };
   let { state } = opened;
   const outcomes = events.map((event) => {
@@ -46,24 +42,19 @@ function run({ request, events }: ApprovalCase): { expect: unknown; end?: unknow
 
 function apply(state: ApprovalState, event: ApprovalEvent): { state: ApprovalState; outcome: unknown } {
   if ('decide' in event || 'malformed' in event) {
-    const { state: next, answer } = applyDeadlinesAndJudgeDecision(
-      state,
-      'decide' in event ? event.decide : event.malformed,
-      event.at,
-      {
-        ...(event.attestedAt !== undefined && { attestedAtMs: event.attestedAt }),
-        ...(event.admission === 'refused' && {
-          checkEditedAction: () => ({ ok: false, reason: 'refused by the case' }),
-        }),
-      },
-    );
+    const { state: next, answer } = applyDecision(state, 'decide' in event ? event.decide : event.malformed, event.at, {
+      ...(event.attestedAt !== undefined && { attestedAtMs: event.attestedAt }),
+      ...(event.admission === 'refused' && {
+        checkEditedAction: () => ({ ok: false, reason: 'refused by the case' }),
+      }),
+    });
     return { state: next, outcome: outcomeOf(answer) };
   }
   const next = event.cancel
-    ? cancelRequestIfOpen(state, event.at)
+    ? cancelRequest(state, event.at)
     : event.supersede
-      ? supersedeRequestIfOpen(state, event.at)
-      : applyDueEscalationsAndDeadlines(state, event.at);
+      ? supersedeRequest(state, event.at)
+      : advanceRequest(state, event.at);
   return { state: next, outcome: { outcome: 'none', status: next.status } };
 }
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { Json } from '../../src/contract/json.ts';
 import { createCorrectiveResult, containsBlockedMark } from '../../src/policy/enforcement/corrective-result.ts';
-import { listTextsAndNumbers } from '../../src/policy/enforcement/provenance.ts';
+import { listScalars } from '../../src/policy/enforcement/provenance.ts';
 import { casesOf } from './cases.ts';
 
 interface CorrectiveCase {
@@ -27,14 +27,14 @@ test.each(casesOf('corrective') as readonly [string, CorrectiveCase][])('%s', (_
 
   expect(result).toMatchObject(wanted.fields ?? {});
   expect(Object.keys(result).filter((field) => wanted.absentFields?.includes(field))).toEqual([]);
-  const texts = listTextsAndNumbers(result);
+  const texts = listScalars(result);
   const keys = keysIn(result);
   const all = texts.join('\n').toLowerCase();
   for (const text of wanted.mustContain ?? []) expect(all).toContain(text.toLowerCase());
   for (const text of wanted.mustNotContain ?? []) {
     for (const each of [...texts, ...keys]) expect(each).not.toContain(text);
   }
-  const outside = listTextsAndNumbers(withoutParts(result));
+  const outside = listScalars(withoutParts(result));
   for (const text of wanted.notAsFieldOrKey ?? []) expect([...outside, ...keys]).not.toContain(text);
   expect(JSON.stringify(createCorrectiveResult({ ...others, unsupported }))).toBe(JSON.stringify(result));
   expect(containsBlockedMark({ told: [result] })).toBe(true);

@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { type CallOutcome, Limits } from '../../src/contract/dispatch/limits.ts';
-import { targetSpecifiedOrAllTools } from '../../src/policy/pause.ts';
+import { toPauseTarget } from '../../src/policy/pause.ts';
 import { migrate } from '../../src/store/database/migrate.ts';
 import { isoOf, openLimiters, type TestLimiters } from '../support/limiters.ts';
 import { casesOf } from './cases.ts';
@@ -73,13 +73,13 @@ async function take({ ask, settle, operate, pauses }: TestLimiters, step: Step):
     case 'settle':
       return { alerts: await settle({ lease: step.lease, outcome: step.outcome, atMs }) };
     case 'reset':
-      await operate.resetLimitersAndProviderPauses({ ...ORDER, tool: step.tool });
+      await operate.resetLimits({ ...ORDER, tool: step.tool });
       return { alerts: [] };
     case 'pause':
-      await pauses.pause(targetSpecifiedOrAllTools(step), { ...PAUSE, time: isoOf(atMs) });
+      await pauses.pause(toPauseTarget(step), { ...PAUSE, time: isoOf(atMs) });
       return { alerts: [] };
     case 'resume':
-      await pauses.resume(targetSpecifiedOrAllTools(step), PAUSE);
+      await pauses.resume(toPauseTarget(step), PAUSE);
       return { alerts: [] };
     default:
       throw new Error(`The vectors know no such op: ${JSON.stringify(step)}`);

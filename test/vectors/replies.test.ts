@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseMailVerdictAndReason } from '../../src/policy/reply/reply.ts';
+import { parseMailDecision } from '../../src/policy/reply/reply.ts';
 import type { ReplyType } from '../../src/policy/reply/reply.ts';
 import { casesOf } from './cases.ts';
 
@@ -10,5 +10,5 @@ interface ReplyCase {
 }
 
 test.each(casesOf('replies') as readonly [string, ReplyCase][])('%s', (_name, each) => {
-  expect(parseMailVerdictAndReason(each.body, each.contentType)).toEqual(each.expect);
+  expect(parseMailDecision(each.body, each.contentType)).toEqual(each.expect);
 });

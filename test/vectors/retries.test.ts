@@ -41,7 +41,7 @@ async function answer(each: RetryCase): Promise<unknown> {
     subject: each.name,
     call,
     clock,
-    log: { saveAttemptAndDeleteExpired: async (entry: CallAttempt) => void log.set(entry.id, entry) },
+    log: { saveAttempt: async (entry: CallAttempt) => void log.set(entry.id, entry) },
     ...(policy === undefined ? {} : { policy }),
     ...('fallback' in each ? { fallback: each.fallback } : {}),
   };

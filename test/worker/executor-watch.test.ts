@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import type { Store } from '../../src/store/open.ts';
-import { createNeededExecutorOutageRecorder } from '../../src/worker/executor-watch.ts';
+import { watchExecutors } from '../../src/worker/executor-watch.ts';
 import { describeOnSqlite, openFresh } from '../support/databases.ts';
 
 describeOnSqlite('an approved action without an executor', (fresh) => {
@@ -14,7 +14,7 @@ describeOnSqlite('an approved action without an executor', (fresh) => {
   const watch = (approved: readonly string[] = ['d1']): (() => Promise<void>) => {
     const states = approved.map((requestId) => ({ requestId, workflowId: `action/${requestId}`, createdAtMs: 0 }));
     const requests = { ...store.requests, listStates: async () => states };
-    return createNeededExecutorOutageRecorder({ store: { ...store, requests }, now: () => nowMs });
+    return watchExecutors({ store: { ...store, requests }, now: () => nowMs });
   };
   const told = async (): Promise<string[]> =>
     (await store.notifications.listAbout('executors')).map((each) => each.class);

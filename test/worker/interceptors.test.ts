@@ -2,7 +2,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { expect, it } from 'vitest';
 import { createFailure } from '../../src/failures.ts';
-import { createErrorRedactionInterceptor } from '../../src/worker/interceptors.ts';
+import { redactingInterceptor } from '../../src/worker/interceptors.ts';
 
 const SECRET = `ghp_${'0'.repeat(36)}`;
 
@@ -13,7 +13,7 @@ it.each([
 ])('a credential leaves no activity in %s', async (_, make) => {
   const environment = new MockActivityEnvironment(
     {},
-    { interceptors: [createErrorRedactionInterceptor], logger: new DefaultLogger('ERROR') },
+    { interceptors: [redactingInterceptor], logger: new DefaultLogger('ERROR') },
   );
   const thrown = make();
 

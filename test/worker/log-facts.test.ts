@@ -1,7 +1,7 @@
 import type { Logger } from '@temporalio/common';
 import { expect, it } from 'vitest';
 import type { LedgerFact } from '../../src/contract/ledger.ts';
-import { logDecisionsAndEffects } from '../../src/worker/log-facts.ts';
+import { logFacts } from '../../src/worker/log-facts.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
 
 const fact = (entryId: string, type: LedgerFact['type'], body: LedgerFact['body']): LedgerFact => ({
@@ -27,7 +27,7 @@ describeOnEachDatabase('the log of a worker', (fresh) => {
     const store = await openFresh(fresh);
     const lines: unknown[] = [];
     const logger = { info: (message: string, details: object) => lines.push({ message, ...details }) };
-    logDecisionsAndEffects(store.ledger, () => logger as unknown as Logger);
+    logFacts(store.ledger, () => logger as unknown as Logger);
 
     await store.ledger.append(FACTS);
     await store.ledger.append(FACTS);

@@ -1,7 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
-import { failAgentActivitiesOrphanedLocally } from '../../src/worker/orphaned-activities.ts';
+import { failOrphanedActivities } from '../../src/worker/orphaned-activities.ts';
 import { startMandate } from '../support/mandate.ts';
 import type { Mandate } from '../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
@@ -30,7 +30,7 @@ it('goes on at once where a process of this machine has left it, and not after i
   });
   await victim.kill();
 
-  await failAgentActivitiesOrphanedLocally(mandate.client, new AbortController().signal);
+  await failOrphanedActivities(mandate.client, new AbortController().signal);
 
   const { raw } = await mandate.client.workflow.getHandle(agentWorkflowId(runId, 'work')).describe();
   expect(raw.pendingActivities?.[0]?.lastFailure?.message).toBe(

@@ -5,10 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createNtfyChannel } from '../../src/activities/notification/ntfy-channel.ts';
-import {
-  createAddressReusingAnswerTopic,
-  formatPhoneAddress,
-} from '../../src/activities/notification/phone-address.ts';
+import { createPhoneAddress, formatPhoneAddress } from '../../src/activities/notification/phone-address.ts';
 import type { PhoneAddress } from '../../src/activities/notification/phone-address.ts';
 import { createMandate } from '../../src/client.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
@@ -55,7 +52,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
 
   async function link(person: string, mayDecideIrreversible = false): Promise<void> {
     const others = (await mandate.store.addresses.listForActivePeople('ntfy')).map(({ address }) => address);
-    const phone = createAddressReusingAnswerTopic(ntfy.url, others);
+    const phone = createPhoneAddress(ntfy.url, others);
     phones.set(person, phone);
     const address = formatPhoneAddress(phone);
     await mandate.store.addresses.setForActivePerson(
@@ -226,7 +223,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
       {
         store,
         mandate: createMandate(client),
-        cancelGrantRequest: () => Promise.resolve(undefined),
+        cancelStandingApproval: () => Promise.resolve(undefined),
         operators: undefined,
         agentCalls: { hookSecret: 'secret-of-the-hooks', user: 'ana' },
       },
@@ -294,7 +291,7 @@ it('stops reading the answers of an unlinked phone', async () => {
   await new Promise<void>((resolve) => {
     server.listen(0, '127.0.0.1', resolve);
   });
-  const phone = createAddressReusingAnswerTopic(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, []);
+  const phone = createPhoneAddress(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, []);
   const linked = [formatPhoneAddress(phone)];
   const stop = new AbortController();
   const receiving = createNtfyChannel(undefined).receiveAnswersUntilAborted?.({

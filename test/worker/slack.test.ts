@@ -4,7 +4,7 @@ import { createSlackChannel } from '../../src/activities/notification/slack/chan
 import { createMandate } from '../../src/client.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { requestIdOf } from '../../src/contract/ids.ts';
-import { createSlackAndGithubOptions } from '../../src/server/incoming.ts';
+import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { ask } from '../support/ask.ts';
 import { editAs } from '../support/edit-as.ts';
@@ -217,14 +217,11 @@ describe.each([
       slack: { ...config.notifications.slack!, signingSecret: SIGNING_SECRET },
     };
     const library = createMandate(client);
-    const incoming = await createSlackAndGithubOptions(
-      { ...config, notifications },
-      { client, store, mandate: library },
-    );
+    const incoming = await createIncomingOptions({ ...config, notifications }, { client, store, mandate: library });
     const options = {
       store,
       mandate: library,
-      cancelGrantRequest: async () => undefined,
+      cancelStandingApproval: async () => undefined,
       operators: undefined,
       ...incoming,
     };

@@ -2,7 +2,7 @@ import { mkdtemp, readdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { bundleWorkflows, getOrCreateCachedBundle } from '../../src/worker/workflow-bundle.ts';
+import { bundleWorkflows, ensureCachedBundle } from '../../src/worker/workflow-bundle.ts';
 
 const CODE = 'exports.workflow = () => "päckchen";';
 
@@ -17,27 +17,27 @@ afterEach(() => rm(parent, { recursive: true, force: true }));
 it('bundles once, and then reads the cache', async () => {
   const bundle = vi.fn<() => Promise<{ code: string }>>(async () => ({ code: CODE }));
 
-  const bundles = [await getOrCreateCachedBundle(folder, bundle), await getOrCreateCachedBundle(folder, bundle)];
+  const bundles = [await ensureCachedBundle(folder, bundle), await ensureCachedBundle(folder, bundle)];
 
   expect(bundles).toEqual([{ code: CODE }, { code: CODE }]);
   expect(bundle).toHaveBeenCalledOnce();
 });
 
 it('replaces a cached bundle that has lost its end', async () => {
-  await getOrCreateCachedBundle(folder, async () => ({ code: CODE }));
+  await ensureCachedBundle(folder, async () => ({ code: CODE }));
   const [name = ''] = await readdir(folder);
   await truncate(path.join(folder, name), 80);
   const bundle = vi.fn<() => Promise<{ code: string }>>(async () => ({ code: CODE }));
 
-  expect(await getOrCreateCachedBundle(folder, bundle)).toEqual({ code: CODE });
-  expect(await getOrCreateCachedBundle(folder, bundle)).toEqual({ code: CODE });
+  expect(await ensureCachedBundle(folder, bundle)).toEqual({ code: CODE });
+  expect(await ensureCachedBundle(folder, bundle)).toEqual({ code: CODE });
   expect(bundle).toHaveBeenCalledOnce();
 });
 
 it('leaves one whole file when processes start at the same time', async () => {
   const bundle = async (): Promise<{ code: string }> => ({ code: CODE });
 
-  const bundles = await Promise.all(Array.from({ length: 8 }, () => getOrCreateCachedBundle(folder, bundle)));
+  const bundles = await Promise.all(Array.from({ length: 8 }, () => ensureCachedBundle(folder, bundle)));
 
   expect(new Set(bundles.map(({ code }) => code))).toEqual(new Set([CODE]));
   expect(await readdir(folder)).toHaveLength(1);
@@ -46,7 +46,7 @@ it('leaves one whole file when processes start at the same time', async () => {
 it('goes on without a cache when its folder cannot be made', async () => {
   await writeFile(folder, 'a file is in the way');
 
-  expect(await getOrCreateCachedBundle(folder, async () => ({ code: CODE }))).toEqual({ code: CODE });
+  expect(await ensureCachedBundle(folder, async () => ({ code: CODE }))).toEqual({ code: CODE });
 });
 
 it('keeps the version note of the SDK in the first line', async () => {

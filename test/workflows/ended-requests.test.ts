@@ -4,7 +4,7 @@ import type { Mandate as MandateClient } from '../../src/client.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import { actionWorkflowId, requestIdOf, TASK_QUEUES } from '../../src/contract/ids.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
-import { judgeProposalAndApplyConsequences } from '../../src/policy/agent/proposal.ts';
+import { processProposal } from '../../src/policy/agent/proposal.ts';
 import { requestText } from '../../src/policy/approval/request-text.ts';
 import { anAgentInput, closesItem, openedAgent } from '../support/agent-record.ts';
 import { ask } from '../support/ask.ts';
@@ -91,11 +91,11 @@ describe('an action that starts after its agent has ended', () => {
     const id = `agent/run-${draftId}/work`;
     const spec = anAgentInput({ actions: [{ kind: 'ledger_done', approval: { approvers: [{ id: 'ana' }] } }] });
     await agents.getOrCreate(id, { run: `run-${draftId}`, agent: 'worker-1' }, () => openedAgent(spec));
-    await agents.judgeAndRecordProposalOnce(id, closesItem(), (agent) => {
+    await agents.judgeProposalOnce(id, closesItem(), (agent) => {
       const changed = new AgentLifecycle(agent);
       changed.enterPhase('PREFLIGHT');
-      changed.enterExecuteUnlessPlanRequired();
-      return { ...judgeProposalAndApplyConsequences(changed, closesItem(), draftId), changed };
+      changed.beginWork();
+      return { ...processProposal(changed, closesItem(), draftId), changed };
     });
     await agents.update(id, end);
 

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newId } from '../../src/lib/new-id.ts';
 import { createMandate } from '../../src/client.ts';
 import type { GrantRequest, Mandate as MandateClient, StartedGrant } from '../../src/client.ts';
-import { cancelGrantRequestIfExists } from '../../src/client/grant.ts';
+import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { startMandate } from '../support/mandate.ts';
 import type { Mandate } from '../support/mandate.ts';
@@ -90,17 +90,17 @@ it('is taken back while it waits, and stays as it has ended', async () => {
   await mandate.client.workflow.start('approval', options);
   await mandate.rest(['worker']);
 
-  const asked = await cancelGrantRequestIfExists(mandate.client, waiting.mandateId, 100);
+  const asked = await cancelStandingRequest(mandate.client, waiting.mandateId, 100);
   await mandate.work(['worker']);
 
   expect(asked).toBe('pending');
   expect(await waiting.result()).toMatchObject({ status: 'cancelled' });
-  const cancelGrantRequest = (id: string): ReturnType<typeof cancelGrantRequestIfExists> =>
-    cancelGrantRequestIfExists(mandate.client, id);
-  expect(await cancelGrantRequest(waiting.mandateId)).toBe('taken_back');
-  expect(await cancelGrantRequest(rejected.mandateId)).toBe('rejected');
-  expect(await cancelGrantRequest(refused)).toBe('refused');
-  expect(await cancelGrantRequest('nobody-has-asked-for-this')).toBeUndefined();
+  const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
+    cancelStandingRequest(mandate.client, id);
+  expect(await cancelStandingApproval(waiting.mandateId)).toBe('taken_back');
+  expect(await cancelStandingApproval(rejected.mandateId)).toBe('rejected');
+  expect(await cancelStandingApproval(refused)).toBe('refused');
+  expect(await cancelStandingApproval('nobody-has-asked-for-this')).toBeUndefined();
 });
 
 it.each([

@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
-import { findOrInstallTemporal } from '../../src/dev/temporal-binary.ts';
+import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { aRequest, ask } from '../support/ask.ts';
 import { startMandate } from '../support/mandate.ts';
 import type { Mandate } from '../support/mandate.ts';
@@ -21,8 +21,7 @@ beforeAll(async () => {
   mandate = await startMandate();
   client = createMandate(mandate.client);
   const onProgress = (): void => undefined;
-  temporal = (await findOrInstallTemporal({ env: process.env, cacheFolder: getCacheFolder(process.env), onProgress }))
-    .path;
+  temporal = (await ensureTemporal({ env: process.env, cacheFolder: getCacheFolder(process.env), onProgress })).path;
   const changer = { by: 'root', time: '2026-03-01T09:00:00.000Z' };
   await mandate.store.principals.add({ id: 'zoe', kind: 'person', groups: ['owners'], email: null }, changer);
 });

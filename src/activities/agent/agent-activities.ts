@@ -4,11 +4,11 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { newId } from '../../lib/new-id.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import type { AgentDeps } from './agent-deps.ts';
-import { verifyPackageAndReport } from './finish.ts';
-import { getNextAgentStep, getOrCreateAgent } from './agent-record.ts';
+import { finishStage } from './finish.ts';
+import { getNextAgentStep, ensureAgent } from './agent-record.ts';
 import { runPreflight } from './preflight.ts';
-import { acquireTaskLockAndRun } from './task-lock.ts';
-import { runAgentActivityWithHeartbeats } from './turn/agent-work.ts';
+import { withTaskLock } from './task-lock.ts';
+import { runAgentActivity } from './turn/agent-work.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 import { takeTurn } from './turn/turn.ts';
 import type { TurnInput } from './turn/turn.ts';
@@ -24,13 +24,13 @@ export interface AgentActivities {
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
   const { store } = deps;
   const runAgentStep = (step: (id: string, work: AgentWork) => Promise<AgentRecord>): Promise<NextAgentStep> =>
-    runAgentActivityWithHeartbeats(async (work) => {
+    runAgentActivity(async (work) => {
       const { workflowId: id } = requireCallFromWorkflow();
-      const retryIfUnavailable = <T>(step: () => Promise<T>): Promise<T> =>
+      const retrying = <T>(step: () => Promise<T>): Promise<T> =>
         retryWhileUnavailable(() => !work.signal.aborted, step);
-      const agent = await retryIfUnavailable(() => getOrCreateAgent(id, store));
-      const after = await acquireTaskLockAndRun(id, agent, deps, work, (its) => step(id, its));
-      return retryIfUnavailable(() => getNextAgentStep(id, after, store));
+      const agent = await retrying(() => ensureAgent(id, store));
+      const after = await withTaskLock(id, agent, deps, work, (its) => step(id, its));
+      return retrying(() => getNextAgentStep(id, after, store));
     });
   return {
     prepareAgent: async () => ({
@@ -38,6 +38,6 @@ export function createAgentActivities(deps: AgentDeps): AgentActivities {
       secret: newId(),
     }),
     takeTurn: (input) => runAgentStep((id, work) => takeTurn(id, input, deps, work)),
-    finishAgent: (input) => runAgentStep((id, work) => verifyPackageAndReport(id, input?.secret, deps, work)),
+    finishAgent: (input) => runAgentStep((id, work) => finishStage(id, input?.secret, deps, work)),
   };
 }

@@ -8,7 +8,7 @@ import { nextAgentStep, toAgentOutcome } from '../../policy/agent/next.ts';
 import { hasAgentEnded } from '../../policy/agent/record.ts';
 import type { AgentRecord, ProposedDraft } from '../../policy/agent/record.ts';
 import { tierRank } from '../../policy/agent/tier.ts';
-import { createStageWorkflowInputOrError } from '../../policy/run/step.ts';
+import { prepareStageInput } from '../../policy/run/step.ts';
 import type { Store } from '../../store/open.ts';
 import { newId } from '../../lib/new-id.ts';
 
@@ -18,17 +18,15 @@ type AgentStore = Pick<Store, 'agents' | 'requests'>;
  * Returns an agent's record. The first activity of an agent creates it from the running stage. Throws if no run is at
  * this stage.
  */
-export async function getOrCreateAgent(id: string, store: Pick<Store, 'agents' | 'runs'>): Promise<AgentRecord> {
-  return (
-    (await store.agents.get(id)) ?? createAgentRecordIfMissing(id, await requireInputOfRunningStage(id, store), store)
-  );
+export async function ensureAgent(id: string, store: Pick<Store, 'agents' | 'runs'>): Promise<AgentRecord> {
+  return (await store.agents.get(id)) ?? ensureAgentRecord(id, await requireInputOfRunningStage(id, store), store);
 }
 
 async function requireInputOfRunningStage(id: string, { runs }: Pick<Store, 'runs'>): Promise<AgentRunInput> {
   const { runId, stage } = parseAgentWorkflowId(id);
   const run = await runs.get(runId);
   const begun = run?.stages.find(({ name, status }) => name === stage && status === 'running');
-  const read = run && begun && createStageWorkflowInputOrError(run, begun);
+  const read = run && begun && prepareStageInput(run, begun);
   if (read?.ok === true && read.input !== undefined) return read.input;
   throw createFailure(
     'InvalidInput',
@@ -36,22 +34,18 @@ async function requireInputOfRunningStage(id: string, { runs }: Pick<Store, 'run
   );
 }
 
-export function createAgentRecordIfMissing(
-  id: string,
-  spec: AgentRunInput,
-  store: Pick<Store, 'agents'>,
-): Promise<AgentRecord> {
+export function ensureAgentRecord(id: string, spec: AgentRunInput, store: Pick<Store, 'agents'>): Promise<AgentRecord> {
   const requestId = newId();
   const name = { run: spec.runId, agent: spec.stage.agent.id };
   return store.agents.getOrCreate(id, name, (others, trust) => {
     const agent = AgentLifecycle.createForNewAgent(spec, requestId, others);
-    stopIfRevokedOrTierTooLow(agent, trust);
+    enforceTrust(agent, trust);
     return agent;
   });
 }
 
 /** Stops an agent that is revoked, or whose stage needs a higher tier than it has. */
-function stopIfRevokedOrTierTooLow(changing: AgentLifecycle, trust: AgentTrust): void {
+function enforceTrust(changing: AgentLifecycle, trust: AgentTrust): void {
   const { agent, tier } = trust;
   const { tier: wanted = tier } = changing.agent.spec.stage.agent;
   const revocation = toRevocation(trust);

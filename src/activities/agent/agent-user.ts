@@ -12,10 +12,7 @@ export interface AgentUser {
 }
 
 /** Returns why this process cannot run programs as a user in a folder, or undefined if it can. */
-export async function validateStartingProgramsAsUser(
-  { uid, gid }: AgentUser,
-  folder: string,
-): Promise<string | undefined> {
+export async function validateAgentUser({ uid, gid }: AgentUser, folder: string): Promise<string | undefined> {
   try {
     // The environment is empty, because other programs of that user can read it.
     const child = spawn('sh', ['-c', 'cd "$0" && read -r _', folder], { uid, gid, cwd: '/', env: {} });
@@ -74,7 +71,7 @@ export function getWorkspacePath({ runId, stage }: Stage, workspaces: string): s
  * Creates a stage's workspace, which only the agent's user can open. That user can pass the run's folder, but not list
  * it.
  */
-export async function createWorkspaceIfMissing(
+export async function ensureWorkspace(
   stage: Stage,
   { workspaces, user }: { readonly workspaces: string; readonly user?: AgentUser | undefined },
 ): Promise<string> {

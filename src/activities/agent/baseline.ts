@@ -22,25 +22,25 @@ export async function digestProtectedPaths(spec: AgentRunInput): Promise<Record<
   const folder = spec.baseDirectory ?? process.cwd();
   const paths = renderCommand(spec.stage.baseline, createCommandContext(spec, spec.artifacts));
   const digests = await Promise.all(
-    paths.map(async (each) => [each, await digestOrDescribePath(path.resolve(folder, each))]),
+    paths.map(async (each) => [each, await fingerprintPath(path.resolve(folder, each))]),
   );
   return Object.fromEntries(digests) as Record<string, string>;
 }
 
-async function digestOrDescribePath(root: string): Promise<string> {
+async function fingerprintPath(root: string): Promise<string> {
   const kind = await lstat(root).catch(() => undefined);
-  if (kind?.isDirectory() !== true) return digestFileOrDescribePath(root);
+  if (kind?.isDirectory() !== true) return fingerprintEntry(root);
   const names = (await readdir(root, { recursive: true })).toSorted();
   if (names.length > MOST_FILES) return TOO_LARGE;
   const hash = createHash('sha256');
   for (const name of names) {
     const file = path.join(root, name);
-    hash.update(`${JSON.stringify(name)} ${await digestFileOrDescribePath(file)}\n`);
+    hash.update(`${JSON.stringify(name)} ${await fingerprintEntry(file)}\n`);
   }
   return `sha256:${hash.digest('hex')}`;
 }
 
-async function digestFileOrDescribePath(file: string): Promise<string> {
+async function fingerprintEntry(file: string): Promise<string> {
   const kind = await lstat(file).catch(() => undefined);
   if (kind === undefined) return 'absent';
   if (kind.isSymbolicLink()) return `link to ${await readlink(file)}`;

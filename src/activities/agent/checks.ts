@@ -6,7 +6,7 @@ import { keepLastBytes, truncate } from '../../contract/text.ts';
 import type { TemplateContext } from '../../policy/run/template-context.ts';
 import { renderCommand, createCommandContext, validateTemplate } from '../../policy/run/template.ts';
 import type { AgentDeps } from './agent-deps.ts';
-import { findErrorAndLastLines } from './command/error-in-log.ts';
+import { excerptLog } from './command/error-in-log.ts';
 import { readEventLine } from './command/event-line.ts';
 import { waitForExit, startProgram } from './command/process.ts';
 import type { ProcessExit, Program, StartFailure } from './command/process.ts';
@@ -30,7 +30,7 @@ export interface CheckPlace extends Omit<Launch, 'command'> {
  * Runs the checks of a phase in order until one fails. If all checks of VERIFY pass, the stage's files are marked as
  * validated, which publishing requires. `place` replaces the pipeline's folder.
  */
-export async function runChecksAndMarkVerifiedFiles(
+export async function runPhaseChecks(
   input: AgentRunInput,
   phase: 'PREFLIGHT' | 'VERIFY',
   deps: AgentDeps,
@@ -115,7 +115,7 @@ async function watchCheck(check: Check, program: Program | StartFailure, signal:
       ? `the check did not finish within ${check.timeoutSeconds} s (to allow more, raise its timeoutSeconds, or --check-timeout of mandate do)`
       : describeExit(exit);
   // The last lines of a crash are the end of its stack.
-  const { error = '' } = findErrorAndLastLines(printed);
+  const { error = '' } = excerptLog(printed);
   const said = tail.includes(error) ? tail : truncate(error, 500);
   const detail = said === '' ? why : `${why}: ${said}`;
   return {

@@ -2,14 +2,14 @@ import type { WorkflowClient } from '@temporalio/client';
 import type { AgentOutcome } from '../../contract/agent/agent.ts';
 import type { AgentEndReason, StepAfterInterruptedTurn } from '../../contract/agent/next.ts';
 import { approvalWorkflowId } from '../../contract/ids.ts';
-import { hasAgentEnded, isAgentEndedOrEnding } from '../../policy/agent/record.ts';
+import { hasAgentEnded, isAgentClosed } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import { requestCancellationIfRunning } from '../cancel-workflow.ts';
+import { cancelWorkflow } from '../cancel-workflow.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
 import { withdrawAgentDrafts } from './turn/drafts.ts';
-import { buildAgentOutcome, getOrCreateAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
+import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
 
 /** Activities that end an agent, even if its machine is lost. */
 export interface EndAgentActivities {
@@ -28,15 +28,15 @@ export function createEndAgentActivities({ store }: { readonly store: Store }): 
   return {
     async endAgent(why) {
       const { workflowId: id } = requireCallFromWorkflow();
-      await getOrCreateAgent(id, store);
-      return buildAgentOutcome(id, await endAgentAndWithdrawDrafts(id, why, store, WITHDRAWAL_MS), store);
+      await ensureAgent(id, store);
+      return buildAgentOutcome(id, await endAgent(id, why, store, WITHDRAWAL_MS), store);
     },
     recoverTurn: (why) => recoverInterruptedTurn(requireCallFromWorkflow().workflowId, why, store),
   };
 }
 
 /** Ends an agent and withdraws its requests and proposals, except effects that have started. */
-export async function endAgentAndWithdrawDrafts(
+export async function endAgent(
   id: string,
   { error: why, fellSilent }: AgentEndReason,
   store: Pick<Store, 'agents' | 'runs' | 'trust'>,
@@ -56,14 +56,14 @@ export async function endAgentAndWithdrawDrafts(
   // The end is recorded first: the executor checks for a revocation, and actions that have not started yet for any end.
   const { asking, requestId, coding } = await agents.update(id, (changing) => {
     // An earlier attempt may have stopped before all drafts were withdrawn.
-    const isFirstAttempt = !isAgentEndedOrEnding(changing.agent);
+    const isFirstAttempt = !isAgentClosed(changing.agent);
     if (revocation !== undefined) changing.recordFirstRevocation(revocation);
     if (fellSilent === true && isFirstAttempt)
       changing.applyViolation('HEARTBEAT_TIMEOUT', error, { phase: changing.agent.phase });
     changing.markAsFailing(error);
   });
   for (const open of [...(asking === undefined ? [] : [requestId]), ...(coding?.callRequests ?? [])])
-    await requestCancellationIfRunning(approvalWorkflowId(open), workflows);
+    await cancelWorkflow(approvalWorkflowId(open), workflows);
   await withdrawAgentDrafts(id, agents, withinMs, workflows);
-  return agents.update(id, (changing) => changing.endFailedOrRevoked(error));
+  return agents.update(id, (changing) => changing.endUnsuccessfully(error));
 }

@@ -1,5 +1,5 @@
-import { describeFailureAfterProgramDeath } from '../../policy/agent/program.ts';
-import { isAgentEndedOrEnding, isAgentWorking } from '../../policy/agent/record.ts';
+import { describeDeath } from '../../policy/agent/program.ts';
+import { isAgentClosed, isAgentWorking } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { applyVerification } from '../../policy/agent/rounds.ts';
 import { buildReport } from '../../policy/run/report.ts';
@@ -7,21 +7,21 @@ import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 import { injectDueFault } from './chaos.ts';
-import { runChecksAndMarkVerifiedFiles } from './checks.ts';
+import { runPhaseChecks } from './checks.ts';
 import { finishChange } from './coding/finish.ts';
 import { waitUntilDraftsSettled } from './turn/drafts.ts';
 import { wouldTimeoutCancelRun, expiredDraftIds, NOBODY_DECIDED, requireAgentRecord } from './agent-record.ts';
-import { findOutputsWithCorruptContentOrFile, saveOutputManifest } from './package.ts';
+import { findDamagedOutputs, saveOutputManifest } from './package.ts';
 
 /** Runs VERIFY, PACKAGE and REPORT until the agent's EXIT. Fails the agent if its outputs were changed in between. */
-export async function verifyPackageAndReport(
+export async function finishStage(
   id: string,
   secret: string | undefined,
   deps: AgentDeps,
   work: AgentWork,
 ): Promise<AgentRecord> {
   try {
-    return await awaitDraftsAndTryFinishing(id, secret, deps, work);
+    return await tryFinishing(id, secret, deps, work);
   } catch (error) {
     if (!(error instanceof OutputChecksumMismatch)) throw error;
     return deps.store.agents.update(id, (changing) =>
@@ -30,7 +30,7 @@ export async function verifyPackageAndReport(
   }
 }
 
-async function awaitDraftsAndTryFinishing(
+async function tryFinishing(
   id: string,
   secret: string | undefined,
   deps: AgentDeps,
@@ -42,14 +42,14 @@ async function awaitDraftsAndTryFinishing(
   if (await wouldTimeoutCancelRun(expiredDraftIds(await store.agents.listProposedDrafts(id)), store)) {
     return store.agents.update(id, (changing) => changing.markAsFailing(NOBODY_DECIDED));
   }
-  await stopIfAbandonedDraftUnexecuted(id, await requireAgentRecord(id, store), store);
+  await checkAbandonedDrafts(id, await requireAgentRecord(id, store), store);
   let agent = await injectDueFault(id, await requireAgentRecord(id, store), 'VERIFY', store, signal);
-  if (!isAgentEndedOrEnding(agent) && agent.phase === 'EXECUTE') agent = await restartIfOutputsCorrupt(id, agent, deps);
-  if (!isAgentEndedOrEnding(agent) && agent.hasWorked && agent.phase !== 'PACKAGE')
+  if (!isAgentClosed(agent) && agent.phase === 'EXECUTE') agent = await checkOutputIntegrity(id, agent, deps);
+  if (!isAgentClosed(agent) && agent.hasWorked && agent.phase !== 'PACKAGE')
     agent = await (agent.coding === undefined
-      ? runVerifyAndPackagePhases(id, agent, deps, signal)
+      ? runClosingPhases(id, agent, deps, signal)
       : finishChange(id, agent, secret, deps, work));
-  if (isAgentEndedOrEnding(agent) || agent.asking !== undefined || !agent.hasWorked) return agent;
+  if (isAgentClosed(agent) || agent.asking !== undefined || !agent.hasWorked) return agent;
   await storeStageReport(agent, deps);
   return store.agents.update(id, (changing) => changing.completeAgent());
 }
@@ -58,39 +58,38 @@ async function awaitDraftsAndTryFinishing(
  * An agent whose program died cannot react to refusals, so its stage completes only if all its proposals were
  * executed.
  */
-async function stopIfAbandonedDraftUnexecuted(
+async function checkAbandonedDrafts(
   id: string,
   { abandoned = [], spec }: AgentRecord,
   store: AgentDeps['store'],
 ): Promise<void> {
   const drafts = await Promise.all(abandoned.map(async (draftId) => (await store.requests.get(draftId))?.state.draft));
-  const failure = describeFailureAfterProgramDeath(
+  const failure = describeDeath(
     drafts.map((draft) => draft ?? { status: 'cancelled' }),
     spec.runId,
   );
   if (failure !== undefined) await store.agents.update(id, (changing) => changing.markAsFailing(failure));
 }
 
-async function restartIfOutputsCorrupt(id: string, agent: AgentRecord, deps: AgentDeps): Promise<AgentRecord> {
-  const corrupt = await findOutputsWithCorruptContentOrFile(agent.spec, deps);
+/** Repeats the agent's work if its outputs are corrupt. */
+async function checkOutputIntegrity(id: string, agent: AgentRecord, deps: AgentDeps): Promise<AgentRecord> {
+  const corrupt = await findDamagedOutputs(agent.spec, deps);
   if (corrupt.length === 0) return agent;
-  return deps.store.agents.update(id, (changing) =>
-    changing.restartAfterCorruptionOrFail(corrupt.map(({ name }) => name)),
-  );
+  return deps.store.agents.update(id, (changing) => changing.handleCorruption(corrupt.map(({ name }) => name)));
 }
 
-async function runVerifyAndPackagePhases(
+async function runClosingPhases(
   id: string,
   { spec }: AgentRecord,
   deps: AgentDeps,
   signal: AbortSignal,
 ): Promise<AgentRecord> {
   if (spec.stage.verify.length > 0) await deps.store.agents.update(id, (changing) => changing.enterPhase('VERIFY'));
-  const results = await runChecksAndMarkVerifiedFiles(spec, 'VERIFY', deps, signal);
+  const results = await runPhaseChecks(spec, 'VERIFY', deps, signal);
   const made = results.every(({ passed }) => passed) ? await saveOutputManifest(spec, deps) : undefined;
   return deps.store.agents.update(id, (changing) => {
     applyVerification(changing, results);
-    if (made !== undefined && isAgentWorking(changing.agent)) changing.enterPackageAndApplyResult(made);
+    if (made !== undefined && isAgentWorking(changing.agent)) changing.applyPackaging(made);
   });
 }
 

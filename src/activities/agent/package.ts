@@ -35,7 +35,7 @@ export async function saveOutputManifest(spec: AgentRunInput, deps: AgentDeps): 
 }
 
 /** Returns the outputs of a stage whose data or files no longer match their checksums. */
-export async function findOutputsWithCorruptContentOrFile(
+export async function findDamagedOutputs(
   { runId: run, stage: { name: stage } }: Pick<AgentRunInput, 'runId' | 'stage'>,
   { store, artifacts }: Pick<AgentDeps, 'store' | 'artifacts'>,
 ): Promise<readonly { readonly id: string; readonly name: string }[]> {

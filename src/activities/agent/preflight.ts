@@ -1,14 +1,14 @@
 import { open, readdir } from 'node:fs/promises';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import { isAgentEndedOrEnding, isAgentWorking } from '../../policy/agent/record.ts';
+import { isAgentClosed, isAgentWorking } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { renderCommand, createCommandContext } from '../../policy/run/template.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { digestProtectedPaths, validateBaselineFileCounts } from './baseline.ts';
 import { injectDueFault } from './chaos.ts';
-import { runChecksAndMarkVerifiedFiles } from './checks.ts';
-import { getOrCreateAgent } from './agent-record.ts';
+import { runPhaseChecks } from './checks.ts';
+import { ensureAgent } from './agent-record.ts';
 import { checkClient } from './coding/check-client.ts';
 import { CLIENTS } from './coding/clients.ts';
 import { prepareClone } from './coding/clone.ts';
@@ -21,9 +21,9 @@ import type { AgentWork } from './turn/agent-work.ts';
 /** Runs BOOTSTRAP and PREFLIGHT, and also PLAN if the pipeline is the plan. */
 export async function runPreflight(id: string, deps: AgentDeps, { signal }: AgentWork): Promise<AgentRecord> {
   const { store } = deps;
-  const opened = await injectDueFault(id, await getOrCreateAgent(id, store), 'PREFLIGHT', store, signal);
+  const opened = await injectDueFault(id, await ensureAgent(id, store), 'PREFLIGHT', store, signal);
   const { spec } = opened;
-  if (isAgentEndedOrEnding(opened) || (opened.phase !== 'BOOTSTRAP' && opened.phase !== 'PREFLIGHT')) return opened;
+  if (isAgentClosed(opened) || (opened.phase !== 'BOOTSTRAP' && opened.phase !== 'PREFLIGHT')) return opened;
   await store.agents.update(id, (changing) => changing.enterPhase('PREFLIGHT'));
   const checks = await checkPrerequisites(spec, deps);
   const wrong = checks.find(({ ok }) => !ok);
@@ -36,13 +36,13 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
     if (prepared.coding !== undefined) changing.agent = { ...changing.agent, coding: prepared.coding };
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
-    if (isAgentWorking(changing.agent)) changing.enterExecuteUnlessPlanRequired(baseline);
+    if (isAgentWorking(changing.agent)) changing.beginWork(baseline);
   });
 }
 
 async function prepareWork(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
   if (spec.stage.agent.adapter !== 'command') return prepareClone(spec, deps, signal);
-  return { results: await runChecksAndMarkVerifiedFiles(spec, 'PREFLIGHT', deps, signal) };
+  return { results: await runPhaseChecks(spec, 'PREFLIGHT', deps, signal) };
 }
 
 interface CheckedPrerequisite {
@@ -128,7 +128,7 @@ async function checkProgram(program: string, found: ProgramSearchResult): Promis
     return check(undefined, "was not found on the agents' machine; install it or correct the command");
   if (!found.isExecutable) return check(undefined, `is not executable; run: chmod +x ${quoteForShell(found.path)}`);
   return check(
-    (await hasInterpreterWithCarriageReturn(found.path)) ? undefined : found.path,
+    (await hasCrlfShebang(found.path)) ? undefined : found.path,
     'has Windows line ends, so its interpreter is not found; save the file with LF line ends',
   );
 }
@@ -136,7 +136,7 @@ async function checkProgram(program: string, found: ProgramSearchResult): Promis
 // Linux reads at most this much of the first line.
 const INTERPRETER_BYTES = 256;
 
-async function hasInterpreterWithCarriageReturn(file: string): Promise<boolean> {
+async function hasCrlfShebang(file: string): Promise<boolean> {
   // A program may be executable without being readable.
   const handle = await open(file).catch(() => undefined);
   if (handle === undefined) return false;

@@ -1,9 +1,9 @@
 import type { AgentEndReason, StepAfterInterruptedTurn } from '../../contract/agent/next.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
-import { isAgentEndedOrEnding } from '../../policy/agent/record.ts';
+import { isAgentClosed } from '../../policy/agent/record.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
 import type { Store } from '../../store/open.ts';
-import { getNextAgentStep, getOrCreateAgent, applyPendingRevocation } from './agent-record.ts';
+import { getNextAgentStep, ensureAgent, applyPendingRevocation } from './agent-record.ts';
 import { startActionWorkflow } from './turn/drafts.ts';
 
 /**
@@ -15,10 +15,10 @@ export async function recoverInterruptedTurn(
   { error, fellSilent }: AgentEndReason,
   store: Pick<Store, 'agents' | 'requests' | 'runs' | 'trust'>,
 ): Promise<StepAfterInterruptedTurn> {
-  await getOrCreateAgent(id, store);
+  await ensureAgent(id, store);
   const agent = await applyPendingRevocation(id, store);
   const { program, spec, hasWorked } = agent;
-  if (isAgentEndedOrEnding(agent) || hasWorked) return getNextAgentStep(id, agent, store);
+  if (isAgentClosed(agent) || hasWorked) return getNextAgentStep(id, agent, store);
   const waitsFor = program?.waitsFor ?? (await guessAwaitedDraftIds(id, fellSilent === false, store));
   if (waitsFor.length === 0) {
     const mayStart = program?.isStarted === false && !spec.stage.agent.repeatable;

@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
-import { isAgentEndedOrEnding } from '../../policy/agent/record.ts';
+import { isAgentClosed } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
@@ -24,7 +24,7 @@ const GRACE_MS = 3 * AWAKE_WITHIN_MS;
  * until the agent ends. While another agent holds it, BOOTSTRAP is retried. An agent that loses the lock is stopped
  * before another agent can take it, and is revoked.
  */
-export async function acquireTaskLockAndRun<T>(
+export async function withTaskLock<T>(
   id: string,
   agent: AgentRecord,
   deps: TaskDeps,
@@ -32,11 +32,11 @@ export async function acquireTaskLockAndRun<T>(
   work: (work: AgentWork) => Promise<T>,
 ): Promise<T | AgentRecord> {
   const { task } = agent.spec.stage;
-  if (task === undefined || isAgentEndedOrEnding(agent)) return work(context);
+  if (task === undefined || isAgentClosed(agent)) return work(context);
   const { store, lockSeconds } = deps;
   const lock = { task, holder: id, seconds: lockSeconds };
   const isNotAborted = (): boolean => !context.signal.aborted;
-  await awaitLockOrRetryActivity(lock, deps, context, agent);
+  await awaitLock(lock, deps, context, agent);
   const [over, lost] = [new AbortController(), new AbortController()];
   const keeping = renewLockUntilLost(lock, deps, over.signal, () => lost.abort());
   try {
@@ -58,24 +58,22 @@ export async function acquireTaskLockAndRun<T>(
   );
 }
 
-type Lock = Parameters<Store['locks']['tryAcquiringAndGetHolder']>[0];
+type Lock = Parameters<Store['locks']['acquire']>[0];
 
-async function awaitLockOrRetryActivity(
+async function awaitLock(
   lock: Lock,
   { store }: TaskDeps,
   { signal, hasWaited, setWaiting }: AgentWork,
   { phase }: AgentRecord,
 ): Promise<void> {
-  const retryIfUnavailable: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !signal.aborted, step);
+  const retrying: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !signal.aborted, step);
   for (let isTold = hasWaited; ; isTold = true) {
-    if (await retryIfUnavailable(() => store.locks.hasExpired(lock))) await sleep(GRACE_MS);
-    const holder = await retryIfUnavailable(() => store.locks.tryAcquiringAndGetHolder(lock));
+    if (await retrying(() => store.locks.hasExpired(lock))) await sleep(GRACE_MS);
+    const holder = await retrying(() => store.locks.acquire(lock));
     if (holder === lock.holder) break;
     if (!isTold) {
       const about = { task: lock.task, holder };
-      await retryIfUnavailable(() =>
-        store.agents.update(lock.holder, (changing) => changing.addFact('agent.waits', about)),
-      );
+      await retrying(() => store.agents.update(lock.holder, (changing) => changing.addFact('agent.waits', about)));
     }
     setWaiting(true);
     // Waiting here would block the worker for the agents that this one waits for. A turn, however, must not be retried.
@@ -108,7 +106,7 @@ async function renewLockUntilLost(
     if (Math.abs(Date.now() - askedMs) < ms / 10) continue;
     askedMs = Date.now();
     const late = sleep(ms / 10, undefined, { ref: false });
-    const holder = await Promise.race([store.locks.tryAcquiringAndGetHolder(lock).catch(() => undefined), late]);
+    const holder = await Promise.race([store.locks.acquire(lock).catch(() => undefined), late]);
     if (holder === lock.holder) keptMs = askedMs;
     else if (holder !== undefined || askedMs - keptMs > ms * 0.6) return onLost();
   }

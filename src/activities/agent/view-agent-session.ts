@@ -22,16 +22,13 @@ export async function viewCodingAgentSession(
   const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
   const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: MAX_CALLS });
   const statuses = new Map(states.map(({ requestId, question }) => [requestId, question?.approval.status]));
-  const calls = entries.flatMap((entry) => toSessionCallIfValid(entry, statuses));
+  const calls = entries.flatMap((entry) => toSessionCall(entry, statuses));
   const used = new Set(calls.flatMap(({ result, requestId }) => (result === 'approved' ? [requestId] : [])));
   // An approved call replaces the earlier entry of its request.
   return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
 }
 
-function toSessionCallIfValid(
-  { type, time, body }: LedgerEntry,
-  statuses: ReadonlyMap<unknown, unknown>,
-): AgentSessionCall[] {
+function toSessionCall({ type, time, body }: LedgerEntry, statuses: ReadonlyMap<unknown, unknown>): AgentSessionCall[] {
   const { request: requestId, call, rule, because } = body;
   const { data } = AgentSessionCall.safeParse({
     result: type.replace('call.', ''),

@@ -13,7 +13,7 @@ import type { Channel } from '../notification/channel.ts';
 import type { Channels } from '../notification/channels.ts';
 import { createReplyActivities, sendDecisionToWorkflow } from '../reply/reply-activities.ts';
 import type { ReplyActivities, ReplyDeps } from '../reply/reply-activities.ts';
-import { recordAnswerIfValid } from './judge-answer.ts';
+import { recordAnswer } from './judge-answer.ts';
 import type { JudgedAnswer } from './judge-answer.ts';
 
 export interface AnswerDeps {
@@ -40,7 +40,7 @@ export function createAnswerActivities({ store, channels, mail }: AnswerDeps): R
       const time = new Date(nowMs).toISOString();
       const isGenuine = channels.answerKey?.isSigned(evidence, signature) === true;
       const judged: JudgedAnswer = isGenuine
-        ? await recordAnswerIfValid(evidence, channel, { store, now: time })
+        ? await recordAnswer(evidence, channel, { store, now: time })
         : { message: undefined, why: 'forged' };
       const answer = 'decision' in judged ? await sendDecisionToWorkflow(judged.decision, store) : undefined;
       if ('decision' in judged && answer?.outcome === 'Invalid') await store.mails.makeMailUsableAgain(judged.decision);
@@ -69,7 +69,7 @@ export function createAnswerActivities({ store, channels, mail }: AnswerDeps): R
     const text = decisionReplyText(verdict, answer ?? ('why' in judged ? judged.why : 'forged'));
     const person = judged.message?.principal ?? '';
     const to = usesLinkedAddresses(channel)
-      ? (await store.addresses.getIfActive(via, person))?.address
+      ? (await store.addresses.getActive(via, person))?.address
       : (from ?? undefined);
     if (text === undefined || to === undefined) return undefined;
     return { via, evidenceId, to, subject: '', text, thread: messageId === null ? [] : [messageId] };

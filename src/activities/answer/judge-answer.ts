@@ -8,7 +8,7 @@ import type { Store } from '../../store/open.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { Channel } from '../notification/channel.ts';
-import { findAddress, hashAddressIfLinked } from '../notification/compose-message.ts';
+import { findAddress, findAddressId } from '../notification/compose-message.ts';
 
 /** A recorded decision, or the reason why the answer was refused. */
 export type JudgedAnswer =
@@ -16,7 +16,7 @@ export type JudgedAnswer =
   | { readonly message: FoundMail | undefined; readonly why: ReplyRefusal };
 
 /** Finds the message by the answer's code, checks who answered, and records the decision. Each code counts once. */
-export async function recordAnswerIfValid(
+export async function recordAnswer(
   { id, via, codeHash, from, verdict, forSession, reason, receivedAt }: AnswerEvidence,
   channel: Channel,
   {
@@ -30,7 +30,7 @@ export async function recordAnswerIfValid(
     return { message: messages[0], why: messages.length === 0 ? 'bad_token' : 'not_an_approver' };
   const { messageId, requestId, principal, digest } = message;
   const address = await findAddress(principal, channel, store);
-  if (address === undefined || hashAddressIfLinked(channel, address) !== message.address)
+  if (address === undefined || findAddressId(channel, address) !== message.address)
     return { message, why: 'not_an_approver' };
   if (verdict === 'approve' && message.hidden !== null) return { message, why: 'not_shown' };
   const edits = forSession === true ? await findAllowForSessionEdit(requestId, store) : undefined;
@@ -44,7 +44,7 @@ export async function recordAnswerIfValid(
     ...omitUndefined({ reason, edits }),
     receivedAt,
   };
-  return (await store.mails.saveDecisionIfMailUnused(decision, now)) === 'used'
+  return (await store.mails.saveDecision(decision, now)) === 'used'
     ? { message, why: 'used_token' }
     : { message, decision };
 }

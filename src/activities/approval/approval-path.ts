@@ -20,11 +20,11 @@ import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { checkActionForApproval } from '../dispatch/admission.ts';
 import type { AdmittedAction } from '../dispatch/admission.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
-import { findUsedOrCoveringApproval } from '../standing-approval.ts';
+import { findStandingApproval } from '../standing-approval.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
 import { askOperators } from './ask-operators.ts';
 import { findRejection } from './earlier-rejections.ts';
-import { isRunRequesterTrusted, explainUnprovenIrreversibleAction } from './requester.ts';
+import { isRunRequesterTrusted, explainMissingProof } from './requester.ts';
 import type { ActionCheck, RequestDeps } from './request-deps.ts';
 import { prepareQuestion } from './prepare-question.ts';
 
@@ -57,16 +57,16 @@ export async function findApprovalPath(
   const earlier = await findRejection(run, digestOf(action), deps.store);
   if (earlier !== undefined) return { kind: 'refused', reason: earlierRejectionText(earlier) };
   const ready = parseActionWithItsKind(action);
-  const mandate =
+  const standingApproval =
     mayUseStandingApproval && ready.ok && approval !== 'none' && concern === undefined
-      ? await findUsedOrCoveringApproval(deps, { draftId, action, agent, run, declared, ready }, notCoveredBy)
+      ? await findStandingApproval(deps, { draftId, action, agent, run, declared, ready }, notCoveredBy)
       : undefined;
-  if (mandate !== undefined) return { kind: 'covered', mandate };
+  if (standingApproval !== undefined) return { kind: 'covered', mandate: standingApproval };
   if (approval === 'none' && concern === undefined) {
     const ruleFault = await explainApprovalRuleViolation(action, 'none', deps);
     return ruleFault === undefined ? { kind: 'free' } : { kind: 'refused', reason: ruleFault };
   }
-  if (!isProven && !admitted.reversible) return { kind: 'refused', reason: explainUnprovenIrreversibleAction(request) };
+  if (!isProven && !admitted.reversible) return { kind: 'refused', reason: explainMissingProof(request) };
   const { obstacle, unchecked, details } = (await deps.checkAction?.(createUnsignedDraft(input, nowMs))) ?? {};
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
@@ -108,7 +108,7 @@ export function applyApprovalPath(
       draft.rejectInvalidDraft(approvalPath.reason);
       break;
     case 'withdrawn':
-      draft.cancelIfPendingOrApproved(approvalPath.reason);
+      draft.cancelUnstarted(approvalPath.reason);
       break;
     case 'free':
       draft.approveWithoutAsking();
@@ -117,7 +117,7 @@ export function applyApprovalPath(
       draft.approveWithoutAsking(approvalPath.mandate);
       break;
     case 'asked':
-      new ApprovalLifecycle(state, approvalPath.question, changes).askApproversOrRejectAgain();
+      new ApprovalLifecycle(state, approvalPath.question, changes).askApprovers();
       return { ...state, question: approvalPath.question, draft: draft.draft };
   }
   return { ...state, draft: draft.draft };

@@ -3,7 +3,7 @@ import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { EscalationLevelInput } from '../../contract/approval/terms.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../contract/dispatch/kinds.ts';
-import { ANY_REVERSIBLE_KIND, MANDATE_GRANT, StandingApprovalScope } from '../../contract/grant.ts';
+import { ANY_REVERSIBLE_KIND, MANDATE_GRANT, StandingApprovalScope } from '../../contract/standing-approval.ts';
 import type { Operators } from '../../contract/run/order.ts';
 import {
   isRoutingUpdateWithoutRule,
@@ -87,10 +87,7 @@ export function isApprovalReasonRequired(
  * Applies the rules' time limit and escalation level to a request whose approvers the operator has configured. The
  * requester cannot name others.
  */
-export function applyTimeoutAndEscalationRules(
-  request: ApprovalRequest,
-  approvalRules: MinimumApprovalRules,
-): ApprovalRequest {
+export function applyTimingRules(request: ApprovalRequest, approvalRules: MinimumApprovalRules): ApprovalRequest {
   const rules = findRulesForAction(request.action, request.irreversible, approvalRules);
   const maxSeconds = Math.min(...rules.map((rule) => rule.maxSeconds));
   const to = rules.flatMap(({ atHalfTime }) => atHalfTime);
@@ -106,12 +103,12 @@ function findRulesForAction(
   irreversible: boolean,
   rules: MinimumApprovalRules,
 ): MinimumApprovalRule[] {
-  const isGrant = kind === MANDATE_GRANT;
-  const granted = isGrant ? listCoveredKinds(payload['scope']) : [];
+  const isStandingApproval = kind === MANDATE_GRANT;
+  const granted = isStandingApproval ? listCoveredKinds(payload['scope']) : [];
   return [kind, ...granted].map((each) => {
     const undo = getReversibility(each);
     // A standing approval can be withdrawn. The kinds that it covers decide whether its actions can be undone.
-    const isFinal = irreversible && !isGrant;
+    const isFinal = irreversible && !isStandingApproval;
     const reversible = undo === undefined ? !isFinal : undo.possible === 'yes';
     return minimumRuleFor(rules, { kind: each, reversible });
   });

@@ -7,7 +7,7 @@ import { earlierRejectionText, listRejecters } from '../../policy/approval/earli
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 import { newId } from '../../lib/new-id.ts';
-import { authenticateByTokenOrName } from './author.ts';
+import { authenticateAuthor } from './author.ts';
 import type { AuthorDeps } from './author.ts';
 
 /** Orders about ended requests. Any client can start the activity, because the order proves its author. */
@@ -34,7 +34,7 @@ export async function allowRejectedActionAgain(
   if (error !== undefined) return { outcome: 'Invalid', message: summarizeIssues(error, given) };
   const { requestId, by, proof, orderId, reason } = data;
   const proven = { order: 'ask again', requestId, orderId, ...omitUndefined({ reason }) } as const;
-  const author = await authenticateByTokenOrName(
+  const author = await authenticateAuthor(
     { by, proof, proven, messageType: 'order' },
     { createdAtMs: 0, arrivedAtMs },
     deps,

@@ -34,7 +34,7 @@ interface AuthorClaim {
  * Authenticates an author by a proof made with a personal token, or by name if the namespace is trusted. Rejects the
  * message in case of doubt.
  */
-export async function authenticateByTokenOrName(
+export async function authenticateAuthor(
   claim: AuthorClaim,
   times: Times,
   deps: AuthorDeps,
@@ -62,7 +62,7 @@ async function authenticateByToken(
   const token = await store.tokens.get(proof.token);
   if (token === undefined) return createUnprovenResult(`Token ${proof.token} not found. ${OTHER_TOKEN}`);
   // A revoked or expired token never becomes valid again, so its proofs need not be remembered.
-  const lost = validateTokenNotRevokedOrExpired(token, new Date(times.arrivedAtMs).toISOString());
+  const lost = validateToken(token, new Date(times.arrivedAtMs).toISOString());
   if (lost !== undefined) return createUnprovenResult(lost);
   const { id, principal: owner } = token;
   const isGenuine = proven !== undefined && isValidProof(proof, proven, token.publicKey);
@@ -80,10 +80,7 @@ async function authenticateByToken(
   return { ok: true, by: owner, provenBy: { kind: 'token', token: id }, ...omitUndefined({ principal }), ...genuine };
 }
 
-export function validateTokenNotRevokedOrExpired(
-  { id, revokedAt, expiresAt }: StoredToken,
-  arrivedAt: string,
-): string | undefined {
+export function validateToken({ id, revokedAt, expiresAt }: StoredToken, arrivedAt: string): string | undefined {
   if (revokedAt !== null) return `Token ${id} was revoked at ${revokedAt}. ${OTHER_TOKEN}`;
   return expiresAt <= arrivedAt ? `Token ${id} expired at ${expiresAt}. ${OTHER_TOKEN}` : undefined;
 }

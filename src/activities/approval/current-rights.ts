@@ -1,6 +1,6 @@
 import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
 import type { ApprovalTerms, Approver, ApproverList } from '../../contract/approval/terms.ts';
-import { MANDATE_GRANT } from '../../contract/grant.ts';
+import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { isRoutingUpdateWithoutRule } from '../../policy/approval/approval-rules.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { listEntitled, listLevels } from '../../policy/approval/rights.ts';
@@ -20,8 +20,8 @@ export async function findEntitled({ approval, askedAs }: ApprovalQuestion, deps
   const [, ...later] = listLevels(terms);
   const people = await readActivePeople(terms, deps.store);
   const required = await listRequiredApprovers(terms, deps);
-  if (GIVES_RIGHTS.includes(kind) && deps.mandateApprovers !== undefined)
-    required.push([...deps.mandateApprovers.approvers, ...later.flat()]);
+  if (GIVES_RIGHTS.includes(kind) && deps.standingApprovers !== undefined)
+    required.push([...deps.standingApprovers.approvers, ...later.flat()]);
   const roles = isRoutingUpdateWithoutRule(deps.approvalRules, kind) ? ['operator'] : ['operator', 'person'];
   return listEntitled(terms, askedAs ?? (await guessAskedAs(terms, deps.store)), (id) => {
     const person = people.get(id);

@@ -59,10 +59,7 @@ export function didRejectActionOf({ question }: RequestState, other: RequestStat
 const MOST_ALIKE = 200;
 
 /** Ends the other open requests of a run about an action that people have just rejected. */
-export async function endOtherRequestsForRejectedAction(
-  requestId: string,
-  { requests }: Pick<Store, 'requests'>,
-): Promise<void> {
+export async function endDuplicateRequests(requestId: string, { requests }: Pick<Store, 'requests'>): Promise<void> {
   const rejected = (await requests.get(requestId))?.state;
   const run = rejected?.question?.subject.run;
   if (rejected === undefined || run === undefined) return;

@@ -30,12 +30,12 @@ import { dependsOnArrivalTimes, replaceWithArrivalTimes } from './arrival-times.
 import { findPathForUncoveredDraft, applyApprovalPath } from './approval-path.ts';
 import type { ApprovalPath } from './approval-path.ts';
 import type { RequestDeps } from './request-deps.ts';
-import { parseMessageAndVerifyDecision } from './prepare-message.ts';
+import { prepareMessage } from './prepare-message.ts';
 import type { PreparedMessage } from './prepare-message.ts';
 import {
-  cancelUnstartedPartsAfterRestore,
+  endRestoredRequest,
   readRequesterFromHistory,
-  buildUnknownOutcomeAfterRestore,
+  endRestoredClaim,
   createLostRequestNotification,
 } from './restored-request.ts';
 
@@ -44,7 +44,7 @@ import {
  * transaction. If the row is newer than the workflow knows, nothing is judged and the workflow asks again. If it is
  * older, the database was restored and the request ends.
  */
-export async function judgeMessagesAndSaveRequest(
+export async function judgeMessages(
   input: JudgeInput,
   call: ActivityCall,
   id: string,
@@ -55,9 +55,7 @@ export async function judgeMessagesAndSaveRequest(
   const { nowMs } = call;
   const existing = await store.requests.get(id);
   const arrived = dependsOnArrivalTimes(messages, existing) ? await replaceWithArrivalTimes(messages) : messages;
-  const ready = await Promise.all(
-    arrived.map((message) => parseMessageAndVerifyDecision(message, existing, call, deps)),
-  );
+  const ready = await Promise.all(arrived.map((message) => prepareMessage(message, existing, call, deps)));
   const approvalPath = existing && (await findPathForUncoveredDraft(existing.state, nowMs, deps));
   const refusedBefore = await store.proofs.findAnswers(listPossiblyRefusedProofs(ready, existing));
   const question = existing?.state.question;
@@ -67,7 +65,7 @@ export async function judgeMessagesAndSaveRequest(
   const edits = ready.flatMap((each) => (each.kind === 'decision' ? [each.wire.edits ?? {}] : []));
   const rejected = await findEarlierRejections(existing?.state, edits, store);
   const isConcerned = isSilent || ready.some(({ kind }) => kind === 'decision');
-  const standstill = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
+  const globalStop = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
   const requester = existing === undefined ? await readRequesterFromHistory(call.workflowId) : undefined;
   const judged = await store.requests.updateRequest<JudgedMessages | 'lost'>(
     { id, call: call.call, nowMs },
@@ -80,14 +78,14 @@ export async function judgeMessagesAndSaveRequest(
       }
       requireOwnWorkflow(current, call);
       if (current.version < seen && mayHaveBegun)
-        return { ...buildUnknownOutcomeAfterRestore(current, seen, nowMs), createCallerAnswer: () => 'lost' };
-      if (current.version < seen) return cancelUnstartedPartsAfterRestore(current, seen, nowMs);
+        return { ...endRestoredClaim(current, seen, nowMs), createCallerAnswer: () => 'lost' };
+      if (current.version < seen) return endRestoredRequest(current, seen, nowMs);
       if (current.version > seen) return buildRequestUpdate(current.state, undefined, nowMs);
-      return applyMessagesAndDeadlines(
+      return applyMessages(
         current.state,
         ready,
         approvalPath,
-        { refusedBefore, standstill, rejected, entitled },
+        { refusedBefore, globalStop, rejected, entitled },
         untilMs,
         nowMs,
       );
@@ -112,7 +110,7 @@ function mayHoldRun({ terms, deadlineMs }: ApprovalState, nowMs: number): boolea
   return terms.onTimeout === 'suspend' && deadlineMs <= nowMs;
 }
 
-function applyMessagesAndDeadlines(
+function applyMessages(
   state: RequestState,
   messages: readonly PreparedMessage[],
   approvalPath: ApprovalPath | undefined,
@@ -121,10 +119,10 @@ function applyMessagesAndDeadlines(
   nowMs: number,
 ): RequestUpdate<JudgedMessages> {
   const changes = createEmptyChanges();
-  const { refusedBefore, standstill, rejected } = circumstances;
+  const { refusedBefore, globalStop, rejected } = circumstances;
   const { question } = state;
-  let now = rejectIfRejectedEarlier(state, rejected, changes, nowMs);
-  if (now === state && question !== undefined && areDecisionsFrozen(standstill)) {
+  let now = repeatRejection(state, rejected, changes, nowMs);
+  if (now === state && question !== undefined && areDecisionsFrozen(globalStop)) {
     now = { ...state, question: { ...question, approval: preventDueAutoApproval(question.approval, nowMs) } };
   }
   now = applyRights(now, circumstances.entitled, changes);
@@ -156,7 +154,7 @@ function applyMessagesAndDeadlines(
       } as const;
     }
   });
-  if (untilMs !== undefined) now = applyDueDeadlinesAndReminders(now, changes, Math.min(untilMs, nowMs));
+  if (untilMs !== undefined) now = applyDueEvents(now, changes, Math.min(untilMs, nowMs));
   if (approvalPath !== undefined && now.draft?.status === 'pending' && now.question === undefined) {
     now = applyApprovalPath(now, new DraftLifecycle(now.draft, changes), approvalPath, changes);
   }
@@ -174,7 +172,7 @@ function isCancellationBeforeDecision(
 /** Facts that apply to all messages of one call. */
 interface Circumstances {
   readonly refusedBefore: Map<string, DecisionAnswer>;
-  readonly standstill: GlobalStop | undefined;
+  readonly globalStop: GlobalStop | undefined;
   readonly rejected: EarlierRejections;
   /** The people of each level who may decide now. Undefined unless people are being asked. */
   readonly entitled: Approver[][] | undefined;
@@ -188,7 +186,7 @@ function applyRights(state: RequestState, entitled: Circumstances['entitled'], c
 }
 
 /** Ends a request whose action people have rejected in another request of the run. */
-function rejectIfRejectedEarlier(
+function repeatRejection(
   state: RequestState,
   rejected: EarlierRejections,
   changes: RequestChanges,
@@ -205,7 +203,7 @@ function rejectIfRejectedEarlier(
 function applyMessage(
   state: RequestState,
   message: PreparedMessage,
-  { refusedBefore, standstill, rejected }: Circumstances,
+  { refusedBefore, globalStop, rejected }: Circumstances,
   changes: RequestChanges,
   nowMs: number,
 ): { readonly state: RequestState; readonly answer: DecisionAnswer | null } {
@@ -218,10 +216,9 @@ function applyMessage(
       const before = wire.proof === undefined ? undefined : refusedBefore.get(wire.proof);
       if (asked === undefined) answer = createNobodyAskedAnswer(state);
       else if (before !== undefined) answer = before;
-      else if (verified.ok && areDecisionsFrozen(standstill) && !asked.hasAcceptedDecision(wire))
-        answer = asked.countRefusalAndMaybeRecord(createFrozenAnswer(asked, standstill), { ...wire, by: verified.by });
-      else
-        answer = asked.applyDecision(wire, verified, atMs, (action) => checkEditAndEarlierRejections(action, rejected));
+      else if (verified.ok && areDecisionsFrozen(globalStop) && !asked.hasAcceptedDecision(wire))
+        answer = asked.countRefusal(createFrozenAnswer(asked, globalStop), { ...wire, by: verified.by });
+      else answer = asked.applyDecision(wire, verified, atMs, (action) => vetEdit(action, rejected));
       // A proof counts once. If it is sent again, it gets the same answer.
       if (answer.outcome !== 'accepted' && wire.proof !== undefined && verified.genuine !== undefined) {
         changes.refusedProofs.push({ proof: wire.proof, answer });
@@ -230,26 +227,26 @@ function applyMessage(
     }
     case 'unread':
       answer =
-        asked?.countRefusalAndMaybeRecord({
+        asked?.countRefusal({
           outcome: 'Invalid',
           status: asked.approval.status,
           message: message.message,
         }) ?? createNobodyAskedAnswer(state);
       break;
     case 'supersede':
-      asked?.endAsSupersededIfOpen(message.by, message.atMs);
+      asked?.supersede(message.by, message.atMs);
       break;
     case 'rejected alike':
       break;
     case 'cancel':
-      asked?.cancelIfOpen(message.atMs);
-      if (asked === undefined || isEnded(asked.approval)) draft?.cancelIfPendingOrApproved();
+      asked?.cancel(message.atMs);
+      if (asked === undefined || isEnded(asked.approval)) draft?.cancelUnstarted();
       break;
     case 'lost':
       if (state.draft?.status === 'approved')
         draft?.deferExecution({ result: 'nothing_started', error: message.error }, nowMs);
       else if (state.draft?.status === 'executing' || state.draft?.status === 'needs_reconciliation')
-        draft?.recordUnknownOutcomeUnlessSettled(message.error, nowMs);
+        draft?.markUnknown(message.error, nowMs);
       break;
   }
   return {
@@ -262,23 +259,23 @@ function applyMessage(
 }
 
 /** Refuses edits that would restore an action that people have rejected in the run. */
-function checkEditAndEarlierRejections(action: Action, rejected: EarlierRejections): EditAdmission {
+function vetEdit(action: Action, rejected: EarlierRejections): EditAdmission {
   const earlier = rejected.get(digestOf(action));
   return earlier === undefined
     ? checkEditedActionForApproval(action)
     : { ok: false, reason: earlierRejectionText(earlier) };
 }
 
-function applyDueDeadlinesAndReminders(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {
+function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {
   const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
-  asked?.applyDueEventsAndRemind(nowMs);
+  asked?.advanceTo(nowMs);
   const now = applyRequestEndToDraft({ ...state, ...omitUndefined({ question: asked?.question }) }, changes);
   const { draft } = now;
   if (draft === undefined || nowMs < draft.expiresAtMs) return now;
   if (draft.status !== 'pending' && draft.status !== 'approved') return now;
   // An expired action must not stay in inboxes.
   const open = now.question && new ApprovalLifecycle(now, now.question, changes);
-  open?.cancelIfOpen(nowMs);
+  open?.cancel(nowMs);
   const changing = new DraftLifecycle(draft, changes);
   if (draft.status === 'pending') {
     const reason = `Action ${state.requestId} expired before approvers decided. Propose the action again.`;
@@ -295,8 +292,8 @@ function applyRequestEndToDraft(state: RequestState, changes: RequestChanges): R
   return { ...state, draft: changing.draft };
 }
 
-function areDecisionsFrozen(standstill: GlobalStop | undefined): standstill is GlobalStop {
-  return standstill?.still.includes('decisions') === true;
+function areDecisionsFrozen(globalStop: GlobalStop | undefined): globalStop is GlobalStop {
+  return globalStop?.still.includes('decisions') === true;
 }
 
 /** The proof is used up, as with every refusal, so the approver has to decide again. */

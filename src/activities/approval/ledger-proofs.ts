@@ -20,7 +20,7 @@ export class LedgerProofs {
   private readonly tokens = new Map<string, z.infer<typeof IssuedToken>>();
 
   /** Remembers the token or verifies the decision of an entry. Returns why a decision's proof is invalid, if it is. */
-  rememberTokenOrValidateDecision({ type, body }: LedgerEntry): string | undefined {
+  checkEntry({ type, body }: LedgerEntry): string | undefined {
     if (type === 'token.issued') {
       const { data: token } = IssuedToken.safeParse(body);
       if (token !== undefined) this.tokens.set(token.token, token);

@@ -3,21 +3,21 @@ import type { RequestProgress } from '../../contract/approval/request-progress.t
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { DispatchInput } from '../../contract/dispatch/dispatch.ts';
-import { MANDATE_GRANT } from '../../contract/grant.ts';
+import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, approvalWorkflowId, requestIdOf } from '../../contract/ids.ts';
 import { createFailure, parseInput } from '../../failures.ts';
 import { preparePromotionRequest } from '../../policy/agent/promotion.ts';
-import { isAgentEndedOrEnding } from '../../policy/agent/record.ts';
+import { isAgentClosed } from '../../policy/agent/record.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges } from '../../policy/approval/request-changes.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
 import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft } from '../../policy/dispatch/draft-state.ts';
-import { prepareGrantRequest } from '../../policy/grant/admission.ts';
+import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from './activity-call.ts';
-import { applyTimeoutAndEscalationRules } from './approval-rules.ts';
+import { applyTimingRules } from './approval-rules.ts';
 import { GIVES_RIGHTS } from './current-rights.ts';
 import { findRejection } from './earlier-rejections.ts';
 import { isRunRequesterTrusted, setRequesterFromOptionalProof, explainUnprovenRightsRequest } from './requester.ts';
@@ -55,17 +55,13 @@ export async function openApprovalRequest(input: unknown, call: Opening, deps: R
   const earlier = run === undefined ? undefined : await findRejection(run, question.approval.digest, deps.store);
   return openRequestOnce(opened, digestOf(read), call, deps, (changes) => {
     const asked = new ApprovalLifecycle(opened, question, changes);
-    asked.askApproversOrRejectAgain(earlier);
+    asked.askApprovers(earlier);
     return { ...opened, question: asked.question };
   });
 }
 
 /** Validates a request without opening it, unless it already exists. Fails like `openApprovalRequest`. */
-export async function requireRequestExistsOrCanOpen(
-  input: unknown,
-  requestId: string,
-  deps: RequestDeps,
-): Promise<void> {
+export async function requireCanOpen(input: unknown, requestId: string, deps: RequestDeps): Promise<void> {
   if ((await deps.store.requests.get(requestId)) !== undefined) return;
   const nowMs = Date.now();
   const resolved = await setRequesterFromOptionalProof(input, approvalWorkflowId(requestId), nowMs, deps);
@@ -86,7 +82,7 @@ async function requireValidApprovalRequest(
   if (!isProven && GIVES_RIGHTS.includes(read.action.kind) && (await isNewRequest())) {
     throw createFailure('InvalidRequest', explainUnprovenRightsRequest(read));
   }
-  const request = await prepareIfGrantOrPromotion(read, requestId, nowMs, deps);
+  const request = await prepareSpecialRequest(read, requestId, nowMs, deps);
   if ('refused' in request) throw createFailure('InvalidRequest', request.refused);
   const asked = await prepareQuestion(request, nowMs, deps);
   if (!asked.ok) throw createFailure('InvalidRequest', asked.message);
@@ -94,18 +90,18 @@ async function requireValidApprovalRequest(
 }
 
 /** Replaces the approvers of standing approvals and promotions by those that the operator has configured. */
-async function prepareIfGrantOrPromotion(
+async function prepareSpecialRequest(
   request: ApprovalRequest,
   requestId: string,
   nowMs: number,
-  { store, mandateApprovers, approvalRules }: RequestDeps,
+  { store, standingApprovers, approvalRules }: RequestDeps,
 ): Promise<ApprovalRequest | { readonly refused: string }> {
   const { kind } = request.action;
   if (kind === MANDATE_GRANT) {
-    const admitted = prepareGrantRequest(request, requestId, mandateApprovers, nowMs);
-    return 'refused' in admitted || mandateApprovers === undefined
+    const admitted = prepareStandingRequest(request, requestId, standingApprovers, nowMs);
+    return 'refused' in admitted || standingApprovers === undefined
       ? admitted
-      : applyTimeoutAndEscalationRules(admitted, approvalRules);
+      : applyTimingRules(admitted, approvalRules);
   }
   if (kind !== AGENT_PROMOTION) return request;
   const promotion = parsePromotion(request.action);
@@ -117,7 +113,7 @@ async function prepareIfGrantOrPromotion(
   }
   const { agent } = promotion;
   const known = { trust: await store.trust.get(agent), record: await store.trust.readTrackRecord(agent) };
-  return preparePromotionRequest(request, promotion, known, mandateApprovers, nowMs);
+  return preparePromotionRequest(request, promotion, known, standingApprovers, nowMs);
 }
 
 /**
@@ -152,7 +148,7 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
   // An ending agent withdraws its proposals, but cannot reach workflows that start later.
   const proposer = proposed && (await deps.store.agents.findProposingAgent(requestId));
   const approvalPath: ApprovalPath =
-    proposer !== undefined && isAgentEndedOrEnding(proposer)
+    proposer !== undefined && isAgentClosed(proposer)
       ? {
           kind: 'withdrawn',
           reason: `Agent ${request.agent} ended before its action could start, so the action was cancelled. If you still need the action, start a new run.`,
@@ -176,7 +172,7 @@ function openRequestOnce(
   { store }: RequestDeps,
   createState: (changes: RequestChanges) => RequestState,
 ): Promise<RequestProgress> {
-  return store.requests.createOrUpdateRequest<RequestProgress>(
+  return store.requests.upsertRequest<RequestProgress>(
     { id: initialState.requestId, call, execution, given: inputDigest, nowMs },
     (existing) => {
       const changes = createEmptyChanges();
@@ -189,17 +185,13 @@ function openRequestOnce(
       }
       return existing.execution === execution
         ? buildRequestUpdate(existing.state, undefined, nowMs)
-        : cancelUnstartedPartsAfterTermination(existing, execution, nowMs);
+        : takeOverRequest(existing, execution, nowMs);
     },
   );
 }
 
 /** Moves a request to a new workflow after the earlier one was terminated. Cancels everything that has not started. */
-function cancelUnstartedPartsAfterTermination(
-  { state }: StoredRequest,
-  execution: string,
-  nowMs: number,
-): RequestUpdate<RequestProgress> {
+function takeOverRequest({ state }: StoredRequest, execution: string, nowMs: number): RequestUpdate<RequestProgress> {
   if (isRequestClosed(state)) return buildRequestUpdate(state, undefined, nowMs);
   const changes = createEmptyChanges();
   const left = cancelUnstartedParts(

@@ -13,7 +13,7 @@ import type { ActivityCall } from './activity-call.ts';
 import { didRejectActionOf } from './earlier-rejections.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
-import { verifyAuthorAndRefuseAuditors } from './verify-decision.ts';
+import { verifyDecider } from './verify-decision.ts';
 
 /** A message with everything that judging it needs, so that the transaction makes no further calls. */
 export type PreparedMessage =
@@ -33,7 +33,7 @@ export type PreparedMessage =
   | { readonly kind: 'cancel'; readonly atMs: number }
   | { readonly kind: 'lost'; readonly error: string };
 
-export async function parseMessageAndVerifyDecision(
+export async function prepareMessage(
   message: RequestMessage,
   existing: StoredRequest | undefined,
   call: ActivityCall,
@@ -76,10 +76,7 @@ async function verifyOneDecision(
   const requestId = existing?.state.requestId ?? workflowId;
   const createdAt = new Date(existing?.state.createdAtMs ?? atMs).toISOString();
   try {
-    return await verifyAuthorAndRefuseAuditors(
-      { requestId, createdAt, arrivedAt: new Date(atMs).toISOString(), decision },
-      deps,
-    );
+    return await verifyDecider({ requestId, createdAt, arrivedAt: new Date(atMs).toISOString(), decision }, deps);
   } catch (error) {
     if (error instanceof StoreUnavailable) throw error;
     log.error(`a decision on request ${requestId} could not be verified; the approver must decide again`, {

@@ -1,11 +1,11 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { createApprovalStateIfValid } from '../../policy/approval/opening.ts';
+import { openApproval } from '../../policy/approval/opening.ts';
 import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import { nameCommit } from '../../policy/github/subject.ts';
 import { isApprovalReasonRequired, explainApprovalRuleViolation } from './approval-rules.ts';
-import { validateRequestAndResolveApprovers } from './prepare-request.ts';
+import { prepareRequest } from './prepare-request.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { listAuthors } from './requester.ts';
 
@@ -19,7 +19,7 @@ export async function prepareQuestion(
   deps: RequestDeps,
 ): Promise<QuestionResult> {
   const { title, context, priority, risk, run, stage, reminders, channels, ...terms } = request;
-  const prepared = await validateRequestAndResolveApprovers(request, deps);
+  const prepared = await prepareRequest(request, deps);
   if (!prepared.ok) return prepared;
   const { approvers, escalation } = prepared;
   const rule = {
@@ -28,7 +28,7 @@ export async function prepareQuestion(
   };
   const origin = run === undefined ? undefined : await deps.store.githubRuns.get(run);
   const authors = await listAuthors(terms.requester, origin, deps.store);
-  const opened = createApprovalStateIfValid(
+  const opened = openApproval(
     { digest: digestOf(request.action), ...terms, ...(authors.length > 0 && { authors }), rule, approvers, escalation },
     nowMs,
   );

@@ -19,18 +19,15 @@ type PrepareDeps = ReachDeps & Pick<RequestDeps, 'trustNamespace'>;
  * Resolves the approvers of a request and checks it before anyone is asked: groups must have members, channels must
  * exist, and if decisions need proof, enough approvers must have a token.
  */
-export async function validateRequestAndResolveApprovers(
-  request: ApprovalRequest,
-  deps: PrepareDeps,
-): Promise<PreparedRequest> {
+export async function prepareRequest(request: ApprovalRequest, deps: PrepareDeps): Promise<PreparedRequest> {
   const fault =
     validateActionSize(request.action) ??
     validateRequestSize(request) ??
     validateChannelsExist(request, deps) ??
-    (await validateEnoughIndependentChannels(request, deps));
+    (await validateChannels(request, deps));
   if (fault !== undefined) return { ok: false, message: fault };
 
-  const people = await expandGroupsOrRefuseEmpty(request, deps);
+  const people = await expandApprovers(request, deps);
   if (!people.ok) return people;
   const { approvers, escalation } = people;
   const all = mergeApprovers(approvers, ...escalation.map(({ to }) => to));
@@ -39,7 +36,7 @@ export async function validateRequestAndResolveApprovers(
       `approvers: the request has ${all.length} approvers with all group members, but at most ${MAX_APPROVERS} are allowed; name fewer people`,
     );
   }
-  return (await validateEnoughApproversCanDecide(request, approvers, all, deps)) ?? people;
+  return (await validateQuorum(request, approvers, all, deps)) ?? people;
 }
 
 /**
@@ -54,7 +51,7 @@ export async function validatePossibleApprovals(
     approvals.map(async (approval) => {
       const message =
         validateChannelsExist(approval, deps) ??
-        (await validateEnoughIndependentChannels(approval, deps)) ??
+        (await validateChannels(approval, deps)) ??
         (await validatePossibleApprovers(approval, deps));
       if (message === undefined) return [];
       const [, field = '', rest = message] = /^(\w+): (.*)$/s.exec(message) ?? [];
@@ -65,13 +62,13 @@ export async function validatePossibleApprovals(
 }
 
 async function validatePossibleApprovers(approval: PossibleApproval, deps: PrepareDeps): Promise<string | undefined> {
-  const people = await expandGroupsOrRefuseEmpty(approval, deps);
+  const people = await expandApprovers(approval, deps);
   if (!people.ok) return people.message;
   const { approvers, escalation } = people;
   const all = mergeApprovers(approvers, ...escalation.map(({ to }) => to));
   const misspelt = await validateApproverLetterCase(all, deps);
   if (misspelt !== undefined || approval.asksOthers) return misspelt;
-  return (await validateEnoughApproversCanDecide(approval, approvers, all, deps))?.message;
+  return (await validateQuorum(approval, approvers, all, deps))?.message;
 }
 
 /** Returns an error for an approver whose id differs from a known one only in upper and lower case. */
@@ -120,7 +117,7 @@ function validateChannelsExist(
 }
 
 /** Some priorities require several independent channels. */
-async function validateEnoughIndependentChannels(
+async function validateChannels(
   { priority, channels }: Pick<ApprovalRequest, 'channels' | 'priority'>,
   deps: ReachDeps,
 ): Promise<string | undefined> {
@@ -133,7 +130,8 @@ async function validateEnoughIndependentChannels(
   return `priority: a request with priority ${priority} needs ${route.required} independent channels, but has ${available} (${over}); add channels to the request, or lower its priority`;
 }
 
-async function expandGroupsOrRefuseEmpty(request: Whom, { store }: PrepareDeps): Promise<PreparedRequest> {
+/** Replaces groups by their members, and refuses an empty group. */
+async function expandApprovers(request: Whom, { store }: PrepareDeps): Promise<PreparedRequest> {
   const lists = [request.approvers, ...request.escalation.map(({ to }) => to)];
   const groups = [...new Set(lists.flat().flatMap((each) => ('group' in each ? [each.group] : [])))];
   const members =
@@ -163,7 +161,7 @@ async function expandGroupsOrRefuseEmpty(request: Whom, { store }: PrepareDeps):
 }
 
 /** Agents never decide. An approver who cannot prove decisions does not count towards the quorum. */
-async function validateEnoughApproversCanDecide(
+async function validateQuorum(
   request: Parameters<typeof validateApprovalRequest>[0],
   approvers: readonly Approver[],
   all: readonly Approver[],

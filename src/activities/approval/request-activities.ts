@@ -9,12 +9,12 @@ import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
-import { recordOutcomeUnlessSettled } from '../dispatch/settle-outcome.ts';
+import { recordOutcome } from '../dispatch/settle-outcome.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { requireCallFromWorkflow } from './activity-call.ts';
 import type { ActivityCall } from './activity-call.ts';
-import { endOtherRequestsForRejectedAction } from './earlier-rejections.ts';
-import { judgeMessagesAndSaveRequest } from './judge-messages.ts';
+import { endDuplicateRequests } from './earlier-rejections.ts';
+import { judgeMessages } from './judge-messages.ts';
 import { buildRequestUpdate } from './request-change.ts';
 import { openActionRequest, openApprovalRequest } from './open-request.ts';
 import type { RequestDeps } from './request-deps.ts';
@@ -52,9 +52,9 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
     async judge(input) {
       const call = requireCallFromWorkflow();
       const requestId = requestIdOf(call.workflowId);
-      const judged = await judgeMessagesAndSaveRequest(input, call, requestId, deps);
+      const judged = await judgeMessages(input, call, requestId, deps);
       if (judged.next.do === 'end' && judged.next.result.status === 'rejected') {
-        await endOtherRequestsForRejectedAction(requestId, deps.store);
+        await endDuplicateRequests(requestId, deps.store);
       }
       return showNeededDecisionsOnRun(requestId, judged, input.shownOn);
     },
@@ -107,7 +107,7 @@ async function reconcileAction(
       outcome === 'happened'
         ? { happened: { settledBy: by, ...omitUndefined({ url, reason }) } }
         : { failed: `${by} found that the action did not happen${reason === undefined ? '' : `: ${reason}`}` };
-    const settled = await recordOutcomeUnlessSettled(name, acted, { kind: 'person', id: by }, call.call, deps);
+    const settled = await recordOutcome(name, acted, { kind: 'person', id: by }, call.call, deps);
     nextStep = settled.nextStep;
     const now = (await deps.store.requests.get(id))?.state.draft?.status ?? status;
     if (settled.first) return { outcome: 'accepted', status: now };

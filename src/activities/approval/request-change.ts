@@ -48,11 +48,11 @@ export function cancelUnstartedParts(
   nowMs: number,
 ): RequestState {
   const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
-  asked?.cancelIfOpen(nowMs);
+  asked?.cancel(nowMs);
   const question = omitUndefined({ question: asked?.question });
   if (state.draft === undefined) return { ...state, ...question };
   const draft = new DraftLifecycle(state.draft, changes);
-  draft.cancelIfPendingOrApproved(why);
+  draft.cancelUnstarted(why);
   return { ...state, ...question, draft: draft.draft };
 }
 

@@ -1,5 +1,5 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
-import type { StandingApprovalApprovers } from '../../contract/grant.ts';
+import type { StandingApprovalApprovers } from '../../contract/standing-approval.ts';
 import type { MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
@@ -23,7 +23,7 @@ export interface RequestDeps extends VerifyDeps, OperatorDeps {
   readonly limits: LimitTerms;
   readonly approvalRules: MinimumApprovalRules;
   /** The approvers of standing approvals, if the operator has configured them. */
-  readonly mandateApprovers: StandingApprovalApprovers | undefined;
+  readonly standingApprovers: StandingApprovalApprovers | undefined;
   /** Has an executor check an action before people are asked. By default, it is only checked before its execution. */
   readonly checkAction?: (draft: Draft) => Promise<ActionCheck>;
 }

@@ -5,7 +5,7 @@ import { parseTokenProof } from '../../policy/approval/token.ts';
 import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
-import { authenticateByTokenOrName } from './author.ts';
+import { authenticateAuthor } from './author.ts';
 import type { AuthorDeps } from './author.ts';
 
 type RequesterDeps = AuthorDeps & { readonly store: Pick<Store, 'requesters' | 'runs'> };
@@ -41,7 +41,7 @@ export async function setRequesterFromOptionalProof(
   // for years.
   const arrivedAtMs = Math.min(parseTokenProof(proof)?.timeMs ?? nowMs, nowMs);
   const proven = { order: 'request', workflowId: asked, digest: digestOf(given) } as const;
-  const author = await authenticateByTokenOrName(
+  const author = await authenticateAuthor(
     { proof, proven, messageType: 'request' },
     { createdAtMs: 0, arrivedAtMs },
     deps,
@@ -95,10 +95,7 @@ const HOW_TO_PROVE =
   'Set MANDATE_TOKEN to your personal token and repeat the command, or use createMandate(client, { token }).';
 
 /** Returns why an irreversible action is refused: its unproven requester could approve it under another name. */
-export function explainUnprovenIrreversibleAction({
-  requester,
-  action,
-}: Pick<DispatchInput, 'requester' | 'action'>): string {
+export function explainMissingProof({ requester, action }: Pick<DispatchInput, 'requester' | 'action'>): string {
   return `${action.kind} cannot be undone, but nothing proves that ${requester} requested it. ${HOW_TO_PROVE}`;
 }
 

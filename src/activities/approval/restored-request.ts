@@ -12,7 +12,7 @@ import { readWorkflowStart } from '../recovery/workflow-history.ts';
 import { cancelUnstartedParts, buildRequestUpdate } from './request-change.ts';
 
 /** Ends a request that a restored database contains in an older state. Decisions may be missing. */
-export function cancelUnstartedPartsAfterRestore(
+export function endRestoredRequest(
   { state }: StoredRequest,
   knownVersion: number,
   nowMs: number,
@@ -29,7 +29,7 @@ export function cancelUnstartedPartsAfterRestore(
  * Ends a request whose draft was claimed after the backup was made. Its effect may have happened, so a person has to
  * settle it.
  */
-export function buildUnknownOutcomeAfterRestore(
+export function endRestoredClaim(
   { state }: StoredRequest,
   knownVersion: number,
   nowMs: number,
@@ -37,10 +37,10 @@ export function buildUnknownOutcomeAfterRestore(
   const changes = createLostRequestNotification(state.requestId, state.workflowId, getRequester(state));
   const { question, draft } = state;
   const asked = question && new ApprovalLifecycle(state, question, changes);
-  asked?.cancelIfOpen(nowMs);
+  asked?.cancel(nowMs);
   const changing = draft && new DraftLifecycle(draft, changes);
   const why = `The database was restored to a time before the effect of action ${state.requestId} started. Check whether the effect happened.`;
-  changing?.markOutcomeUnknownAfterRestore(why, nowMs);
+  changing?.markUnknownAfterRestore(why, nowMs);
   const now = { ...state, ...omitUndefined({ question: asked?.question, draft: changing?.draft }) };
   return { state: now, changes, versionFrom: knownVersion };
 }

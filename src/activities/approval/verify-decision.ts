@@ -4,7 +4,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { validateTokenProofFormat, toSignableDecision } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
 import type { Roles } from '../../policy/roles.ts';
-import { authenticateByTokenOrName } from './author.ts';
+import { authenticateAuthor } from './author.ts';
 import type { AuthorDeps } from './author.ts';
 
 export interface VerifyDeps extends AuthorDeps, Pick<Roles, 'auditors'> {
@@ -16,7 +16,7 @@ export interface VerifyDeps extends AuthorDeps, Pick<Roles, 'auditors'> {
  * Returns the author of a decision, or the reason why it is refused. A proof is valid for one request, whose id is
  * never used again.
  */
-export async function verifyAuthorAndRefuseAuditors(input: VerifyInput, deps: VerifyDeps): Promise<AuthorVerification> {
+export async function verifyDecider(input: VerifyInput, deps: VerifyDeps): Promise<AuthorVerification> {
   const verified = await verifyAuthor(input, deps);
   if (!verified.ok || deps.auditors === undefined) return verified;
   const roles = { operators: undefined, auditors: deps.auditors };
@@ -44,7 +44,7 @@ async function verifyAuthor(input: VerifyInput, deps: VerifyDeps): Promise<Autho
   if (fault !== undefined) return createInvalidResult(fault);
   const what = proof === undefined ? 'decision' : `decision on request ${requestId}`;
   const times = { createdAtMs: Date.parse(createdAt), arrivedAtMs: Date.parse(arrivedAt) };
-  const author = await authenticateByTokenOrName(
+  const author = await authenticateAuthor(
     { by, proof, messageType: what, proven: toSignableDecision(requestId, decision) },
     times,
     deps,

@@ -10,7 +10,7 @@ import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
 import { requireCertainRefusal } from '../kinds/refusal.ts';
 import { createProviderApi } from '../../lib/http/api.ts';
-import { isWorkflowRunningOrPaused } from '../../lib/workflow-status.ts';
+import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 
 export interface CommitActivities {
   /** Makes a commit status show the state of its newest run. Only one may run at a time for each status. */
@@ -90,7 +90,7 @@ export async function readRunStatus(run: GithubRun, workflows: WorkflowClient): 
   try {
     const { status } = await workflows.getHandle(runWorkflowId(run.run)).describe();
     if (status.name === 'COMPLETED') return undefined;
-    return isWorkflowRunningOrPaused(status.name) ? 'running' : 'failed';
+    return isWorkflowOpen(status.name) ? 'running' : 'failed';
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return null;
     throw error;

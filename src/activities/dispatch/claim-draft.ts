@@ -54,7 +54,7 @@ interface Claimed {
  * Judges and claims the draft of a request, or returns the next step of its workflow. If this fails, nothing has
  * started.
  */
-export async function judgeAndClaimDraft(
+export async function claimDraft(
   id: string,
   knownVersion: number,
   call: ActivityCall,
@@ -63,7 +63,7 @@ export async function judgeAndClaimDraft(
 ): Promise<RequestProgress | ClaimedDraft> {
   try {
     for (;;) {
-      const existing = await requireRequestOfMinimumVersion(id, knownVersion, deps);
+      const existing = await requireCurrentRequest(id, knownVersion, deps);
       const { draft, question } = existing.state;
       if (draft?.status !== 'approved' || existing.state.workflowId !== call.workflowId)
         return getNextRequestStep(existing, call);
@@ -78,10 +78,10 @@ export async function judgeAndClaimDraft(
         deps,
         AbortSignal.timeout(JUDGE_MS),
       );
-      if (!judged.ok) return await recordRefusalIfUnchanged(existing, judged.refusal, call, deps);
+      if (!judged.ok) return await recordRefusal(existing, judged.refusal, call, deps);
       // Reported first, because a claim is never removed, and cannot be used without the Temporal server.
       await report(existing.version);
-      const claimed = await claimOrRecordRefusal(existing, signed, judged, draft, call, deps);
+      const claimed = await tryClaim(existing, signed, judged, draft, call, deps);
       if (claimed !== 'changed') {
         return 'next' in claimed ? claimed : { ...claimed, draft: signed.draft, action: judged.action };
       }
@@ -103,7 +103,7 @@ export async function judgeAndClaimDraft(
  *
  * @throws RequestLost if it is older or missing, because the database was restored from a backup.
  */
-export async function requireRequestOfMinimumVersion(
+export async function requireCurrentRequest(
   id: string,
   knownVersion: number,
   { store }: Pick<ExecutorDeps, 'store'>,
@@ -142,7 +142,8 @@ async function createSignedDraft(
   return { draft, signature: signDraft(draft, Buffer.from(byId[current] ?? '', 'hex')) };
 }
 
-function recordRefusalIfUnchanged(
+/** Records a refusal, unless the request has changed since it was judged. */
+function recordRefusal(
   judgedRequest: StoredRequest,
   refusal: Refusal,
   call: ActivityCall,
@@ -153,12 +154,13 @@ function recordRefusalIfUnchanged(
     { id: judgedRequest.state.requestId, call: call.call, nowMs },
     (current) =>
       current?.version === judgedRequest.version
-        ? buildDraftUpdate(current.state, nowMs, (draft) => endOrReopenRefusedDraft(draft, refusal))
+        ? buildDraftUpdate(current.state, nowMs, (draft) => applyRefusal(draft, refusal))
         : buildRequestUpdate((current ?? judgedRequest).state, undefined, nowMs),
   );
 }
 
-function endOrReopenRefusedDraft(draft: DraftLifecycle, { result, error }: Refusal): void {
+/** Ends a refused draft, or reopens its request. */
+function applyRefusal(draft: DraftLifecycle, { result, error }: Refusal): void {
   switch (result) {
     case 'verify_failed':
       return draft.endWithoutExecution('verify_failed', error, { result });
@@ -175,7 +177,7 @@ function endOrReopenRefusedDraft(draft: DraftLifecycle, { result, error }: Refus
   }
 }
 
-async function claimOrRecordRefusal(
+async function tryClaim(
   existing: StoredRequest,
   signed: SignedDraft,
   { action, attestations }: ExecutableDraft,

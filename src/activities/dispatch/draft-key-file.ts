@@ -4,7 +4,7 @@ import { link, mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
-import { writeAndFlushFile } from '../../lib/durable-file.ts';
+import { writeDurably } from '../../lib/durable-file.ts';
 import { DraftKeySet } from './draft-keys.ts';
 import type { DraftKeys } from './draft-keys.ts';
 
@@ -23,9 +23,9 @@ export function getDraftKeyPath(dataFolder: string): string {
  *
  * @throws BadKeyFile if others can read it, or if it is invalid.
  */
-export function createKeyFileReaderWithAutoCreate(file: string): () => Promise<DraftKeys> {
+export function createKeyFileReader(file: string): () => Promise<DraftKeys> {
   return async () => {
-    if (!existsSync(file)) await createKeyFileIfMissing(file);
+    if (!existsSync(file)) await ensureKeyFile(file);
     return readKeyFile(file);
   };
 }
@@ -76,15 +76,11 @@ function createKeyFileError(file: string, fault: string, cause?: unknown): BadKe
   );
 }
 
-async function createKeyFileIfMissing(file: string): Promise<void> {
+async function ensureKeyFile(file: string): Promise<void> {
   await mkdir(path.dirname(file), { recursive: true, mode: 0o700 });
   const id = `dev-${randomBytes(4).toString('hex')}`;
   const staging = `${file}.${process.pid}.${randomBytes(4).toString('hex')}`;
-  await writeAndFlushFile(
-    staging,
-    JSON.stringify({ current: id, keys: { [id]: randomBytes(32).toString('hex') } }),
-    0o600,
-  );
+  await writeDurably(staging, JSON.stringify({ current: id, keys: { [id]: randomBytes(32).toString('hex') } }), 0o600);
   try {
     // Unlike a rename, a link does not replace a key that another process has just created.
     await link(staging, file);

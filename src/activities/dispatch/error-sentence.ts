@@ -1,10 +1,10 @@
 import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../policy/plain-text.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
 
 /**
  * Returns the message of an error for the record: redacted, and ending with a full stop, since more text follows it.
  */
 export function toShortRedactedErrorSentence(error: unknown): string {
-  return ensureEndPunctuation(redactAndShortenErrorText(errorMessage(error)));
+  return ensureEndPunctuation(sanitizeError(errorMessage(error)));
 }

@@ -4,11 +4,11 @@ import { createFailure } from '../../failures.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
-import { judgeAndClaimDraft } from './claim-draft.ts';
+import { claimDraft } from './claim-draft.ts';
 import type { ClaimedDraft } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { recordOutcomeUnlessSettled } from './settle-outcome.ts';
+import { recordOutcome } from './settle-outcome.ts';
 
 // A process that was suspended for longer after its claim does not start the effect. Its workflow may have given up,
 // and a person may have settled the outcome. This is half of the heartbeat timeout.
@@ -34,10 +34,10 @@ export async function executeDraft(
   deps: ExecutorDeps,
   report: (version: number) => Promise<void>,
 ): Promise<RequestProgress> {
-  const claimed = await judgeAndClaimDraft(id, knownVersion, call, deps, report);
+  const claimed = await claimDraft(id, knownVersion, call, deps, report);
   if ('next' in claimed) return claimed;
   const acted = (await reportClaimWithRetries(claimed, report))
-    ? await executeActionIfInTime(claimed, deps)
+    ? await executeInTime(claimed, deps)
     : {
         failed: `Action ${id} was not started: the executor could not reach the Temporal server. Propose the action again.`,
       };
@@ -60,7 +60,7 @@ async function reportClaimWithRetries(
   }
 }
 
-async function executeActionIfInTime(
+async function executeInTime(
   { draft, action, claimedMs, dueMs, version }: ClaimedDraft,
   deps: ExecutorDeps,
 ): Promise<ExecutionResult> {
@@ -90,7 +90,7 @@ async function recordOutcomeWithRetries(
   try {
     const source = { kind: 'attempt', provider } as const;
     const settled = await retryWhileUnavailable(isInTime, () =>
-      recordOutcomeUnlessSettled(draft, acted, source, `${call.call}/settle`, deps, written),
+      recordOutcome(draft, acted, source, `${call.call}/settle`, deps, written),
     );
     return settled.nextStep;
   } catch (error) {

@@ -10,7 +10,7 @@ import { parseActionWithItsKind } from '../kinds/table.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
 import { executeDraft } from './execute-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { lookUpAndRecordOutcome } from './look-up-outcome.ts';
+import { lookUpOutcome } from './look-up-outcome.ts';
 
 /** The activities of the role `executor`. They receive no data to execute, only the version that the workflow knows. */
 export interface ExecutorActivities {
@@ -59,7 +59,7 @@ export function createExecutorActivities(deps: ExecutorDeps): ExecutorActivities
 
     lookUp({ seen, error }) {
       const call = requireCallFromWorkflow();
-      return lookUpAndRecordOutcome(
+      return lookUpOutcome(
         requestIdOf(call.workflowId),
         { seen, error },
         call,

@@ -2,7 +2,7 @@ import type { Action } from '../../contract/action.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import type { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
-import { pickLowerTier, findTierOrScopeViolation } from '../../policy/agent/tier.ts';
+import { pickLowerTier, findScopeViolation } from '../../policy/agent/tier.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import { explainApprovalRuleViolation } from '../approval/approval-rules.ts';
@@ -10,7 +10,7 @@ import { findRejection } from '../approval/earlier-rejections.ts';
 import { mergeNonDelegableClasses } from '../kinds/non-delegable.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import type { ReadyAction } from '../kinds/table.ts';
-import { checkStandingApprovalCoversDraft } from '../standing-approval.ts';
+import { checkDraftCoverage } from '../standing-approval.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
@@ -51,13 +51,13 @@ export async function judgeDraft(
   signal: AbortSignal,
 ): Promise<ExecutableDraft | Refused> {
   const { draft } = input;
-  const unverified = await verifySignatureAndExpiry(input, deps);
+  const unverified = await checkSignature(input, deps);
   if (unverified !== undefined) return unverified;
   const action = parseActionWithItsKind(getAction(draft));
   if (!action.ok) return createRefusal('verify_failed', action.reason);
   const lifted = await checkNonDelegableClasses(action, input, deps);
   if (!lifted.ok) return lifted;
-  const outside = await findDraftTierOrScopeViolation(draft, deps);
+  const outside = await findDraftViolation(draft, deps);
   if (outside !== undefined) return createRefusal('verify_failed', outside);
   const obstacle = await action.check({ ...deps, draft, signal });
   if (obstacle !== undefined) return createRefusal('verify_failed', obstacle);
@@ -75,10 +75,7 @@ function getAction({ kind, target, payload }: Draft): Action {
   return { kind, target, payload };
 }
 
-async function verifySignatureAndExpiry(
-  { draft, signature }: SignedDraft,
-  deps: ExecutorDeps,
-): Promise<Refused | undefined> {
+async function checkSignature({ draft, signature }: SignedDraft, deps: ExecutorDeps): Promise<Refused | undefined> {
   const keys = await deps.keys();
   const check = verifySignedDraft({ keys: keys.byId, draft, signature, now: Date.now() });
   if (check === 'ok') return undefined;
@@ -102,16 +99,13 @@ async function checkNonDelegableClasses(
 }
 
 /** Checked again, because a promotion may have expired and people may have edited the action. */
-async function findDraftTierOrScopeViolation(
-  draft: Draft,
-  { store, tierRules }: ExecutorDeps,
-): Promise<string | undefined> {
+async function findDraftViolation(draft: Draft, { store, tierRules }: ExecutorDeps): Promise<string | undefined> {
   const [trust, proposer] = await Promise.all([
     store.trust.get(draft.agent),
     store.agents.findProposingAgent(draft.id),
   ]);
   const { agent, scope } = proposer?.spec.stage ?? {};
-  return findTierOrScopeViolation(tierRules, pickLowerTier(trust.tier, agent?.tier), scope, getAction(draft))?.[1];
+  return findScopeViolation(tierRules, pickLowerTier(trust.tier, agent?.tier), scope, getAction(draft))?.[1];
 }
 
 /** The current rules also apply to earlier approvals. */
@@ -126,7 +120,7 @@ async function checkApprovalStillApplies(
     return ruleFault === undefined ? undefined : createRefusal('verify_failed', ruleFault);
   }
   const { id: draftId, agent, run } = draft;
-  const covered = await checkStandingApprovalCoversDraft(deps.store, mandate, {
+  const covered = await checkDraftCoverage(deps.store, mandate, {
     draftId,
     agent,
     run,

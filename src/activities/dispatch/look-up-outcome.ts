@@ -8,11 +8,11 @@ import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change
 import type { LookUpResult } from '../kinds/define-kind.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import { callWithRetries } from '../retry.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
-import { requireRequestOfMinimumVersion, getNextRequestStep } from './claim-draft.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
+import { requireCurrentRequest, getNextRequestStep } from './claim-draft.ts';
 import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { recordOutcomeUnlessSettled } from './settle-outcome.ts';
+import { recordOutcome } from './settle-outcome.ts';
 
 // If the provider answers within this time, operators get no alert.
 const FIRST_LOOK_MS = 10_000;
@@ -21,17 +21,17 @@ const FIRST_LOOK_MS = 10_000;
  * Determines the outcome of an effect that never reported one, from its claim or from the kind's witness. Never starts
  * an effect.
  */
-export async function lookUpAndRecordOutcome(
+export async function lookUpOutcome(
   id: string,
   { seen: knownVersion, error }: { readonly seen: number; readonly error: string },
   call: ActivityCall,
   signal: AbortSignal,
   deps: ExecutorDeps,
 ): Promise<RequestProgress> {
-  const existing = await requireRequestOfMinimumVersion(id, knownVersion, deps);
+  const existing = await requireCurrentRequest(id, knownVersion, deps);
   const { draft, workflowId } = existing.state;
   if (workflowId !== call.workflowId) return getNextRequestStep(existing, call);
-  if (draft?.status === 'approved') return deferExecutionIfUnchanged(existing, error, call, deps);
+  if (draft?.status === 'approved') return deferExecution(existing, error, call, deps);
   if (draft?.status !== 'executing' && draft?.status !== 'needs_reconciliation')
     return getNextRequestStep(existing, call);
   const within = draft.status === 'executing' ? AbortSignal.any([signal, AbortSignal.timeout(FIRST_LOOK_MS)]) : signal;
@@ -43,13 +43,12 @@ export async function lookUpAndRecordOutcome(
         }
       : await lookUpAtProvider(signed, deps, within);
   if ('happened' in found)
-    return (await recordOutcomeUnlessSettled(draftIdentity(draft), found, { kind: 'witness' }, call.call, deps))
-      .nextStep;
-  return markOutcomeUnknownUnlessSettled(id, `${error} Look-up: ${found.unknown}`, call, deps);
+    return (await recordOutcome(draftIdentity(draft), found, { kind: 'witness' }, call.call, deps)).nextStep;
+  return markOutcomeUnknown(id, `${error} Look-up: ${found.unknown}`, call, deps);
 }
 
 /** Nothing was started: the draft stays approved and is tried again. */
-function deferExecutionIfUnchanged(
+function deferExecution(
   readRequest: StoredRequest,
   error: string,
   { call, nowMs }: ActivityCall,
@@ -65,7 +64,7 @@ function deferExecutionIfUnchanged(
 }
 
 /** Counts as a failure for the circuit breaker, even if the effect happened. */
-function markOutcomeUnknownUnlessSettled(
+function markOutcomeUnknown(
   id: string,
   error: string,
   { call }: ActivityCall,
@@ -80,7 +79,7 @@ function markOutcomeUnknownUnlessSettled(
     (state, { alerts }) =>
       buildDraftUpdate(state, nowMs, (draft) => {
         draft.addLimitAlertNotifications(alerts);
-        draft.recordUnknownOutcomeUnlessSettled(error, nowMs);
+        draft.markUnknown(error, nowMs);
       }),
   );
 }
@@ -107,7 +106,7 @@ async function lookUpAtProvider(
       log: deps.store.calls,
       signal,
     });
-    return 'unknown' in seen.value ? { unknown: redactAndShortenErrorText(seen.value.unknown) } : seen.value;
+    return 'unknown' in seen.value ? { unknown: sanitizeError(seen.value.unknown) } : seen.value;
   } catch (error) {
     // Without an answer, the outcome stays unknown.
     return {

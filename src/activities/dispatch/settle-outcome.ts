@@ -5,7 +5,7 @@ import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
 import type { ProviderPause } from '../../store/dispatch/permits.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
 import type { WrittenClaim } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
@@ -19,7 +19,7 @@ export type Source =
  * Records the outcome of an effect unless it is settled: the first settlement counts. An attempt passes the claim that
  * it has `written`, so that it can record its outcome in a restored database.
  */
-export function recordOutcomeUnlessSettled(
+export function recordOutcome(
   draft: DraftIdentity,
   acted: ExecutionResult,
   source: Source,
@@ -29,7 +29,7 @@ export function recordOutcomeUnlessSettled(
 ): Promise<{ readonly nextStep: RequestProgress; readonly first: boolean }> {
   const by = source.kind === 'person' ? source.id : source.kind;
   const outcomeDetails: Outcome =
-    'happened' in acted ? { receipt: acted.happened } : { error: redactAndShortenErrorText(acted.failed) };
+    'happened' in acted ? { receipt: acted.happened } : { error: sanitizeError(acted.failed) };
   const outcome = 'receipt' in outcomeDetails ? 'completed' : 'completed_with_error';
   const nowMs = Date.now();
   return store.requests.settleRequestEffect(
@@ -72,5 +72,5 @@ function createHoldRequestedByProvider(
 ): ProviderPause | undefined {
   if (source.kind !== 'attempt' || !('failed' in acted) || acted.holdSeconds === undefined) return undefined;
   const until = new Date(nowMs + acted.holdSeconds * 1_000).toISOString();
-  return { tool: kind, provider: source.provider, until, reason: redactAndShortenErrorText(acted.failed) };
+  return { tool: kind, provider: source.provider, until, reason: sanitizeError(acted.failed) };
 }

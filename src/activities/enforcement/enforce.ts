@@ -1,14 +1,14 @@
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { ProposalEvent } from '../../contract/agent/protocol.ts';
 import { digestOf } from '../../contract/canonical.ts';
-import type { DetectorVerdict } from '../../contract/enforcement.ts';
+import type { Detection } from '../../contract/enforcement.ts';
 import { isDelivery } from '../../policy/agent/delivery.ts';
 import { findClaimsOfFinishedWork, judgeUnsupportedClaims } from '../../policy/enforcement/claims.ts';
 import { applyHandlerAnswer, toJudgedAction } from '../../policy/enforcement/handling.ts';
 import type { Enforced, JudgedAction } from '../../policy/enforcement/handling.ts';
 import { OBSERVE } from '../../policy/enforcement/ladder.ts';
 import type { Ladder } from '../../policy/enforcement/ladder.ts';
-import { judgeIdentifierOrigin, listTextsAndNumbers } from '../../policy/enforcement/provenance.ts';
+import { judgeIdentifierOrigin, listScalars } from '../../policy/enforcement/provenance.ts';
 import { findHighestConfidence, recommendIntervention } from '../../policy/enforcement/recommendation.ts';
 import type { EnforcementPolicy, Recommended } from '../../policy/enforcement/recommendation.ts';
 import { judgeRepetition } from '../../policy/enforcement/repetition.ts';
@@ -37,7 +37,7 @@ export async function judgeWithDetectors(proposed: Proposed, deps: EnforcementDe
   // Detectors look for the mistakes of a model, and no model writes a delivery.
   const detectors = isDelivery(proposed.spec, proposed.proposal.action) ? {} : DETECTORS;
   const found = await Promise.all(
-    Object.entries(detectors).map(async ([name, detect]): Promise<DetectorVerdict> => {
+    Object.entries(detectors).map(async ([name, detect]): Promise<Detection> => {
       try {
         return await detect(proposed, deps);
       } catch (error) {
@@ -49,11 +49,11 @@ export async function judgeWithDetectors(proposed: Proposed, deps: EnforcementDe
   const verdict = mergeVerdicts(found);
   const asked = recommendIntervention(proposed.proposal.action.kind, verdict, { policy, ladder, mode });
   if (verdict.reason === '' && asked.decided === OBSERVE) return undefined;
-  return toJudgedAction(await callHandlerIfKnown(handler, asked, deps), asked, ladder);
+  return toJudgedAction(await callHandler(handler, asked, deps), asked, ladder);
 }
 
 /** The run was accepted with this handler, but the agents' machine may lack it. */
-async function callHandlerIfKnown(
+async function callHandler(
   name: string,
   recommendation: Recommended,
   { enforcement }: EnforcementDeps,
@@ -70,7 +70,7 @@ async function callHandlerIfKnown(
   }
 }
 
-function mergeVerdicts(verdicts: readonly DetectorVerdict[]): DetectorVerdict {
+function mergeVerdicts(verdicts: readonly Detection[]): Detection {
   return {
     confidence: findHighestConfidence(verdicts.map(({ confidence }) => confidence)),
     reason: verdicts.flatMap(({ reason }) => (reason === '' ? [] : [reason])).join('; '),
@@ -85,7 +85,7 @@ export interface Proposed {
   readonly proposal: ProposalEvent;
 }
 
-type Detector = (proposed: Proposed, around: EvidenceDeps) => Promise<DetectorVerdict>;
+type Detector = (proposed: Proposed, around: EvidenceDeps) => Promise<Detection>;
 
 /** Each detector loads the data for its rule in `policy/enforcement`. */
 export const DETECTORS: Readonly<Record<string, Detector>> = {
@@ -95,26 +95,23 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
 };
 
 /** The stage nearly always names everything that the action uses. Other sources are loaded only if it does not. */
-async function detectUnknownIdentifiers(
-  { id, spec, proposal }: Proposed,
-  { store }: EvidenceDeps,
-): Promise<DetectorVerdict> {
-  const given = { text: listTextsAndNumbers(spec).join('\n') };
+async function detectUnknownIdentifiers({ id, spec, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {
+  const given = { text: listScalars(spec).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
   return judgeIdentifierOrigin(proposal.action, [given, ...(await readTextsAvailableToAgent(id, spec, store))]);
 }
 
-async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<DetectorVerdict> {
+async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {
   const alike = await store.agents.listProposalResults(id, digestOf(proposal.action));
   // A proposal that is repeated after an interrupted turn does not count again.
   return judgeRepetition(alike.filter(({ name }) => name !== proposal.id));
 }
 
 /** Looks for claims of finished work that nothing in the run confirms. */
-async function detectUnsupportedClaims({ spec, proposal }: Proposed, deps: EvidenceDeps): Promise<DetectorVerdict> {
+async function detectUnsupportedClaims({ spec, proposal }: Proposed, deps: EvidenceDeps): Promise<Detection> {
   const { title = '', reason = '', action } = proposal;
-  const made = findClaimsOfFinishedWork([title, reason, ...listTextsAndNumbers(action.payload)].join('\n'));
+  const made = findClaimsOfFinishedWork([title, reason, ...listScalars(action.payload)].join('\n'));
   const missing = await Promise.all(made.map((claim) => findMissingEvidence(claim, spec, deps)));
   return judgeUnsupportedClaims(missing.filter((each) => each !== undefined));
 }

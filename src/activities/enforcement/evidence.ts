@@ -2,7 +2,7 @@ import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { Claim } from '../../policy/enforcement/claims.ts';
-import { listTextsAndNumbers } from '../../policy/enforcement/provenance.ts';
+import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
 import { selectAgentEnvironment, getWorkspacePath } from '../agent/agent-user.ts';
@@ -52,7 +52,7 @@ async function hasTestEvidence({ runId }: AgentRunInput, { store }: EvidenceDeps
     store.outputs.list({ run: runId }),
   ]);
   return (
-    checks.some(({ body }) => body['passed'] === true && ABOUT_TESTS.test(listTextsAndNumbers(body).join(' '))) ||
+    checks.some(({ body }) => body['passed'] === true && ABOUT_TESTS.test(listScalars(body).join(' '))) ||
     outputs.some(({ name }) => ABOUT_TESTS.test(name))
   );
 }

@@ -45,14 +45,14 @@ export function createHandlers(plugIns: readonly PlugIn[], warn: (line: string) 
 
 export function createPlugInHandler({ name, module }: PlugIn, limitMs = LIMIT_MS): Handler {
   return async (asked, ladder) =>
-    applyHandlerAnswer(name, await loadOrCallPlugInInThread(module, asked, limitMs), asked, ladder);
+    applyHandlerAnswer(name, await runPlugInThread(module, asked, limitMs), asked, ladder);
 }
 
 async function loadPlugIns(
   plugIns: readonly PlugIn[],
   warn: (line: string) => void,
 ): Promise<ReadonlyMap<string, PlugIn>> {
-  const tried = await Promise.all(plugIns.map(({ module }) => loadOrCallPlugInInThread(module, undefined, LIMIT_MS)));
+  const tried = await Promise.all(plugIns.map(({ module }) => runPlugInThread(module, undefined, LIMIT_MS)));
   const faults = tried.map((answer) => ('fault' in answer ? answer.fault : undefined));
   const usable = new Map<string, PlugIn>();
   for (const [index, plugIn] of plugIns.entries()) {
@@ -75,7 +75,7 @@ type Message = HandlerAnswer | { readonly loaded: true };
  * Loads or calls a plug-in in a new thread, so that calls are independent. Returns a fault for every failure, even if
  * the plug-in exits or never returns.
  */
-function loadOrCallPlugInInThread(
+function runPlugInThread(
   module: string,
   recommendation: Recommendation | undefined,
   limitMs: number,

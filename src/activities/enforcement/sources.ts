@@ -2,7 +2,7 @@ import { open, opendir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { containsBlockedMark } from '../../policy/enforcement/corrective-result.ts';
-import { listTextsAndNumbers } from '../../policy/enforcement/provenance.ts';
+import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Source } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -22,10 +22,10 @@ export async function readTextsAvailableToAgent(id: string, spec: AgentRunInput,
   const files = named.filter((each) => typeof each === 'string').map((each) => path.resolve(baseDirectory, each));
   return [
     ...told.map((value) => ({
-      text: listTextsAndNumbers(value).join('\n'),
+      text: listScalars(value).join('\n'),
       mandateBlocked: containsBlockedMark(value),
     })),
-    { text: await readFileNamesAndContents(files) },
+    { text: await readSourceFiles(files) },
   ];
 }
 
@@ -35,16 +35,14 @@ const MOST_BYTES = 16 * 1024 * 1024;
 const MOST_BYTES_OF_ONE = 1024 * 1024;
 
 /** Returns the contents and names of files and folders. Unreadable files count as empty. */
-async function readFileNamesAndContents(places: readonly string[]): Promise<string> {
+async function readSourceFiles(places: readonly string[]): Promise<string> {
   const all = [...new Set(places)];
   // Each file has a share of the limit, so that a large one does not exclude the others.
-  const texts = await Promise.all(
-    all.map((place) => readNamesAndContentsAt(place, Math.floor(MOST_BYTES / all.length))),
-  );
+  const texts = await Promise.all(all.map((place) => readSourcesAt(place, Math.floor(MOST_BYTES / all.length))));
   return texts.join('\n');
 }
 
-async function readNamesAndContentsAt(place: string, maxBytes: number): Promise<string> {
+async function readSourcesAt(place: string, maxBytes: number): Promise<string> {
   const texts: string[] = [];
   let left = maxBytes;
   for await (const file of listFiles(place)) {

@@ -1,7 +1,7 @@
 import type { Draft } from '../../contract/dispatch/draft.ts';
 import type { UndoText } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import type { Finding } from '../../policy/classify/finding.ts';
+import type { Restriction } from '../../policy/classify/restriction.ts';
 
 /**
  * A schema of any zod version, of another library with Standard Schema, or an object with `safeParse`. It must be
@@ -69,7 +69,7 @@ export interface KindDefinition<Target, Payload, Context> {
    */
   provider?(target: Target): string;
   /** Finds non-delegable effects in target and payload. Default: none. */
-  nonDelegable?(target: Target, payload: Payload): readonly Finding[];
+  nonDelegable?(target: Target, payload: Payload): readonly Restriction[];
   /**
    * Returns what prevents the action and what to do about it, or undefined. Runs before people are asked and again
    * before execution, and must change nothing.

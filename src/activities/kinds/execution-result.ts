@@ -15,7 +15,7 @@ const MAX_RECEIPT_BYTES = 64 * 1024;
  * Checks the result of `execute`, because modules may be plain JavaScript. Throws if the result has no outcome, which
  * is then unknown. An invalid receipt does not change the outcome.
  */
-export function normalizeResultOrThrow(result: ExecutionResult, kind: string): ExecutionResult {
+export function normalizeResult(result: ExecutionResult, kind: string): ExecutionResult {
   const returned: Partial<{ happened: unknown; failed: unknown }> = Object(result);
   if (typeof returned.failed === 'string') return { ...result, failed: truncate(returned.failed, MAX_REASON) };
   if (returned.happened === undefined) {
@@ -41,7 +41,7 @@ export function toRecordableReceipt(value: unknown): JsonObject {
 }
 
 /** Stores a large receipt as an artifact, and returns its digest instead. */
-export async function storeReceiptIfLarge(
+export async function offloadReceipt(
   receipt: JsonObject,
   { artifacts }: { readonly artifacts: ArtifactStore },
 ): Promise<JsonObject> {

@@ -23,7 +23,7 @@ export const ledgerDone: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeo
     return explainClosedItem(draft, target.item);
   },
   async execute({ draft, target, payload, store }) {
-    const closed = await store.items.closeItemIfOpen({
+    const closed = await store.items.closeItem({
       run: draft.run,
       item: target.item,
       draftId: draft.id,

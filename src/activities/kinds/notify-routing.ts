@@ -3,7 +3,7 @@ import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { ChannelName, isForApprovers, LOG_CHANNEL, RouteName } from '../../contract/notification.ts';
 import type { NotificationClass, Priority } from '../../contract/notification.ts';
-import { createFinding } from '../../policy/classify/finding.ts';
+import { restriction } from '../../policy/classify/restriction.ts';
 import type { Store } from '../../store/open.ts';
 import type { Route } from '../../store/notification/routes.ts';
 import { createDraftFact } from '../draft-fact.ts';
@@ -32,7 +32,7 @@ export const notifyRouting: BuiltInDefinition<z.infer<typeof Target>, z.infer<ty
     channels.some((name) => name !== LOG_CHANNEL)
       ? []
       : [
-          createFinding(
+          restriction(
             'constitutional_rewrite',
             `notifications of the class ${route} would go only to the log, where nobody is notified`,
           ),

@@ -1,6 +1,6 @@
 import { readHoldSeconds } from '../../lib/http/answer.ts';
 import type { ProviderAnswer } from '../../lib/http/answer.ts';
-import { findErrorCodeIfNotSent } from '../../lib/http/not-sent.ts';
+import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import type { ExecutionResult } from './define-kind.ts';
 
 // Statuses that prove that nothing happened. Others prove nothing: 408, 409 and 5xx may come from a proxy after the
@@ -10,14 +10,14 @@ const CERTAINLY_REFUSED = new Set([
 ]);
 
 /** Sends the request of an effect. Returns `failed` only if no byte was sent, and throws for all other errors. */
-export async function sendAndCatchNotSentErrors<Answer>(
+export async function sendEffect<Answer>(
   label: string,
   send: () => Promise<Answer>,
 ): Promise<{ readonly answer: Answer } | { readonly failed: string }> {
   try {
     return { answer: await send() };
   } catch (error) {
-    const code = findErrorCodeIfNotSent(error);
+    const code = findNotSentCode(error);
     if (code === undefined) throw error;
     return {
       failed: `${label}: nothing was sent, because the connection failed (${code}). Check the connection, then propose the action again.`,

@@ -3,10 +3,10 @@ import { findBuiltIn, listKindNames, setConfiguredKinds } from '../../contract/d
 import type { BuiltInKind } from '../../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { listRestrictedClasses } from '../../policy/classify/finding.ts';
-import type { Finding } from '../../policy/classify/finding.ts';
+import { listRestrictedClasses } from '../../policy/classify/restriction.ts';
+import type { Restriction } from '../../policy/classify/restriction.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
-import { storeReceiptIfLarge, normalizeResultOrThrow, toRecordableReceipt } from './execution-result.ts';
+import { offloadReceipt, normalizeResult, toRecordableReceipt } from './execution-result.ts';
 import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';
 import { gitPush } from './git/git-push.ts';
 import { githubComment } from './github/github-comment.ts';
@@ -30,7 +30,7 @@ export interface ReadyAction {
   readonly provider: string | undefined;
   readonly nonDelegable: readonly NonDelegable[];
   /** The evidence for `nonDelegable`. */
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Restriction[];
   check(context: ExecutionContext): Promise<string | undefined>;
   /** Returns what approvers should know, but only the executor can find out. */
   inspect(context: ExecutionContext): Promise<string | undefined>;
@@ -134,8 +134,8 @@ function createActionParser<Target, Payload, Context>(
           return found && redactSecrets(toSingleLine(found));
         },
         async execute(context) {
-          const result = normalizeResultOrThrow(await definition.execute(createContext(context, read)), action.kind);
-          return 'happened' in result ? { happened: await storeReceiptIfLarge(result.happened, context) } : result;
+          const result = normalizeResult(await definition.execute(createContext(context, read)), action.kind);
+          return 'happened' in result ? { happened: await offloadReceipt(result.happened, context) } : result;
         },
         async lookUp(context) {
           if (definition.lookUp === undefined) {
@@ -145,7 +145,7 @@ function createActionParser<Target, Payload, Context>(
           }
           const found = await definition.lookUp(createContext(context, read));
           return 'happened' in found
-            ? { happened: await storeReceiptIfLarge(toRecordableReceipt(found.happened), context) }
+            ? { happened: await offloadReceipt(toRecordableReceipt(found.happened), context) }
             : found;
         },
       };

@@ -4,10 +4,10 @@ import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import { canonicalize, canCanonicalize } from '../../contract/canonical.ts';
 import { JsonValue } from '../../contract/json.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
-import { normalizeIfHttpUrl } from '../../policy/grant/target-pattern.ts';
+import { normalizeUrl } from '../../policy/standing-approval/target-pattern.ts';
 import type { ExecutorSettings, BuiltInDefinition } from './kind.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from './refusal.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from '../../lib/http/api.ts';
+import { requireCertainRefusal, sendEffect } from './refusal.ts';
+import { tryParseJson, sendHttpRequest } from '../../lib/http/api.ts';
 
 // Many receivers limit the size of a request, and Standard Webhooks recommends small ones.
 const MAX_BODY_BYTES = 256 * 1024;
@@ -20,8 +20,8 @@ const Target = z.strictObject({
     .regex(/^[^\s\p{Cc}\p{Cf}]*$/u, 'the address must not contain spaces, control or format characters')
     .pipe(z.url({ protocol: /^https?$/ }))
     .refine(isUrlWithoutCredentials, 'the address must not contain a user name or password')
-    .refine((url) => normalizeIfHttpUrl(url) === url, {
-      error: ({ input }) => `the address must be written in its normalized form, ${normalizeIfHttpUrl(String(input))}`,
+    .refine((url) => normalizeUrl(url) === url, {
+      error: ({ input }) => `the address must be written in its normalized form, ${normalizeUrl(String(input))}`,
     }),
 });
 const Payload = z.strictObject({
@@ -58,7 +58,7 @@ export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof P
     const body = canonicalize(payload.body);
     const headers = { 'content-type': 'application/json', ...createSignedHeaders(draft.id, body, settings) };
     const what = `POST to ${url}`;
-    const sent = await sendAndCatchNotSentErrors(what, () =>
+    const sent = await sendEffect(what, () =>
       sendHttpRequest(url, { method: 'POST', headers, body, signal, isBodyIgnored: true }),
     );
     if ('failed' in sent) return sent;
@@ -81,9 +81,7 @@ export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof P
     const headers = { ...createSignedHeaders(`lookup_${draft.id}`, '', settings), 'webhook-lookup': draft.id };
     const { status, header, text } = await sendHttpRequest(url, { method: 'GET', headers, signal });
     // Required in a header and in the body, because some receivers give every request the same answer, or echo it.
-    const yes = z
-      .object({ delivery: z.literal(draft.id), delivered: z.literal(true) })
-      .safeParse(parseJsonOrUndefined(text));
+    const yes = z.object({ delivery: z.literal(draft.id), delivered: z.literal(true) }).safeParse(tryParseJson(text));
     if (status === 200 && header('webhook-lookup') === draft.id && yes.success) {
       return { happened: { url, deliveryId: draft.id } };
     }

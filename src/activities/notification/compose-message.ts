@@ -30,7 +30,7 @@ export interface ComposeDeps {
  * Composes the message of a delivery, the same for each attempt. The code is stored before the message is sent, so that
  * an early answer finds it.
  */
-export async function composeMessageSavingIfAnswerable(
+export async function prepareDeliveryMessage(
   delivery: Delivery,
   channel: Channel,
   deps: ComposeDeps,
@@ -43,7 +43,7 @@ export async function composeMessageSavingIfAnswerable(
   const { codes, page } = deps.channels;
   const link = request && page && `${page}/requests/${encodeURIComponent(request.requestId)}`;
   const previousMessageId = request && (await findRequestMessageId(delivery, deps));
-  const to = await requireAddressesUnlessShared(delivery, channel, deps);
+  const to = await requireAddresses(delivery, channel, deps);
   const common = { type, title, text, summary, time, notification, to, ...omitUndefined({ request, link }) };
   if (channel.takesAnswers !== true || codes === undefined || to.length === 0)
     return { ...common, id: createDeliveryId(delivery), ...omitUndefined({ previousMessageId }) };
@@ -58,7 +58,7 @@ export async function composeMessageSavingIfAnswerable(
   const message = { ...common, id, ...(first === undefined || first === id ? {} : { previousMessageId: first }) };
   if (!isDecisionNeeded(type) || !(await canDecideInChannel(request, channel, to, deps))) return message;
   const code = codes.createCode(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
-  const answerable = await showWholeOrMark({ ...message, code }, request, channel, deps);
+  const answerable = await attachFiles({ ...message, code }, request, channel, deps);
   // People in a shared place answer the same message, each once.
   for (const each of to) {
     await deps.store.mails.saveMail({
@@ -67,7 +67,7 @@ export async function composeMessageSavingIfAnswerable(
       requestId,
       run: notification.run,
       principal: each.person,
-      address: hashAddressIfLinked(channel, each.address),
+      address: findAddressId(channel, each.address),
       subject: title,
       digest,
       tokenHash: codes.hashCode(code),
@@ -80,7 +80,7 @@ export async function composeMessageSavingIfAnswerable(
 }
 
 /** Adds the files of a request to its message. If the channel cannot show everything, the message says so instead. */
-async function showWholeOrMark(
+async function attachFiles(
   message: Message,
   { action, requestId }: InboxItem,
   channel: Channel,
@@ -106,12 +106,12 @@ export async function findAddress(
   { addresses, principals }: Pick<Store, 'addresses' | 'principals'>,
 ): Promise<string | undefined> {
   return usesLinkedAddresses(channel)
-    ? (await addresses.getIfActive(channel.name, person))?.address
+    ? (await addresses.getActive(channel.name, person))?.address
     : channel.findAddress?.(person, await findActivePersonEmail(principals, person));
 }
 
 /** Returns the id of an address for answers and the ledger. Linked addresses are secrets, so their hash is used. */
-export function hashAddressIfLinked(channel: Channel, address: string): string {
+export function findAddressId(channel: Channel, address: string): string {
   return usesLinkedAddresses(channel) ? sha256Hex(address).slice(0, 32) : address;
 }
 
@@ -127,11 +127,12 @@ async function canDecideInChannel(
 ): Promise<boolean> {
   if (needs['reason'] === true && channel.takesReasons !== true) return false;
   if (!irreversible || !usesLinkedAddresses(channel)) return true;
-  const linked = await Promise.all(to.map(({ person }) => store.addresses.getIfActive(channel.name, person)));
+  const linked = await Promise.all(to.map(({ person }) => store.addresses.getActive(channel.name, person)));
   return linked.every((each) => each?.mayDecideIrreversible === true);
 }
 
-async function requireAddressesUnlessShared(
+/** Throws if a personal channel has no address; a shared channel needs none. */
+async function requireAddresses(
   { notification, to: person }: Delivery,
   channel: Channel,
   { store }: ComposeDeps,

@@ -3,11 +3,11 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { cappedRetryDelayMs } from '../../policy/notification/retry.ts';
 import type { Store } from '../../store/open.ts';
-import { runAndLogAttempt } from '../retry.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
+import { runLoggedAttempt } from '../retry.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Channels } from './channels.ts';
-import { composeMessageSavingIfAnswerable } from './compose-message.ts';
+import { prepareDeliveryMessage } from './compose-message.ts';
 import type { ComposeDeps } from './compose-message.ts';
 
 export interface DeliverDeps extends ComposeDeps {
@@ -15,7 +15,7 @@ export interface DeliverDeps extends ComposeDeps {
   readonly channels: Channels;
 }
 
-export function hasSameChannelAndRecipient(
+export function hasSameDestination(
   one: Pick<Delivery, 'channel' | 'to'>,
   other: Pick<Delivery, 'channel' | 'to'>,
 ): boolean {
@@ -39,17 +39,17 @@ export async function attemptDelivery(
     subject: notification.id,
     async call(ending: AbortSignal) {
       const channel = deps.channels.byName.get(name);
-      return channel?.send(await composeMessageSavingIfAnswerable(delivery, channel, deps), ending);
+      return channel?.send(await prepareDeliveryMessage(delivery, channel, deps), ending);
     },
     log: deps.store.calls,
     signal,
   };
   try {
-    const messageId = await runAndLogAttempt(options, attempt);
+    const messageId = await runLoggedAttempt(options, attempt);
     return { ...common, status: 'sent', ...omitUndefined({ messageId }) };
   } catch (error) {
     if (signal.aborted) throw error;
-    const text = redactAndShortenErrorText(errorMessage(error));
+    const text = sanitizeError(errorMessage(error));
     if (error instanceof Undeliverable) return { ...common, status: 'failed', error: text };
     const pauseMs = cappedRetryDelayMs(attempt, error instanceof TryLater ? error.seconds : 0);
     return { ...common, attempts: attempt, error: text, nextAttemptAt: new Date(Date.now() + pauseMs).toISOString() };

@@ -9,7 +9,7 @@ import type { Channels } from './channels.ts';
 import type { findRoute } from './route.ts';
 
 /** Returns the ledger entry for the end of a delivery, or none if a later message replaced it. */
-export function createDeliveryFactsUnlessReplaced(
+export function deliveryFacts(
   { status, messageId: _messageId, ...delivery }: EndedDelivery,
   { id, class: its, run, agent, subject, message }: Notification,
   { version, missing }: Awaited<ReturnType<typeof findRoute>>,
@@ -41,7 +41,7 @@ export function createDeliveryFactsUnlessReplaced(
  * Returns the ledger entry that informs operators if a request may not have reached its approvers. It is recorded once
  * for each notification and reason. `required` is the necessary number of independent channels.
  */
-export function createFactsIfTooFewChannelsOrApproversReached(
+export function undeliveredFacts(
   notification: Notification,
   progress: Pick<NoticeProgress, 'over' | 'pending'>,
   required: number,

@@ -9,18 +9,13 @@ import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
 import { runWithHeartbeats } from '../heartbeats.ts';
-import { attemptDelivery, hasSameChannelAndRecipient } from './deliver.ts';
-import { createDeliveryFactsUnlessReplaced, createFactsIfTooFewChannelsOrApproversReached } from './delivery-facts.ts';
+import { attemptDelivery, hasSameDestination } from './deliver.ts';
+import { deliveryFacts, undeliveredFacts } from './delivery-facts.ts';
 import { isOutdated } from './outdated.ts';
-import {
-  createRouteDeliveries,
-  createApproverLinkedAddressDeliveries,
-  createRunEndDeliveriesToStarter,
-  determineRecipientsAndChannels,
-} from './recipients.ts';
+import { createRouteDeliveries, approverDeliveries, runEndDeliveries, addRecipients } from './recipients.ts';
 import type { RecipientDeps } from './recipients.ts';
 import { findRoute } from './route.ts';
-import { addReportIfRunEnded } from './run-report.ts';
+import { attachRunReport } from './run-report.ts';
 
 export interface NotificationActivities {
   /** Delivers a notification. The activity has the notification's id, and no workflow waits for it. */
@@ -64,7 +59,7 @@ export function createNotificationActivities(deps: NotificationDeps): Notificati
       runWithHeartbeats(HEARTBEAT_MS, async (signal) => {
         const notice = await deps.store.notifications.getNotificationWithSimilar(id);
         if (notice?.toldAt !== null) return;
-        if (!(await isOutdated(notice, deps.store))) return attemptDueDeliveriesOrThrow(notice, atWork, signal, deps);
+        if (!(await isOutdated(notice, deps.store))) return attemptDueDeliveries(notice, atWork, signal, deps);
         const ended = { over: notice.over, pending: [], facts: [], toldAt: new Date().toISOString() };
         await deps.store.notifications.saveProgress(notice.notification, ended);
       }),
@@ -77,24 +72,24 @@ export function createNotificationActivities(deps: NotificationDeps): Notificati
  * fail the activity. `atWork` counts the notifications in progress for each channel; a busy channel is left for the
  * next attempt.
  */
-async function attemptDueDeliveriesOrThrow(
+async function attemptDueDeliveries(
   notice: StoredNotification,
   atWork: Map<string, number>,
   signal: AbortSignal,
   deps: NotificationDeps,
 ): Promise<void> {
   const { store, channels } = deps;
-  const raised = await addReportIfRunEnded(await determineRecipientsAndChannels(notice.notification, deps), store);
+  const raised = await attachRunReport(await addRecipients(notice.notification, deps), store);
   const route = await findRoute(raised, deps);
   const isLate = Date.now() - Date.parse(notice.createdAt) >= LATE_AFTER_MS;
   // If all channels fail, a notification to operators is also written to the log.
-  const needsLog = isOperatorAlertFailingEverywhere(notice) && (isLate || notice.pending.length === 0);
+  const needsLog = isAlertUndeliverable(notice) && (isLate || notice.pending.length === 0);
   const over = needsLog ? [...new Set([...route.channels, LOG_CHANNEL])] : route.channels;
   const left = [
     ...createRouteDeliveries(raised, over, notice.createdAt, channels),
-    ...(await createApproverLinkedAddressDeliveries(raised, over, notice.createdAt, channels, store)),
-    ...(route.isDefault ? await createRunEndDeliveriesToStarter(raised, over, notice.createdAt, channels, store) : []),
-  ].filter((delivery) => !notice.over.some((each) => hasSameChannelAndRecipient(each, delivery)));
+    ...(await approverDeliveries(raised, over, notice.createdAt, channels, store)),
+    ...(route.isDefault ? await runEndDeliveries(raised, over, notice.createdAt, channels, store) : []),
+  ].filter((delivery) => !notice.over.some((each) => hasSameDestination(each, delivery)));
   let progress: Pick<StoredNotification, 'over' | 'pending'> = notice;
   let open = left.length;
   let isOver = false;
@@ -108,26 +103,24 @@ async function attemptDueDeliveriesOrThrow(
     progress = {
       over: [...progress.over, ...ended],
       pending: [
-        ...progress.pending.filter((each) => !changed.some((other) => hasSameChannelAndRecipient(each, other))),
+        ...progress.pending.filter((each) => !changed.some((other) => hasSameDestination(each, other))),
         ...failed,
       ],
     };
     open -= ended.length;
-    isOver = open === 0 && !isOperatorAlertFailingEverywhere({ notification: raised, ...progress });
+    isOver = open === 0 && !isAlertUndeliverable({ notification: raised, ...progress });
     const alerts = mayAlert && (isOver || (isLate && failed.length > 0));
     await store.notifications.saveProgress(raised, {
       ...progress,
       facts: [
-        ...ended.flatMap((each) => createDeliveryFactsUnlessReplaced(each, raised, route, time)),
-        ...(alerts
-          ? createFactsIfTooFewChannelsOrApproversReached(raised, progress, route.required, channels, time)
-          : []),
+        ...ended.flatMap((each) => deliveryFacts(each, raised, route, time)),
+        ...(alerts ? undeliveredFacts(raised, progress, route.required, channels, time) : []),
       ],
       ...(isOver ? { toldAt: time } : {}),
     });
   };
   const findLastAttempt = (delivery: Delivery): PendingDelivery | undefined =>
-    notice.pending.find((each) => hasSameChannelAndRecipient(each, delivery));
+    notice.pending.find((each) => hasSameDestination(each, delivery));
 
   const retried = left.filter((each) => findLastAttempt(each) !== undefined);
   const givenUp = await listObsoleteFailedDeliveries(notice, raised, retried, deps);
@@ -136,7 +129,7 @@ async function attemptDueDeliveriesOrThrow(
   const now = new Date().toISOString();
   const due = left.filter(
     (delivery) =>
-      !givenUp.some((each) => hasSameChannelAndRecipient(each, delivery)) &&
+      !givenUp.some((each) => hasSameDestination(each, delivery)) &&
       (findLastAttempt(delivery)?.nextAttemptAt ?? '') <= now,
   );
   const most = retried.length > 0 ? MOST_RETRIED_AT_A_CHANNEL : MOST_AT_A_CHANNEL;
@@ -145,7 +138,7 @@ async function attemptDueDeliveriesOrThrow(
   const fewAtOnce = pLimit(MAX_AT_ONCE);
   const oneAfterAnother = pLimit(1);
   const failed: PendingDelivery[] = [];
-  const attemptAndSaveIfEnded = async (delivery: Delivery): Promise<void> => {
+  const runAttempt = async (delivery: Delivery): Promise<void> => {
     const result = await attemptDelivery(delivery, (findLastAttempt(delivery)?.attempts ?? 0) + 1, signal, deps);
     // Saved immediately, so that a failure of another delivery does not repeat this one.
     if ('status' in result) await oneAfterAnother(() => saveProgress([result]));
@@ -154,7 +147,7 @@ async function attemptDueDeliveriesOrThrow(
   for (const channel of free) atWork.set(channel, countNotificationsInProgress(channel) + 1);
   // If one delivery fails, the others still finish.
   const all = await Promise.allSettled(
-    due.filter(({ channel }) => free.has(channel)).map((delivery) => fewAtOnce(attemptAndSaveIfEnded, delivery)),
+    due.filter(({ channel }) => free.has(channel)).map((delivery) => fewAtOnce(runAttempt, delivery)),
   );
   for (const channel of free) atWork.set(channel, countNotificationsInProgress(channel) - 1);
   if (failed.length > 0) await saveProgress([], failed);
@@ -178,7 +171,7 @@ function explainNotDelivered(id: string, pending: readonly PendingDelivery[]): s
 }
 
 /** Returns whether a notification is for operators and every channel has failed so far. */
-function isOperatorAlertFailingEverywhere({
+function isAlertUndeliverable({
   notification,
   over,
   pending,
@@ -212,12 +205,12 @@ async function listObsoleteFailedDeliveries(
   return previouslyFailed.flatMap(({ channel, to }): EndedDelivery[] => {
     const common = { channel, ...omitUndefined({ to }) };
     if (why !== undefined) {
-      const error = pending.find((each) => hasSameChannelAndRecipient(each, common))?.error ?? '';
+      const error = pending.find((each) => hasSameDestination(each, common))?.error ?? '';
       return [{ ...common, status: 'failed', error: `${error} The notification is not sent again: ${why}.` }];
     }
     const isReplaced = later.some(
       ({ notification, over, pending }) =>
-        [...over, ...pending].some((each) => hasSameChannelAndRecipient(each, common)) ||
+        [...over, ...pending].some((each) => hasSameDestination(each, common)) ||
         (notification.channels?.includes(channel) === true &&
           (to === undefined || notification.to?.includes(to) === true)),
     );

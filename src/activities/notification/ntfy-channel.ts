@@ -5,7 +5,7 @@ import { isDecisionNeeded, PHONE_CHANNEL } from '../../contract/notification.ts'
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { phoneText } from '../../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from '../../lib/http/api.ts';
+import { tryParseJson, sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Answer, Channel, Listener, Message } from './channel.ts';
 import { parsePhoneAddress } from './phone-address.ts';
@@ -35,12 +35,12 @@ const SILENCE_MS = 120_000;
 
 /** Sends messages to phones through ntfy, and receives answers from their buttons over an outgoing connection. */
 export function createNtfyChannel(setting: NtfySetting | undefined): Channel {
-  const createAuthorizationIfConfiguredServer = ({ server }: PhoneAddress): Record<string, string> =>
+  const authorizationFor = ({ server }: PhoneAddress): Record<string, string> =>
     setting?.token !== undefined && setting.url === server ? { authorization: `Bearer ${setting.token}` } : {};
 
   const publish = async (phone: PhoneAddress, message: object, signal: AbortSignal): Promise<void> => {
     const body = JSON.stringify({ topic: phone.topic, ...message });
-    const headers = { 'content-type': 'application/json', ...createAuthorizationIfConfiguredServer(phone) };
+    const headers = { 'content-type': 'application/json', ...authorizationFor(phone) };
     const { status, header, text } = await sendHttpRequest(`${phone.server}/`, {
       method: 'POST',
       headers,
@@ -48,7 +48,7 @@ export function createNtfyChannel(setting: NtfySetting | undefined): Channel {
       signal,
     });
     if (status >= 200 && status < 300) return;
-    const { error = '' } = Refusal.safeParse(parseJsonOrUndefined(text)).data ?? {};
+    const { error = '' } = Refusal.safeParse(tryParseJson(text)).data ?? {};
     const refusal = `${new URL(phone.server).hostname} answered ${status}${error === '' ? '' : `: ${error}`}.`;
     if (status === 400 || status === 413) throw new Undeliverable(refusal);
     const seconds = parseRetryAfterSeconds(header('retry-after'), Date.now());
@@ -90,7 +90,7 @@ export function createNtfyChannel(setting: NtfySetting | undefined): Channel {
           if (reading.has(topicUrl)) continue;
           const stop = new AbortController();
           const signal = AbortSignal.any([listener.signal, stop.signal]);
-          const headers = createAuthorizationIfConfiguredServer(phone);
+          const headers = authorizationFor(phone);
           reading.set(topicUrl, {
             stop,
             ended: listenForAnswersUntilAborted(topicUrl, headers, { ...listener, signal }),
@@ -153,14 +153,14 @@ function listenForAnswersUntilAborted(
   let since = 'all';
   return reconnectUntilAborted({
     ...listener,
-    async connectAndReadAnswers(onWell) {
+    async readAnswers(onWell) {
       for await (const line of streamLinesFromUrl(
         `${topicUrl}/json?since=${since}`,
         headers,
         listener.signal,
         onWell,
       )) {
-        const published = Published.safeParse(parseJsonOrUndefined(line)).data;
+        const published = Published.safeParse(tryParseJson(line)).data;
         if (published === undefined) continue;
         const answer = parseAnswer(published);
         if (answer !== undefined) await listener.onAnswer(answer);

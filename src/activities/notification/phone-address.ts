@@ -12,7 +12,7 @@ export interface PhoneAddress {
 const PUBLIC_SERVER = 'https://ntfy.sh';
 
 /** Creates an address for a new phone. All phones of a server share one topic for answers. */
-export function createAddressReusingAnswerTopic(server = PUBLIC_SERVER, others: readonly string[] = []): PhoneAddress {
+export function createPhoneAddress(server = PUBLIC_SERVER, others: readonly string[] = []): PhoneAddress {
   const answers = others.map(parsePhoneAddress).find((each) => each.server === server)?.answers;
   return { server, topic: `mdt-${randomName()}`, answers: answers ?? `answers-${randomName()}` };
 }

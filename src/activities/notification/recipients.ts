@@ -19,10 +19,7 @@ export interface RecipientDeps {
  * Adds the recipients. The end of a request goes to everybody who was notified about it, over the same channels and
  * those of its own route. The end of a run that did not fail goes to the person who started it, and other notifications also to operators.
  */
-export async function determineRecipientsAndChannels(
-  notification: Notification,
-  deps: RecipientDeps,
-): Promise<Notification> {
+export async function addRecipients(notification: Notification, deps: RecipientDeps): Promise<Notification> {
   const { store, operators = [] } = deps;
   if (!isForApprovers(notification.class)) {
     const groups = operators.flatMap((each) => ('group' in each ? [each.group] : []));
@@ -70,7 +67,7 @@ export function createRouteDeliveries(
  * Returns the deliveries of a request's notifications to linked addresses, such as phones. They do not depend on the
  * route.
  */
-export async function createApproverLinkedAddressDeliveries(
+export async function approverDeliveries(
   notification: Notification,
   excludedChannels: readonly string[],
   time: string,
@@ -92,7 +89,7 @@ export async function createApproverLinkedAddressDeliveries(
  * Returns the deliveries of the end of a run to the person who started it: over linked addresses, and over the
  * approvers' channels that write to each person.
  */
-export async function createRunEndDeliveriesToStarter(
+export async function runEndDeliveries(
   notification: Notification,
   excludedChannels: readonly string[],
   time: string,
@@ -108,7 +105,7 @@ export async function createRunEndDeliveriesToStarter(
     const { name, shared } = channel;
     if (shared === true || excludedChannels.includes(name)) continue;
     const isReachable = usesLinkedAddresses(channel)
-      ? (await addresses.getIfActive(name, to)) !== undefined
+      ? (await addresses.getActive(name, to)) !== undefined
       : email !== undefined && approvals.notify.includes(name);
     if (isReachable) deliveries.push({ notification, channel: name, to, time });
   }

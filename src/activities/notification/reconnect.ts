@@ -6,17 +6,13 @@ const LONGEST_PAUSE_MS = 30_000;
 
 export interface Reconnection {
   /** Reads answers until the connection ends. Calls `onWell` when the connection works. */
-  readonly connectAndReadAnswers: (onWell: () => void) => Promise<void>;
+  readonly readAnswers: (onWell: () => void) => Promise<void>;
   readonly onTrouble: (trouble: unknown) => void;
   readonly signal: AbortSignal;
 }
 
 /** Reconnects whenever a connection ends, until `signal` aborts. The pauses grow while connections fail. */
-export async function reconnectUntilAborted({
-  connectAndReadAnswers: connect,
-  onTrouble,
-  signal,
-}: Reconnection): Promise<void> {
+export async function reconnectUntilAborted({ readAnswers: connect, onTrouble, signal }: Reconnection): Promise<void> {
   let pauseMs = FIRST_PAUSE_MS;
   while (!signal.aborted) {
     try {

@@ -30,8 +30,7 @@ export async function findRoute(
   { store, channels }: RouteDeps,
 ): Promise<NoticeRoute> {
   const { class: its, priority } = notice;
-  const changed =
-    notice.channels === undefined ? await findChangedOrConfiguredRoute(notice, store, channels.routes) : undefined;
+  const changed = notice.channels === undefined ? await currentRoute(notice, store, channels.routes) : undefined;
   const routed = notice.channels ?? changed?.channels ?? getDefaultChannels(its, channels);
   const missing = routed.filter((name) => !channels.byName.has(name));
   const available = routed.filter((name) => channels.byName.has(name));
@@ -52,7 +51,7 @@ function getDefaultChannels(
 }
 
 /** Returns the route of the class and priority, or of the class. Changed routes override the configuration file. */
-async function findChangedOrConfiguredRoute(
+async function currentRoute(
   { class: its, priority }: Pick<NewNotification, 'class' | 'priority'>,
   { routes }: RouteDeps['store'],
   configured: ConfiguredRoutes = {},

@@ -9,7 +9,7 @@ import type { Store } from '../../store/open.ts';
 const MAX_LINES = 50;
 
 /** Adds the report to the notification that a run has ended, with one line for each stage, decision and effect. */
-export async function addReportIfRunEnded(
+export async function attachRunReport(
   notification: Notification,
   { ledger }: Pick<Store, 'ledger'>,
 ): Promise<Notification> {

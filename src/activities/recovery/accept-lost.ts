@@ -13,20 +13,20 @@ export interface AcceptedWorkflow extends LostWorkflow {
  * Writes the outcome of each workflow that the database has lost. A workflow that Temporal no longer knows is accepted
  * without one.
  */
-export async function restoreAndAcceptLostWorkflowEnds(
+export async function acceptLostWorkflows(
   deps: RecoveryDeps & { readonly store: Pick<Store, 'ledger' | 'recovery'> },
 ): Promise<AcceptedWorkflow[]> {
   const { recovery } = deps.store;
   const accepted: AcceptedWorkflow[] = [];
   for (const each of await recovery.listUnacceptedLostWorkflows()) {
-    const error = await recordEndOrExplain(each, deps);
+    const error = await tryRecordEnd(each, deps);
     await recovery.acceptLostWorkflow(each.id);
     accepted.push(error === undefined ? each : { ...each, error });
   }
   return accepted;
 }
 
-async function recordEndOrExplain({ id, runId }: LostWorkflow, deps: RecoveryDeps): Promise<string | undefined> {
+async function tryRecordEnd({ id, runId }: LostWorkflow, deps: RecoveryDeps): Promise<string | undefined> {
   try {
     return (await tryRecordingWorkflowEnd(id, deps, runId))
       ? undefined

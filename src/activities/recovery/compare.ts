@@ -24,9 +24,9 @@ const NOT_FOUND = 5;
  * that record is missing, the database was restored, and everything is stopped until an operator accepts the lost
  * outcomes. A database without a ledger is new.
  */
-export async function stopEverythingIfRecordsLost({ workflows, store }: Comparison): Promise<void> {
+export async function guardAgainstLoss({ workflows, store }: Comparison): Promise<void> {
   const { ledger, recovery } = store;
-  await recovery.stopIfLedgerLostEntries();
+  await recovery.guardLedger();
   const origin = await ledger.getFirstEntry();
   if (origin === undefined) return;
   const { namespace } = workflows.options;
@@ -36,21 +36,21 @@ export async function stopEverythingIfRecordsLost({ workflows, store }: Comparis
   const lost: LostWorkflow[] = [];
   let lastMs = 0;
   let page: WorkflowExecutionInfo[] = [];
-  const collectLostWorkflowsAndClearPage = async (): Promise<void> => {
+  const flushPage = async (): Promise<void> => {
     lost.push(...(await findWorkflowsWithLostEnds(page, { workflows, store })));
     page = [];
   };
   for await (const ended of workflows.list({ query, pageSize: PAGE })) {
     lastMs = Math.max(lastMs, ended.closeTime?.getTime() ?? 0);
     if (ended.taskQueue === TASK_QUEUES.worker) page.push(ended);
-    if (page.length === PAGE) await collectLostWorkflowsAndClearPage();
+    if (page.length === PAGE) await flushPage();
   }
-  await collectLostWorkflowsAndClearPage();
+  await flushPage();
   // Only the server's clock is used.
   const until = new Date(lastMs - LISTED_WITHIN_MS).toISOString();
   const isLater = until > since;
   if (isLater || lost.length > 0 || (await recovery.listUnacceptedLostWorkflows()).length > 0) {
-    await recovery.saveComparisonAndStopIfIncomplete({ namespace, until: isLater ? until : undefined, lost });
+    await recovery.saveComparison({ namespace, until: isLater ? until : undefined, lost });
   }
 }
 
@@ -60,7 +60,7 @@ export async function findWorkflowsLostFromStore(
   { workflows, store }: { readonly workflows: WorkflowClient; readonly store: Pick<Store, 'ledger' | 'recovery'> },
 ): Promise<WorkflowExecutionInfo[]> {
   const origin = await store.ledger.getFirstEntry();
-  const { missing } = await store.recovery.findOpenAndMissing(listed.map(({ workflowId }) => workflowId));
+  const { missing } = await store.recovery.classifyWorkflows(listed.map(({ workflowId }) => workflowId));
   const unknown: WorkflowExecutionInfo[] = [];
   for (const each of listed) {
     if (origin === undefined || !missing.has(each.workflowId)) continue;
@@ -90,7 +90,7 @@ async function findWorkflowsWithLostEnds(
   ended: readonly WorkflowExecutionInfo[],
   comparison: Comparison,
 ): Promise<LostWorkflow[]> {
-  const { open } = await comparison.store.recovery.findOpenAndMissing(ended.map(({ workflowId }) => workflowId));
+  const { open } = await comparison.store.recovery.classifyWorkflows(ended.map(({ workflowId }) => workflowId));
   const lost = [
     ...ended.filter(({ workflowId }) => open.has(workflowId)),
     ...(await findWorkflowsLostFromStore(ended, comparison)),

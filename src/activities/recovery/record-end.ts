@@ -5,7 +5,7 @@ import { DispatchInput, DispatchOutcome } from '../../contract/dispatch/dispatch
 import { requestIdOf, runIdOf } from '../../contract/ids.ts';
 import { RunReport } from '../../contract/run/run.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
-import { createApprovalStateIfValid } from '../../policy/approval/opening.ts';
+import { openApproval } from '../../policy/approval/opening.ts';
 import { createEmptyChanges } from '../../policy/approval/request-changes.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -81,7 +81,7 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);
       if (existing === undefined) draft.recordCreation();
-      const question = cancelQuestionAndRecordChanges(state, changes, endedMs);
+      const question = closeQuestion(state, changes, endedMs);
       draft.restoreEnd(outcome);
       return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes };
     },
@@ -90,14 +90,10 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
 }
 
 /** Closes the question about a draft that has ended. */
-function cancelQuestionAndRecordChanges(
-  state: RequestState,
-  changes: RequestChanges,
-  nowMs: number,
-): Pick<RequestState, 'question'> {
+function closeQuestion(state: RequestState, changes: RequestChanges, nowMs: number): Pick<RequestState, 'question'> {
   if (state.question === undefined) return {};
   const asked = new ApprovalLifecycle(state, state.question, changes);
-  asked.cancelIfOpen(nowMs);
+  asked.cancel(nowMs);
   return { question: asked.question };
 }
 
@@ -116,7 +112,7 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
     requestId,
     workflowId,
     createdAtMs: startedMs,
-    ...(request && createQuestionIfValid(request, startedMs)),
+    ...(request && rebuildQuestion(request, startedMs)),
   };
   let isWritten = true;
   await store.requests.restoreRequestEnd(
@@ -132,7 +128,7 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
       }
       const changes = createEmptyChanges();
       const asked = new ApprovalLifecycle(state, state.question, changes);
-      asked.restoreEndAndApplyConsequences(result);
+      asked.restoreEnd(result);
       return { ...NO_ANSWER, state: { ...state, question: asked.question }, changes };
     },
   );
@@ -140,14 +136,14 @@ async function tryRecordingApprovalEnd(workflow: CompletedWorkflow, { store, lim
 }
 
 /** Rebuilds the question. The members that its groups had are unknown. */
-function createQuestionIfValid(request: ApprovalRequest, startedMs: number): Pick<RequestState, 'question'> {
+function rebuildQuestion(request: ApprovalRequest, startedMs: number): Pick<RequestState, 'question'> {
   const { title, context, priority, run, stage, reminders, requester, rule, timeoutSeconds, onTimeout, action } =
     request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action };
   const approvers = request.approvers.map((each) =>
     'group' in each ? { id: each.group, groups: [each.group] } : each,
   );
-  const opened = createApprovalStateIfValid({ ...terms, digest: digestOf(action), approvers }, startedMs);
+  const opened = openApproval({ ...terms, digest: digestOf(action), approvers }, startedMs);
   if (!opened.ok) return {};
   const subject = { title, context, priority, reminders, ...(run && { run }), ...(stage && { stage }) };
   return { question: { subject, approval: opened.state, remindedAtMs: startedMs, refused: 0 } };
@@ -165,9 +161,9 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, { store }: Recove
   if (known === undefined) return false;
   // The workflow's result is final, so it applies to any version.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };
-  await store.runs.createOrUpdateUnlessNewer(caller, (current) => {
+  await store.runs.upsert(caller, (current) => {
     const changing = new RunLifecycle(current ?? known, endedMs, newId);
-    if (current === undefined) changing.recordStartAndOpenedItems();
+    if (current === undefined) changing.recordStart();
     changing.restoreEnd(report);
     return { run: changing.run, facts: changing.facts, answer: null };
   });

@@ -53,10 +53,7 @@ const MAX_IDS = 200;
  * Finds the message that a mail replies to, checks whether the sender may decide, and reads the decision. Stores the
  * decision and uses up the message's code in one transaction.
  */
-export async function judgeMailAndSaveDecision(
-  evidence: MailEvidence,
-  { store, now, ours }: Around,
-): Promise<Judgement> {
+export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Around): Promise<Judgement> {
   const decisionId = `${MAIL_ID_PREFIX}${evidence.id}`;
   const named = parseMessageIds(evidence.inReplyTo ?? undefined).concat(
     parseMessageIds(evidence.references ?? undefined).toReversed(),
@@ -90,7 +87,7 @@ export async function judgeMailAndSaveDecision(
       messageId: sent.messageId,
       token: sent.tokenHash,
       tokenUsed: isUsed,
-      approvers: await listRecipientAddressIfUnchanged(store, sent),
+      approvers: await listRecipientAddress(store, sent),
       trustedAuthservId: evidence.authservId,
     },
   );
@@ -112,7 +109,7 @@ export async function judgeMailAndSaveDecision(
     ...omitUndefined({ reason }),
     receivedAt,
   };
-  if ((await store.mails.saveDecisionIfMailUnused(kept, now)) === 'used') return createRefusal('used_token');
+  if ((await store.mails.saveDecision(kept, now)) === 'used') return createRefusal('used_token');
   return { kind: 'decision', run, sender, ...kept };
 }
 
@@ -133,7 +130,7 @@ function findAnsweredMail(
 }
 
 /** Returns the address that a message was sent to, or an empty list if it is no longer the recipient's address. */
-async function listRecipientAddressIfUnchanged(
+async function listRecipientAddress(
   { principals }: Around['store'],
   { principal, address }: FoundMail,
 ): Promise<string[]> {

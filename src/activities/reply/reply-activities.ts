@@ -10,7 +10,7 @@ import { ReplyInput } from '../../contract/reply.ts';
 import type { AnswerToSender, JudgedReply, MailEvidence, ReplyOutcome } from '../../contract/reply.ts';
 import { parseInput } from '../../failures.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { createAcceptedOrClosedAnswer, isOpen } from '../../policy/approval/request-status.ts';
+import { answerLateDecision, isOpen } from '../../policy/approval/request-status.ts';
 import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
 import { parseMessageIds } from '../../policy/reply/sender.ts';
 import type { Store } from '../../store/open.ts';
@@ -19,7 +19,7 @@ import { createMailCodeDeriver } from '../notification/mail-secret.ts';
 import type { MailCodeDeriver } from '../notification/mail-secret.ts';
 import type { MailOauth } from '../notification/mail-oauth.ts';
 import { createMailer } from '../notification/mailer.ts';
-import { judgeMailAndSaveDecision } from './judge-reply.ts';
+import { judgeMail } from './judge-reply.ts';
 import type { Judgement } from './judge-reply.ts';
 
 export interface ReplyActivities {
@@ -53,7 +53,7 @@ export function createReplyActivities(deps: ReplyDeps): ReplyActivities {
       const { evidence, signature } = parseInput(ReplyInput, input, `Reply ${workflowId}`);
       const time = new Date(nowMs).toISOString();
       const judged = requireSecret(secret).isSignedEvidence(evidence, signature)
-        ? await judgeMailAndSaveDecision(evidence, { store, now: time, ours: from })
+        ? await judgeMail(evidence, { store, now: time, ours: from })
         : FORGED;
       const answer = judged.kind === 'decision' ? await sendDecisionToWorkflow(judged, store) : undefined;
       // The code stays used after `Frozen`. Otherwise, a copy of the mail could be sent again when decisions are
@@ -144,7 +144,7 @@ export async function sendDecisionToWorkflow(
     throw new Error(
       `Request ${requestId} is open, but its workflow did not accept the decision. Mandate sends the decision again, and it counts once.`,
     );
-  return createAcceptedOrClosedAnswer(item, principal, verdict);
+  return answerLateDecision(item, principal, verdict);
 }
 
 function toRefusalDetails(judged: Judgement, answer: DecisionAnswer | undefined): JsonObject {

@@ -20,9 +20,9 @@ import { findFailedSurroundingStage, hasOwnWorkflow } from '../../policy/run/rec
 import type { RunRecord, StageEnd, StageRecord } from '../../policy/run/record.ts';
 import { buildReport, shortenReport } from '../../policy/run/report.ts';
 import { toAgentStageEnd, toRequestStageEnd } from '../../policy/run/stage-end.ts';
-import { createStageWorkflowInputOrError } from '../../policy/run/step.ts';
+import { prepareStageInput } from '../../policy/run/step.ts';
 import type { Store } from '../../store/open.ts';
-import { endAgentAndWithdrawDrafts } from '../agent/end-agent.ts';
+import { endAgent } from '../agent/end-agent.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import type { RequestDeps } from '../approval/request-deps.ts';
 import type { Handlers } from '../enforcement/handlers.ts';
@@ -42,7 +42,7 @@ export interface RunDeps extends OperatorDeps, Pick<RequestDeps, 'channels' | 'a
  * Judges the messages to a run in order and returns its next steps, in one transaction. If the row is newer than the
  * workflow knows, nothing is judged and the workflow asks again.
  */
-export async function advanceRunIfUnchanged(
+export async function tryAdvanceRun(
   { seen, messages, atWork }: RunJudgeInput,
   runId: string,
   call: ActivityCall,
@@ -62,9 +62,7 @@ export async function advanceRunIfUnchanged(
       `Workflow ${call.workflowId} cannot change run ${runId}, which belongs to workflow ${existing.workflowId}. Send messages for the run to that workflow.`,
     );
   }
-  const ready = await Promise.all(
-    messages.map((message) => prepareMessageClosingUnfinishedAgent(message, existing, deps)),
-  );
+  const ready = await Promise.all(messages.map((message) => prepareRunMessage(message, existing, deps)));
   const proofs = ready.flatMap((each) => (each.kind === 'order' ? (each.verified.genuine ?? []) : []));
   // Proofs of orders and of decisions never overlap.
   const usedBefore = (await store.proofs.findAnswers(proofs)) as ReadonlyMap<string, unknown> as Map<
@@ -74,25 +72,23 @@ export async function advanceRunIfUnchanged(
   const stop = await store.claims.findStopOfEffects({ run: runId, agent: '' });
   const isStill =
     stop?.kind === 'finding' || stop?.kind === 'overdue' || (await store.globalStops.getGlobalStop()) !== undefined;
-  const { run, answer } = await store.runs.createOrUpdateUnlessNewer(
+  const { run, answer } = await store.runs.upsert(
     { id: runId, seen, call: call.call, nowMs: call.nowMs },
     (current) => {
       const changing = new RunLifecycle(current ?? existing, call.nowMs, newId);
       const used = new Map(usedBefore);
       const answers = ready.map((message) => applyMessage(changing, message, used));
-      changing.advanceStagesOrEndRun(isStill);
+      changing.advance(isStill);
       const usedProofs = Array.from(used, ([proof, its]) => ({ proof, answer: its }));
       return { run: changing.run, facts: changing.facts, usedProofs, answer: answers };
     },
   );
-  if (answer === undefined) return planStageStartsAndStops(run, atWork, store);
-  const goesOn = answer.some((each) => each?.outcome === 'accepted')
-    ? await describeRunningAgentsAndActions(run, store)
-    : [];
+  if (answer === undefined) return planStageSteps(run, atWork, store);
+  const goesOn = answer.some((each) => each?.outcome === 'accepted') ? await describeRunningWork(run, store) : [];
   const answers = answer.map((each) => each && { ...each, goesOn: each.outcome === 'accepted' ? goesOn : [] });
   const ended = messages.flatMap(({ kind, payload }) => (kind === 'ended' ? [(payload as StepEnd).path] : []));
   const startedPaths = atWork.filter((path) => !ended.includes(path));
-  return { ...(await planStageStartsAndStops(run, startedPaths, store)), answers };
+  return { ...(await planStageSteps(run, startedPaths, store)), answers };
 }
 
 export async function buildRunReportWithinLimits(runId: string, { ledger }: Pick<Store, 'ledger'>): Promise<RunReport> {
@@ -100,7 +96,7 @@ export async function buildRunReportWithinLimits(runId: string, { ledger }: Pick
 }
 
 /** Returns the next steps for a run's workflow, which has already started the stages in `startedPaths`. */
-export async function planStageStartsAndStops(
+export async function planStageSteps(
   run: RunRecord,
   startedPaths: readonly string[],
   store: Store,
@@ -115,7 +111,7 @@ export async function planStageStartsAndStops(
   const begin: Step[] = [];
   let characters = 0;
   for (const stage of atWork.filter(({ path }) => !startedPaths.includes(path))) {
-    const read = createStageWorkflowInputOrError(run, stage);
+    const read = prepareStageInput(run, stage);
     if (!read.ok) continue;
     characters += JSON.stringify(read.step).length;
     if (begin.length > 0 && characters > MAX_STEP_CHARACTERS) return { version, begin, hasMore: true, stop };
@@ -138,11 +134,8 @@ type PreparedMessage =
   | { readonly kind: 'goOn' }
   | { readonly kind: 'ended'; readonly path: string; readonly end: StageEnd };
 
-async function prepareMessageClosingUnfinishedAgent(
-  message: RunMessage,
-  run: RunRecord,
-  deps: RunDeps,
-): Promise<PreparedMessage> {
+/** Prepares a message. If it ends a stage whose agent is unfinished, closes the agent. */
+async function prepareRunMessage(message: RunMessage, run: RunRecord, deps: RunDeps): Promise<PreparedMessage> {
   const { kind, payload, atMs } = message;
   if (kind === 'goOn') return { kind };
   if (kind === 'withdrawn') {
@@ -197,7 +190,7 @@ async function determineStageEnd(
 
 /** Ends an agent whose workflow was closed from outside, and which could therefore not record its end. */
 async function endUnfinishedAgent(id: string, end: AgentEndReason, store: Store): Promise<void> {
-  if ((await store.agents.get(id)) !== undefined) await endAgentAndWithdrawDrafts(id, end, store, 0);
+  if ((await store.agents.get(id)) !== undefined) await endAgent(id, end, store, 0);
 }
 
 /**
@@ -237,7 +230,7 @@ function applyMessage(
 ): Answer | null {
   switch (message.kind) {
     case 'ended':
-      changing.applyStageEndAndCancellation(message.path, message.end);
+      changing.applyStageEnd(message.path, message.end);
       return null;
     case 'goOn':
       return null;
@@ -245,28 +238,28 @@ function applyMessage(
       changing.beginStoppingRun({ as: 'cancelled', by: null, reason: message.reason });
       return null;
     case 'unread':
-      changing.recordOrCountRefusedMessage(message.name, message.message);
+      changing.refuseMessage(message.name, message.message);
       return addRunStatusToAnswer(changing, { outcome: 'Invalid', message: message.message });
     case 'order': {
       const { genuine: proof } = message.verified;
       // A proof counts once. If it is sent again, it gets the same answer.
       const before = proof === undefined ? undefined : answersByProof.get(proof);
       if (before !== undefined) return before;
-      const answer = addRunStatusToAnswer(changing, applyOrRecordRefusedOrder(changing, message));
+      const answer = addRunStatusToAnswer(changing, judgeRunOrder(changing, message));
       if (proof !== undefined) answersByProof.set(proof, { ...answer, goesOn: [] });
       return answer;
     }
   }
 }
 
-function applyOrRecordRefusedOrder(
+function judgeRunOrder(
   changing: RunLifecycle,
   { wire, verified: verification, workedPaths }: Extract<PreparedMessage, { kind: 'order' }>,
 ): Pick<RunOrderAnswer, 'outcome' | 'message'> {
   const { order, reason = 'no reason given' } = wire;
   if (!verification.ok) {
     const { outcome, message, by } = verification;
-    changing.recordOrCountRefusedMessage(order, message, outcome, by);
+    changing.refuseMessage(order, message, outcome, by);
     return { outcome, message };
   }
   const { runId, endedAt, status } = changing.run;
@@ -275,7 +268,7 @@ function applyOrRecordRefusedOrder(
   const { by } = verification;
   switch (order) {
     case 'pause':
-      return changing.pauseRunOrAddReason({ by, reason });
+      return changing.pauseRun({ by, reason });
     case 'resume':
       return changing.resumeRun({ by, reason });
     case 'revoke':
@@ -297,7 +290,7 @@ function addRunStatusToAnswer(
   return { outcome, message, status: endedAt === undefined ? current : status };
 }
 
-async function describeRunningAgentsAndActions(run: RunRecord, { claims }: Store): Promise<string[]> {
+async function describeRunningWork(run: RunRecord, { claims }: Store): Promise<string[]> {
   const agents = run.stages.filter(({ status, kind }) => status === 'running' && kind === 'agent');
   const begun = (await claims.listForRun(run.runId)).filter(({ settlement }) => settlement === null);
   return [

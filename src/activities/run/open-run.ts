@@ -9,7 +9,7 @@ import { Line } from '../../contract/text.ts';
 import { createFailure } from '../../failures.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import type { RunValidationResult } from '../../policy/run/admission.ts';
-import { listPossibleApprovals, findActionsMissingRequiredApproval } from '../../policy/run/approvals.ts';
+import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
 import { describeWaitReason } from '../../policy/approval/waiting.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
@@ -21,7 +21,7 @@ import { setRequesterFromOptionalProof } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
 import { UnknownHandler } from '../enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
-import { planStageStartsAndStops } from './judge-run.ts';
+import { planStageSteps } from './judge-run.ts';
 import type { RunDeps } from './judge-run.ts';
 
 // The latest requests, of which the open ones are shown.
@@ -33,7 +33,7 @@ const RunId = Line.min(1).max(200);
  * Opens a run and starts its first stage. Returns the progress of an existing run, so that a reset repeats nothing.
  * Throws `InvalidInput` before anything starts if the run is not possible.
  */
-export async function startRunOrReadProgress(
+export async function openRun(
   input: unknown,
   name: Pick<RunRecord, 'runId' | 'execution'>,
   call: ActivityCall,
@@ -53,16 +53,16 @@ export async function startRunOrReadProgress(
       const text = describeWaitReason(state)?.text;
       return text === undefined ? [] : [{ requestId: state.requestId, text }];
     });
-    return { ...(await planStageStartsAndStops(existing, [], store)), ...(waiting.length > 0 && { waiting }) };
+    return { ...(await planStageSteps(existing, [], store)), ...(waiting.length > 0 && { waiting }) };
   }
   if (existing !== undefined) {
     throw createInvalidInputError(`Run ${runId}: this id was already used by another run. Use a new id.`);
   }
-  const standstill = await store.globalStops.getGlobalStop();
-  if (standstill !== undefined) {
-    const { by } = standstill;
+  const globalStop = await store.globalStops.getGlobalStop();
+  if (globalStop !== undefined) {
+    const { by } = globalStop;
     const time = new Date(call.nowMs).toISOString();
-    const message = explainRefusalByGlobalStop(runId, standstill, time);
+    const message = explainRefusalByGlobalStop(runId, globalStop, time);
     // Scheduled runs have no caller who could read the failure.
     const entryId = `${call.workflowId}/refused`;
     await store.ledger.append([
@@ -73,27 +73,24 @@ export async function startRunOrReadProgress(
   const { given, isProven } = await setRequesterFromOptionalProof(input, call.workflowId, call.nowMs, deps);
   const { admitted, continuation } = await requireValidNewRun(given, runId, deps);
   const fresh = createRunRecord({ ...name, workflowId: call.workflowId }, admitted, new Date(call.nowMs).toISOString());
-  const made = continuation === undefined ? fresh : await copyEarlierStagesAndRejections(continuation, fresh, store);
-  const { run } = await store.runs.createOrUpdateUnlessNewer(
-    { id: runId, seen: 0, call: call.call, nowMs: call.nowMs },
-    () => {
-      const changing = new RunLifecycle({ ...made, isRequesterProven: isProven }, call.nowMs, newId);
-      changing.recordStartAndOpenedItems(continuation);
-      changing.advanceStagesOrEndRun();
-      return { run: changing.run, facts: changing.facts, answer: null };
-    },
-  );
-  return planStageStartsAndStops(run, [], store);
+  const made = continuation === undefined ? fresh : await inheritEarlierRun(continuation, fresh, store);
+  const { run } = await store.runs.upsert({ id: runId, seen: 0, call: call.call, nowMs: call.nowMs }, () => {
+    const changing = new RunLifecycle({ ...made, isRequesterProven: isProven }, call.nowMs, newId);
+    changing.recordStart(continuation);
+    changing.advance();
+    return { run: changing.run, facts: changing.facts, answer: null };
+  });
+  return planStageSteps(run, [], store);
 }
 
 /** Throws if a new run could not start. Accepts the id of an existing run. */
-export async function requireRunExistsOrCanStart(input: unknown, runId: string, deps: RunDeps): Promise<void> {
+export async function requireCanStart(input: unknown, runId: string, deps: RunDeps): Promise<void> {
   if ((await deps.store.runs.get(runId)) !== undefined) return;
   const { given } = await setRequesterFromOptionalProof(input, runWorkflowId(runId), Date.now(), deps);
   await requireValidNewRun(given, runId, deps);
-  const standstill = await deps.store.globalStops.getGlobalStop();
-  if (standstill !== undefined)
-    throw createFailure('Frozen', explainRefusalByGlobalStop(runId, standstill, new Date().toISOString()));
+  const globalStop = await deps.store.globalStops.getGlobalStop();
+  if (globalStop !== undefined)
+    throw createFailure('Frozen', explainRefusalByGlobalStop(runId, globalStop, new Date().toISOString()));
 }
 
 function explainRefusalByGlobalStop(runId: string, { by, reason }: GlobalStop, time: string): string {
@@ -106,7 +103,7 @@ interface AdmittedNewRun {
 }
 
 async function requireValidNewRun(input: unknown, runId: string, deps: RunDeps): Promise<AdmittedNewRun> {
-  const continuation = await requireValidContinuationIfAny(input, deps.store);
+  const continuation = await checkContinuation(input, deps.store);
   const admitted = validateRunRequest(continuation?.request ?? input, runId);
   const faults = admitted.ok ? await validateRunForWorkers(admitted, runId, deps) : admitted.faults;
   if (admitted.ok && faults.length === 0) return { admitted, continuation };
@@ -136,7 +133,7 @@ async function validateRunForWorkers(
   }
   const faults = [
     ...findUnknownActionKinds(pipeline),
-    ...findActionsMissingRequiredApproval(pipeline, deps),
+    ...findUnapprovedActions(pipeline, deps),
     ...(await validatePossibleApprovals(listPossibleApprovals(pipeline, given, { id, requester }), deps)),
   ];
   return faults.map(({ segments, message }) => createFault(['pipeline', ...segments], message));
@@ -149,7 +146,7 @@ interface Continuation extends RunContinuation {
 }
 
 /** Returns undefined if the run does not continue another one. */
-async function requireValidContinuationIfAny(input: unknown, { runs }: Store): Promise<Continuation | undefined> {
+async function checkContinuation(input: unknown, { runs }: Store): Promise<Continuation | undefined> {
   const { data } = RunContinuation.safeParse(input);
   if (data === undefined) return undefined;
   const earlier = await runs.get(data.of);
@@ -167,7 +164,7 @@ async function requireValidContinuationIfAny(input: unknown, { runs }: Store): P
   return { ...data, earlier, request: { ...request, ...own } };
 }
 
-async function copyEarlierStagesAndRejections(
+async function inheritEarlierRun(
   continuation: Continuation,
   fresh: RunRecord,
   { githubRuns, outputs, rejections }: Store,

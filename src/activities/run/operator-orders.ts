@@ -7,7 +7,7 @@ import { GlobalStopOrder } from '../../contract/global-stop.ts';
 import type { GlobalStopAnswer, GlobalStopStep } from '../../contract/global-stop.ts';
 import type { Proven } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
-import { requestCancellationIfRunning } from '../cancel-workflow.ts';
+import { cancelWorkflow } from '../cancel-workflow.ts';
 import { signalRunWorkflowToContinue } from './continue-run.ts';
 import { createRefusedOrderFact } from './refused-order.ts';
 import { verifyOperator } from './verify-order.ts';
@@ -71,7 +71,7 @@ type Known<Order> = Omit<Order, 'by' | 'proof'> & { readonly by: string; readonl
 
 async function revokeAndCancelOrReinstate(order: Known<AgentOrder>, store: Store): Promise<AgentOrderAnswer> {
   const { agent } = order;
-  const outcome = (await store.trust.revokeOrReinstate(order)) ? 'accepted' : 'unchanged';
+  const outcome = (await store.trust.setRevoked(order)) ? 'accepted' : 'unchanged';
   const { revocation, tier } = await store.trust.get(agent);
   if (revocation === undefined) {
     return { outcome, message: `Agent ${agent} may work with tier ${tier}.`, goesOn: [] };
@@ -81,7 +81,7 @@ async function revokeAndCancelOrReinstate(order: Known<AgentOrder>, store: Store
     ...(await store.agents.listActiveStageWorkflowIds(agent)),
     ...(await store.requests.listOpenRequestWorkflowIds(agent)),
   ];
-  await Promise.all(open.map((id) => requestCancellationIfRunning(id)));
+  await Promise.all(open.map((id) => cancelWorkflow(id)));
   const begun = (await store.claims.listUnsettled()).filter((claim) => claim.agent === agent);
   return {
     outcome,

@@ -4,10 +4,10 @@ import { ApplicationFailure } from '@temporalio/common';
 import { runIdOf } from '../../contract/ids.ts';
 import type { RunProgress, JudgedRunMessages, RunJudgeInput, StageOutcome } from '../../contract/run/run-progress.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import { isWorkflowRunningOrPaused } from '../../lib/workflow-status.ts';
+import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { newId } from '../../lib/new-id.ts';
-import { advanceRunIfUnchanged } from './judge-run.ts';
-import { startRunOrReadProgress } from './open-run.ts';
+import { tryAdvanceRun } from './judge-run.ts';
+import { openRun } from './open-run.ts';
 import type { RunDeps } from './judge-run.ts';
 
 export interface RunActivities {
@@ -23,12 +23,12 @@ export function createRunActivities(deps: RunDeps): RunActivities {
   return {
     async openRun({ given, execution }) {
       const call = requireCallFromWorkflow();
-      return startRunOrReadProgress(given, { runId: runIdOf(call.workflowId), execution }, call, deps);
+      return openRun(given, { runId: runIdOf(call.workflowId), execution }, call, deps);
     },
 
     async judgeRun(input) {
       const call = requireCallFromWorkflow();
-      return advanceRunIfUnchanged(input, runIdOf(call.workflowId), call, deps);
+      return tryAdvanceRun(input, runIdOf(call.workflowId), call, deps);
     },
 
     async endOfChild({ workflowId }) {
@@ -38,7 +38,7 @@ export function createRunActivities(deps: RunDeps): RunActivities {
       if (parentExecution?.workflowId !== info.workflowExecution?.workflowId) {
         return { error: `The workflow id ${workflowId} is used by another workflow. Start a new run.` };
       }
-      if (isWorkflowRunningOrPaused(status.name)) {
+      if (isWorkflowOpen(status.name)) {
         // Benign failures are not logged as errors.
         const message = `The run waits for its workflow ${workflowId}, which is still running. Mandate checks again until it has ended.`;
         throw ApplicationFailure.create({ message, category: 'BENIGN' });

@@ -4,7 +4,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
 import type { Permission, Roles } from '../../policy/roles.ts';
-import { authenticateByTokenOrName } from '../approval/author.ts';
+import { authenticateAuthor } from '../approval/author.ts';
 import type { AuthorDeps } from '../approval/author.ts';
 
 /** Dependencies for verifying that an author is an operator. */
@@ -43,7 +43,7 @@ export async function verifyOperator(
   deps: OperatorDeps,
   permissionFor: (id: string) => Permission = () => 'operate',
 ): Promise<OrderVerification> {
-  const author = await authenticateByTokenOrName({ by, proof, proven, messageType: 'order' }, times, deps);
+  const author = await authenticateAuthor({ by, proof, proven, messageType: 'order' }, times, deps);
   const genuine = author.genuine === true ? omitUndefined({ genuine: proof }) : {};
   if (!author.ok) {
     const { outcome, message } = author;

@@ -34,7 +34,7 @@ export function requireDirectDatabaseAccess({ url }: Config): void {
 /** The tables that commands can use both directly and over the API. */
 export interface RecordsAccess {
   readonly standingApprovals: Pick<Store['standingApprovals'], 'list'>;
-  readonly limits: Pick<Store['limits'], 'listSharedAndDelayingLimits' | 'resetLimitersAndProviderPauses'>;
+  readonly limits: Pick<Store['limits'], 'listActiveLimits' | 'resetLimits'>;
   readonly pauses: Pick<Store['pauses'], 'pause' | 'resume' | 'list' | 'listWithOverdueRequests'>;
   readonly ledger: Pick<Store['ledger'], 'streamEntries'>;
 }
@@ -53,11 +53,11 @@ export async function createRecordsAccessOverApi(api: ApiAccess): Promise<Record
       list: async ({ liveAt } = {}) => [...(await call('mandates', {}, { all: String(liveAt === undefined) }))],
     },
     limits: {
-      async listSharedAndDelayingLimits({ agent, tools }) {
+      async listActiveLimits({ agent, tools }) {
         const views = await call('limits', {}, { agent });
         return views.filter(({ tool }) => tool === null || tools.includes(tool));
       },
-      resetLimitersAndProviderPauses: async ({ tool, agent, reason }) =>
+      resetLimits: async ({ tool, agent, reason }) =>
         void (await call('orderLimits', {}, { order: 'reset', tool, agent, reason })),
     },
     pauses: {

@@ -5,7 +5,7 @@ import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 
 /** Returns the user in `--as`, or the login name. */
-export function getAsOrLoginName(as: string | undefined): string {
+export function currentUser(as: string | undefined): string {
   if (as !== undefined) {
     if (as.trim() === '' || as.length > 200)
       throw usageError(`--as ${quoteInvalidValue(as)} is not a user name: it must have 1 to 200 characters.`, {
@@ -32,7 +32,7 @@ export function getTokenRejectingAsConflict(as: string | undefined): string | un
 
 /** Returns the founder in `--as`, or the login name. Throws for an invalid name. */
 export function requireValidFounderName(as: string | undefined): string {
-  const founder = getAsOrLoginName(as);
+  const founder = currentUser(as);
   if (Founder.safeParse(founder).success) return founder;
   throw usageError(
     `--as ${quoteInvalidValue(founder)} is not a valid name for a founder: use one line without colons and commas.`,

@@ -11,9 +11,9 @@ import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';
 import { CommandError, EXIT } from '../errors.ts';
 import { getApiAccessRequiringToken, createRecordsAccessOverApi } from './api.ts';
-import { getVerifiedOrLocalRequester } from './requester.ts';
+import { resolveRequester } from './requester.ts';
 import type { RecordsAccess } from './api.ts';
-import { getAsOrLoginName, getTokenRejectingAsConflict } from './current-user.ts';
+import { currentUser, getTokenRejectingAsConflict } from './current-user.ts';
 import { withExistingStore } from './store.ts';
 
 /** Changes records as an operator, in the database or over the API. */
@@ -23,7 +23,7 @@ export async function runAsOperator<T>(
   work: (records: RecordsAccess, by: string) => Promise<T>,
 ): Promise<T> {
   const api = getApiAccessRequiringToken(readConfig(process.env));
-  if (api !== undefined) return work(await createRecordsAccessOverApi(api), await getVerifiedOrLocalRequester(as));
+  if (api !== undefined) return work(await createRecordsAccessOverApi(api), await resolveRequester(as));
   return withExistingStore(async (store) => work(store, await requireOperator(as, commandToRecordIfRefused, store)));
 }
 
@@ -50,7 +50,7 @@ export async function verifyOperatorOnDatabase(
   permissionFor?: (id: string) => Permission,
 ): Promise<OrderVerification> {
   const token = getTokenRejectingAsConflict(as);
-  const word = token === undefined ? { by: getAsOrLoginName(as) } : { proof: createApiAccessProof(token) };
+  const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };
   const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
   const deps = { store, ...(await readEffectiveAccessSettings(store)) };
   return verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
@@ -60,14 +60,14 @@ export async function verifyOperatorOnDatabase(
  * Like {@link requireOperator}, for changes of people and tokens. Until an operator has a valid token, anyone may make
  * them.
  */
-export async function requireOperatorIfOneHasAccess(
+export async function requireLocalOperator(
   as: string | undefined,
   commandToRecordIfRefused: string,
   store: Store,
 ): Promise<string> {
   return (await hasOperatorWithValidAccess(store))
     ? requireOperator(as, commandToRecordIfRefused, store)
-    : getAsOrLoginName(as);
+    : currentUser(as);
 }
 
 /**

@@ -28,17 +28,17 @@ type Reader = Pick<
  * Runs a command that only reads. Reads from the local database, which is much faster, unless a server or an API is
  * configured.
  */
-export async function readAndWarnIfStopped<T>(read: (mandate: Reader) => Promise<T>): Promise<T> {
-  const runAndWarnIfStopped = async (mandate: Reader): Promise<T> => {
+export async function withReader<T>(read: (mandate: Reader) => Promise<T>): Promise<T> {
+  const runWithWarning = async (mandate: Reader): Promise<T> => {
     const answer = await read(mandate);
-    await warnIfStopped(mandate);
+    await warnAboutStop(mandate);
     return answer;
   };
   const config = readConfig(process.env);
   let unknown: unknown;
   if (isNoServerConfigured(process.env)) {
     try {
-      return await withExistingStore((store) => runAndWarnIfStopped(createDatabaseReader(store)));
+      return await withExistingStore((store) => runWithWarning(createDatabaseReader(store)));
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;
       unknown = error;
@@ -48,26 +48,26 @@ export async function readAndWarnIfStopped<T>(read: (mandate: Reader) => Promise
   const session = await connectToRunningServer(config);
   if (session === undefined) throw unknown;
   try {
-    return await runAndWarnIfStopped(session.mandate);
+    return await runWithWarning(session.mandate);
   } finally {
     await session.close();
   }
 }
 
 /** Prints a warning if an operator has stopped something. */
-export async function warnIfStopped(mandate: Pick<Mandate, 'standstill'>): Promise<void> {
+export async function warnAboutStop(mandate: Pick<Mandate, 'standstill'>): Promise<void> {
   // The warning must not make the command fail.
-  const { standstill } = await mandate.standstill().catch(() => ({ standstill: undefined }));
-  if (standstill === undefined) return;
-  const what = standstill.still.join(', ');
+  const { standstill: globalStop } = await mandate.standstill().catch(() => ({ standstill: undefined }));
+  if (globalStop === undefined) return;
+  const what = globalStop.still.join(', ');
   printToStderr(
-    `Stopped: ${what}, ${pauseText(standstill)}. Resume ${standstill.still[0] ?? 'everything'} with: mandate start-again`,
+    `Stopped: ${what}, ${pauseText(globalStop)}. Resume ${globalStop.still[0] ?? 'everything'} with: mandate start-again`,
   );
 }
 
 function createDatabaseReader(store: Store): Reader {
   const reads = createReadActivities({ store });
-  const readRunOrThrow = async (runId: string): ReturnType<Reader['show']> =>
+  const requireRun = async (runId: string): ReturnType<Reader['show']> =>
     (await reads.readRun({ runId })) ??
     throwMandateError('UnknownRun', `Run "${runId}" not found. List runs with: mandate runs`);
   return {
@@ -82,13 +82,13 @@ function createDatabaseReader(store: Store): Reader {
       ),
     standstill: () => reads.readStandstill(),
     unknowns: () => reads.readUnknowns(),
-    show: readRunOrThrow,
+    show: requireRun,
     async log(runId, stage) {
-      requireAgentStage(await readRunOrThrow(runId), stage);
+      requireAgentStage(await requireRun(runId), stage);
       return reads.readLog({ runId, stage });
     },
     async report(runId) {
-      const { endedAt } = await readRunOrThrow(runId);
+      const { endedAt } = await requireRun(runId);
       const report = endedAt === undefined ? null : await reads.readReport({ runId });
       return (
         report ??

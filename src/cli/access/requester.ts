@@ -3,16 +3,16 @@ import type { Config } from '../../config/config.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { usageError } from '../errors.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from './api.ts';
-import { getAsOrLoginName, getTokenRejectingAsConflict } from './current-user.ts';
-import { hasAccessToWorkersStore, withStoreIfExists } from './store.ts';
+import { currentUser, getTokenRejectingAsConflict } from './current-user.ts';
+import { hasAccessToWorkersStore, withOptionalStore } from './store.ts';
 
 /** Returns the requester. Over the API, and if decisions need proof, it is always the owner of the token. */
-export async function getVerifiedOrLocalRequester(as: string | undefined): Promise<string> {
+export async function resolveRequester(as: string | undefined): Promise<string> {
   const config = readConfig(process.env);
   const api = getApiAccessRequiringToken(config);
   if (api === undefined) {
-    const owner = await findTokenOwnerIfProofRequired(config);
-    if (owner === undefined) return getAsOrLoginName(as);
+    const owner = await findProvenRequester(config);
+    if (owner === undefined) return currentUser(as);
     if (as !== owner) getTokenRejectingAsConflict(as);
     return owner;
   }
@@ -24,10 +24,10 @@ export async function getVerifiedOrLocalRequester(as: string | undefined): Promi
 /**
  * Returns the owner of MANDATE_TOKEN if decisions need proof. Undefined in a trusted namespace and without a database.
  */
-async function findTokenOwnerIfProofRequired(config: Config): Promise<string | undefined> {
+async function findProvenRequester(config: Config): Promise<string | undefined> {
   const token = parsePersonalToken(config.token ?? '');
   if (token === undefined || !hasAccessToWorkersStore(config)) return undefined;
-  return withStoreIfExists(config, async ({ accessSettings, tokens }) =>
+  return withOptionalStore(config, async ({ accessSettings, tokens }) =>
     (await accessSettings.get())?.trustNamespace === false ? (await tokens.get(token.id))?.principal : undefined,
   );
 }

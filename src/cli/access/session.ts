@@ -1,7 +1,7 @@
 import type { Mandate } from '../../client.ts';
 import { readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
-import { connectToConfiguredOrDevServer, hasTemporalDatabase } from '../../dev/environment.ts';
+import { findEnvironment, hasTemporalDatabase } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
@@ -15,21 +15,18 @@ export interface Session {
 }
 
 /** Connects to the running server, or starts an embedded one that ends with this process. */
-export async function connectToApiOrTemporalStartedIfNeeded(
-  config: Config,
-  onProgress: (line: string) => void,
-): Promise<Session> {
-  const remote = await createApiSessionIfConfigured(config);
+export async function connect(config: Config, onProgress: (line: string) => void): Promise<Session> {
+  const remote = await findApiSession(config);
   if (remote !== undefined) return remote;
-  const { connectOrStartTemporalEnvironment } = await import('../../dev/embedded-environment.ts');
-  return createSession(await connectOrStartTemporalEnvironment({ config, env: process.env, onProgress }), config);
+  const { openEnvironment } = await import('../../dev/embedded-environment.ts');
+  return createSession(await openEnvironment({ config, env: process.env, onProgress }), config);
 }
 
 /** Connects to the running server. Returns undefined if none is running. */
 export async function connectToRunningServer(config: Config): Promise<Session | undefined> {
-  const remote = await createApiSessionIfConfigured(config);
+  const remote = await findApiSession(config);
   if (remote !== undefined) return remote;
-  const environment = await connectToConfiguredOrDevServer(config, process.env);
+  const environment = await findEnvironment(config, process.env);
   return environment && createSession(environment, config);
 }
 
@@ -37,7 +34,7 @@ export async function connectToRunningServer(config: Config): Promise<Session | 
  * Runs a command on the running server, or starts an embedded one for existing data. Throws NothingHere without a
  * server and data.
  */
-export async function withExistingServerStartedIfNeeded<T>(
+export async function withMandate<T>(
   work: (mandate: Mandate, environment: Session['environment']) => Promise<T>,
 ): Promise<T> {
   const config = readConfig(process.env);
@@ -50,12 +47,12 @@ export async function withExistingServerStartedIfNeeded<T>(
 }
 
 async function startServerWithExistingData(config: Config): Promise<Session> {
-  requireExistingTemporalDatabase(config);
-  return connectToApiOrTemporalStartedIfNeeded(config, () => undefined);
+  requireTemporalData(config);
+  return connect(config, () => undefined);
 }
 
 /** Throws NothingHere if no embedded server has ever run. */
-export function requireExistingTemporalDatabase(config: Config): void {
+export function requireTemporalData(config: Config): void {
   if (hasTemporalDatabase(config)) return;
   const message = `No runs found in the data folder ${config.dataFolder}. Start a run with: mandate run PIPELINE`;
   throw new CommandError('NothingHere', message, {
@@ -63,7 +60,7 @@ export function requireExistingTemporalDatabase(config: Config): void {
   });
 }
 
-async function createApiSessionIfConfigured(config: Config): Promise<Session | undefined> {
+async function findApiSession(config: Config): Promise<Session | undefined> {
   const api = getApiAccessRequiringToken(config);
   if (api === undefined) return undefined;
   // Loading Temporal's client would take most of the time.

@@ -17,7 +17,7 @@ export async function withExistingStore<T>(work: (store: Store) => Promise<T>): 
       hint: 'To use an existing database, set MANDATE_DATA or DATABASE_URL.',
     });
   }
-  return openStoreAndRun(config, work);
+  return withOpenStore(config, work);
 }
 
 /** Runs a command on the database, or over the API if MANDATE_URL is set. */
@@ -27,8 +27,8 @@ export async function withStoreOrApi<T>(work: (records: RecordsAccess) => Promis
 }
 
 /** Runs a command on the database. Returns undefined if the database does not exist. */
-export async function withStoreIfExists<T>(config: Config, look: (store: Store) => Promise<T>): Promise<T | undefined> {
-  return findMissingStorePath(config) === undefined ? openStoreAndRun(config, look) : undefined;
+export async function withOptionalStore<T>(config: Config, look: (store: Store) => Promise<T>): Promise<T | undefined> {
+  return findMissingStorePath(config) === undefined ? withOpenStore(config, look) : undefined;
 }
 
 /**
@@ -51,7 +51,7 @@ export function getStoreCreationCommand(env: NodeJS.ProcessEnv): string {
   return isTemporalConfigured(env) ? 'mandate migrate' : 'mandate dev';
 }
 
-async function openStoreAndRun<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
+async function withOpenStore<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
   // Slow to load, and not always necessary.
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));

@@ -8,17 +8,17 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { requireOperator } from '../access/operator.ts';
-import { getVerifiedOrLocalRequester } from '../access/requester.ts';
+import { resolveRequester } from '../access/requester.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { EXIT } from '../errors.ts';
-import { parseTimeOrDuration } from '../grant/grant-options.ts';
-import { parseApprovalOptionsWithDefaults } from '../grant/grant.ts';
-import { sendOrderAndPrintAnswer, signOrderOrAddUser } from '../order.ts';
+import { parseExpiry } from '../standing-approval/grant-options.ts';
+import { parseApprovalOptions } from '../standing-approval/grant.ts';
+import { runOrder, attributeOrder } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
+import { withMandate } from '../access/session.ts';
 import { hasAccessToWorkersStore, withExistingStore } from '../access/store.ts';
-import { formatLocalAndRelativeTime, formatLocalTime } from '../times.ts';
+import { formatMoment, formatLocalTime } from '../times.ts';
 
 export function addAgentsCommands(program: Command): void {
   const agents = program.command('agents').description('manage agents and their trust tiers');
@@ -60,7 +60,7 @@ export function addAgentsCommands(program: Command): void {
       'after',
       '\nExample:\n  mandate agents promote packer T4 --until 7d --reason "the release" --approver ana\n\nBy default, T0 allows no actions, T1 to T3 allow actions outside production, and T4 allows all actions.\n\nExit codes: 0 requested (with --wait: promoted), 3 not promoted',
     )
-    .action(requestPromotionAndPrint);
+    .action(promoteAgent);
   addAgentOrderCommand(agents, 'revoke', 'revoke an agent in all runs, until it is reinstated');
   addAgentOrderCommand(agents, 'reinstate', 'reinstate a revoked agent with the trust tier of new agents');
 }
@@ -82,8 +82,8 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
     )
     .action(async (agent: string, { reason, as, json = false }: OrderOptions) => {
       const wanted = { agent, order, reason: parseReason(reason) };
-      const request = { orderId: newId(), ...signOrderOrAddUser(as, wanted, proveAgentOrder) };
-      await sendOrderAndPrintAnswer({ agent }, json, async (mandate, environment) => {
+      const request = { orderId: newId(), ...attributeOrder(as, wanted, proveAgentOrder) };
+      await runOrder({ agent }, json, async (mandate, environment) => {
         const mayStop = order === 'revoke' && hasAccessToWorkersStore(readConfig(process.env));
         if (!mayStop || environment.source === 'api') return mandate.orderAgent(request);
         const { revokeOrReinstateAgent } = await import('../../client/orders.ts');
@@ -92,7 +92,7 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
         // The order has the same id, so a worker only cancels the agent's workflows.
         await withExistingStore(async (store) => {
           const by = await requireOperator(as, 'agents revoke', store);
-          await store.trust.revokeOrReinstate({
+          await store.trust.setRevoked({
             ...wanted,
             orderId: request.orderId,
             by,
@@ -106,7 +106,7 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
 }
 
 async function printAgents({ json = false }: { json?: boolean }): Promise<void> {
-  const agents = await withExistingServerStartedIfNeeded((mandate) => mandate.agents({ limit: 1_000 }));
+  const agents = await withMandate((mandate) => mandate.agents({ limit: 1_000 }));
   printAnswer(json, agents, () =>
     formatTable(
       ['agent', 'tier', 'until', 'promoted by', 'state'],
@@ -123,7 +123,7 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
 }
 
 async function printAgent(id: string, { json = false }: { json?: boolean }): Promise<void> {
-  const agent = await withExistingServerStartedIfNeeded((mandate) => mandate.agent(id));
+  const agent = await withMandate((mandate) => mandate.agent(id));
   printAnswer(json, agent, () => agentText(agent));
 }
 
@@ -141,7 +141,7 @@ function agentText(agent: AgentView): string {
 }
 
 function promotionEndText({ promotion }: AgentTrust): string {
-  return promotion?.until ? formatLocalAndRelativeTime(promotion.until) : '';
+  return promotion?.until ? formatMoment(promotion.until) : '';
 }
 
 function agentStateText({ revocation }: AgentTrust): string {
@@ -167,15 +167,15 @@ interface PromoteOptions {
   readonly json?: boolean;
 }
 
-async function requestPromotionAndPrint(agent: string, tier: Tier, options: PromoteOptions): Promise<void> {
+async function promoteAgent(agent: string, tier: Tier, options: PromoteOptions): Promise<void> {
   const { reason, as, wait = false, json = false } = options;
-  const until = options.until === undefined ? undefined : parseTimeOrDuration('until', options.until, Date.now());
+  const until = options.until === undefined ? undefined : parseExpiry('until', options.until, Date.now());
   const asked = {
-    requester: await getVerifiedOrLocalRequester(as),
-    approval: parseApprovalOptionsWithDefaults(options),
+    requester: await resolveRequester(as),
+    approval: parseApprovalOptions(options),
   };
   const request = { agent, tier, reason, ...omitUndefined({ until }), ...asked };
-  await withExistingServerStartedIfNeeded(async (mandate) => {
+  await withMandate(async (mandate) => {
     const { requestId, result } = await mandate.promote(request);
     const status = wait ? (await result()).status : 'pending';
     printAnswer(json, { agent, tier, requestId, status }, () =>

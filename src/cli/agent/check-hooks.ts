@@ -9,11 +9,11 @@ import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { describeRulesOff } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
-import { failureWithFix, passedCheck, warningWithFix } from '../setup/finding.ts';
-import type { Finding, CheckOutcome } from '../setup/finding.ts';
+import { failureWithFix, passedCheck, warningWithFix } from '../setup/diagnosis.ts';
+import type { Diagnosis, CheckOutcome } from '../setup/diagnosis.ts';
 import { findHookFault } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
-import { askCodexIfHookTrusted } from './codex-trust.ts';
+import { readHookTrust } from './codex-trust.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
 import { findClientProgram, hasTeamHook, listHookFiles, listInstalledClients } from './setup/client-settings.ts';
 import type { HookFile, SetupFolders } from './setup/client-settings.ts';
@@ -23,11 +23,11 @@ const HOOK_TIMEOUT_MS = 30_000;
 const REPAIR = 'run: mandate init';
 
 /** Checks the rules file of this project, and the hook of each installed coding agent. */
-export async function checkRulesAndHooks(dataFolder: string): Promise<readonly Finding[]> {
+export async function checkProject(dataFolder: string): Promise<readonly Diagnosis[]> {
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
   const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile) }];
-  const checks = listInstalledClients(homedir()).map(async (client): Promise<readonly Finding[]> => {
+  const checks = listInstalledClients(homedir()).map(async (client): Promise<readonly Diagnosis[]> => {
     const check = `hook ${client}`;
     try {
       const folders = { project, home: homedir(), dataFolder, isShared: hasTeamHook(project) };
@@ -50,7 +50,7 @@ function checkRulesFile(file: string): CheckOutcome {
   return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
 }
 
-function checkTools(client: AgentClient, dataFolder: string): readonly Finding[] {
+function checkTools(client: AgentClient, dataFolder: string): readonly Diagnosis[] {
   const tools = listUnknownTools(join(dataFolder, HOOK_FOLDER), client);
   if (tools.length === 0) return [];
   const detail = `${displayNameOfCodingAgent(client)} has called tools that the built-in rules do not know: ${tools.join(', ')}`;
@@ -105,7 +105,7 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
   if (client === 'cursor') return passedCheck(unproven('Cursor makes no call without an account'));
   const program = findClientProgram(client);
   if (program === undefined) return passedCheck(unproven(`"${client}" is not on the PATH`));
-  const isTrusted = client === 'codex' ? await askCodexIfHookTrusted(folders.project, hook.command) : undefined;
+  const isTrusted = client === 'codex' ? await readHookTrust(folders.project, hook.command) : undefined;
   if (isTrusted === false)
     return warningWithFix('Codex does not trust the hook, and skips it', 'start codex and accept the hook');
   const version = await readClientVersion(program);

@@ -22,7 +22,7 @@ import { findRunningHookServer } from './hook-server.ts';
 import { saveLocalCall } from './local-calls.ts';
 import { containsMandateHook, getUserHookFile } from './setup/client-folders.ts';
 import {
-  ensureServerStartsInBackground,
+  startInBackground,
   findStartingServerPid,
   getBackgroundLogPath,
   mayStartServer,
@@ -126,7 +126,7 @@ async function judgeLocally(call: HookCall): Promise<string> {
   if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
   saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);
   try {
-    ensureServerStartsInBackground(hookFolder, gonePid);
+    startInBackground(hookFolder, gonePid);
   } catch {
     // This call needs no server, and the next one tries again.
   }
@@ -154,7 +154,7 @@ async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: nu
   const waitsUntil = Date.now() + waitSeconds * 1_000;
   let giveUpAt = Date.now() + START_TIMEOUT_MS;
   let firstPid: number | undefined;
-  while (ensureServerStartsInBackground(hookFolder, gonePid)) {
+  while (startInBackground(hookFolder, gonePid)) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     const pid = findStartingServerPid(hookFolder);
     firstPid ??= pid;

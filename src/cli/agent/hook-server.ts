@@ -19,7 +19,7 @@ export interface HookServer {
 }
 
 /** Returns the secret that the hooks of coding agents send. Only this user can read it. */
-export function readOrCreateHookSecret(dataFolder: string): string {
+export function ensureHookSecret(dataFolder: string): string {
   const file = join(dataFolder, HOOK_FOLDER, 'hook-secret');
   const existing = existsSync(file) ? readFileSync(file, 'utf8') : '';
   if (existing !== '') return existing;

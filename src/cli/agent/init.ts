@@ -53,10 +53,10 @@ export function addInitCommand(program: Command): void {
       'after',
       `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
-    .action(addOrRemoveHooks);
+    .action(updateHooks);
 }
 
-async function addOrRemoveHooks(options: InitOptions): Promise<void> {
+async function updateHooks(options: InitOptions): Promise<void> {
   const project = findProjectFolder(process.cwd());
   const { dataFolder } = readConfig(process.env);
   const hookFolder = join(dataFolder, HOOK_FOLDER);
@@ -125,10 +125,10 @@ function printChanges(project: string, changes: readonly FileChange[]): void {
 
 /** Installs the server now, because the first call that needs an approval would wait for it. */
 async function installTemporal(): Promise<void> {
-  const { findOrInstallTemporal } = await import('../../dev/temporal-binary.ts');
+  const { ensureTemporal } = await import('../../dev/temporal-binary.ts');
   const { env } = process;
   try {
-    await findOrInstallTemporal({ env, cacheFolder: getCacheFolder(env), onProgress: printToStderr });
+    await ensureTemporal({ env, cacheFolder: getCacheFolder(env), onProgress: printToStderr });
   } catch (error) {
     printToStderr(`The rules apply, but calls that need an approval are refused. ${errorMessage(error)}`);
   }

@@ -38,7 +38,7 @@ export function addJudgeCommand(program: Command): void {
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
     })
-    .action(judgeCallsAndPrint);
+    .action(printJudgements);
 }
 
 const EXAMPLE = "For example: mandate judge 'git push --force origin main'";
@@ -48,7 +48,7 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
   return isSurplus && process.argv[3]?.startsWith('-') === false;
 }
 
-function judgeCallsAndPrint(command: string | undefined, { corpus, past, json = false }: JudgeOptions): void {
+function printJudgements(command: string | undefined, { corpus, past, json = false }: JudgeOptions): void {
   if ([command, corpus, past].filter((each) => each !== undefined).length !== 1) {
     throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,

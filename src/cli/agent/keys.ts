@@ -6,7 +6,7 @@ import type { Principal, TokenRecord } from '../../contract/approval/principal.t
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
-import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { requireLocalOperator } from '../access/operator.ts';
 import { withExistingStore } from '../access/store.ts';
 import { parseTokenLabel, parseTokenLifetimeMs } from '../approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -72,7 +72,7 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
   const expiresAt = expires === undefined ? null : new Date(Date.now() + parseTokenLifetimeMs(expires)).toISOString();
   const { key, id, publicKey } = createAgentKey();
   const issued = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(as, 'keys create', store);
+    const by = await requireLocalOperator(as, 'keys create', store);
     const changer = { by, time: new Date().toISOString() };
     await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
     return store.tokens.issueToAgent(
@@ -141,7 +141,7 @@ async function revokeKeys(given: string, { as, json = false }: Options): Promise
   // Also accepts the key itself.
   const name = parseAgentKey(given)?.id ?? given;
   const revoked = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(as, 'keys revoke', store);
+    const by = await requireLocalOperator(as, 'keys revoke', store);
     const found = (await listKeys(store)).filter(({ id, agent }) => id === name || agent === name);
     // Other values are not shown: they may be a mistyped key.
     const missing = isTokenId(name)

@@ -4,7 +4,7 @@ import { readLines } from '../../files/read-file.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
-import type { Verdict } from '../../judge/rules.ts';
+import type { Permission } from '../../judge/rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
@@ -16,7 +16,7 @@ type ReadLine = (line: Entry, session: Entry) => readonly PastCall[];
 
 interface Stopped {
   readonly count: number;
-  readonly verdict: Verdict;
+  readonly verdict: Permission;
   readonly rule: string;
   readonly call: string;
 }
@@ -112,58 +112,58 @@ function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] 
   const calls = new Map<string, PastCall>();
   let session: Entry = {};
   for (const text of readLines(file)) {
-    const line = parseJsonEntryOrEmpty(text);
-    if (line['type'] === 'session_meta') session = toEntryOrEmpty(line['payload']);
+    const line = parseEntry(text);
+    if (line['type'] === 'session_meta') session = asEntry(line['payload']);
     for (const call of readLine(line, session)) calls.set(call.id, call);
   }
   return [...calls.values()];
 }
 
-function parseJsonEntryOrEmpty(text: unknown): Entry {
+function parseEntry(text: unknown): Entry {
   try {
-    return toEntryOrEmpty(JSON.parse(String(text)));
+    return asEntry(JSON.parse(String(text)));
   } catch {
     // The last line of a running session may be incomplete.
     return {};
   }
 }
 
-function toEntryOrEmpty(value: unknown): Entry {
+function asEntry(value: unknown): Entry {
   return typeof value === 'object' && value !== null ? (value as Entry) : {};
 }
 
-function getIfString(value: unknown): string | undefined {
+function asString(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-function toEntriesOrEmpty(value: unknown): readonly Entry[] {
-  return Array.isArray(value) ? value.map(toEntryOrEmpty) : [];
+function asEntries(value: unknown): readonly Entry[] {
+  return Array.isArray(value) ? value.map(asEntry) : [];
 }
 
 function readClaudeCalls({ message, cwd, gitBranch }: Entry): readonly PastCall[] {
-  return toEntriesOrEmpty(toEntryOrEmpty(message)['content'])
+  return asEntries(asEntry(message)['content'])
     .filter(({ type }) => type === 'tool_use')
     .map(({ id, name, input }) => ({
-      id: getIfString(id) ?? '',
-      tool: getIfString(name) ?? '',
-      input: toEntryOrEmpty(input),
-      folder: getIfString(cwd),
-      branch: getIfString(gitBranch),
+      id: asString(id) ?? '',
+      tool: asString(name) ?? '',
+      input: asEntry(input),
+      folder: asString(cwd),
+      branch: asString(gitBranch),
     }));
 }
 
 function readCodexCalls({ payload }: Entry, session: Entry): readonly PastCall[] {
-  const { type, name, call_id: id, arguments: given, input } = toEntryOrEmpty(payload);
-  const folder = getIfString(session['cwd']);
-  const call = { id: getIfString(id) ?? '', tool: getIfString(name) ?? '', folder };
-  if (type === 'custom_tool_call') return [{ ...call, input: { command: getIfString(input) ?? '' } }];
-  return type === 'function_call' ? [{ ...call, input: parseJsonEntryOrEmpty(given) }] : [];
+  const { type, name, call_id: id, arguments: given, input } = asEntry(payload);
+  const folder = asString(session['cwd']);
+  const call = { id: asString(id) ?? '', tool: asString(name) ?? '', folder };
+  if (type === 'custom_tool_call') return [{ ...call, input: { command: asString(input) ?? '' } }];
+  return type === 'function_call' ? [{ ...call, input: parseEntry(given) }] : [];
 }
 
 function readGeminiCalls({ toolCalls }: Entry): readonly PastCall[] {
-  return toEntriesOrEmpty(toolCalls).map(({ id, name, args }) => ({
-    id: getIfString(id) ?? '',
-    tool: getIfString(name) ?? '',
-    input: toEntryOrEmpty(args),
+  return asEntries(toolCalls).map(({ id, name, args }) => ({
+    id: asString(id) ?? '',
+    tool: asString(name) ?? '',
+    input: asEntry(args),
   }));
 }

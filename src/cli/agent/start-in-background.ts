@@ -39,7 +39,7 @@ export function mayStartServer(hookFolder: string): boolean {
  * Starts Mandate in the background, unless another hook is starting it. Returns false if hooks may not, or if the
  * program is gone. `gonePid` is an announced process that turned out not to be the server.
  */
-export function ensureServerStartsInBackground(hookFolder: string, gonePid?: number): boolean {
+export function startInBackground(hookFolder: string, gonePid?: number): boolean {
   if (!mayStartServer(hookFolder)) return false;
   const { program } = JSON.parse(readFileSync(join(hookFolder, START_FILE), 'utf8')) as StartFile;
   if (!existsSync(program)) return false;

@@ -8,10 +8,7 @@ const QUESTION =
  * Asks whether a phone may also decide about irreversible actions. Returns undefined if the user leaves without an
  * answer.
  */
-export async function askIfPhoneMayApproveIrreversibleActions(
-  input: Readable,
-  output: Writable,
-): Promise<boolean | undefined> {
+export async function askAboutIrreversible(input: Readable, output: Writable): Promise<boolean | undefined> {
   const terminal = createInterface({ input, output, prompt: QUESTION });
   terminal.prompt();
   for await (const line of terminal) return /^y(es)?$/i.test(line.trim());

@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 import { proveAskAgain } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
+import { withMandate } from '../access/session.ts';
 import { EXIT } from '../errors.ts';
-import { signOrderOrAddUser } from '../order.ts';
+import { attributeOrder } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer } from '../output.ts';
 
@@ -20,17 +20,14 @@ export function addAllowAnotherRequestCommand(program: Command): void {
       'after',
       '\nExample:\n  mandate ask-again 3Vw9hX2bLkqTzYc0dE5fGa --reason "the notes are corrected"\n\nExit codes: 0 allowed, 3 refused',
     )
-    .action(allowAnotherRequestAndPrint);
+    .action(askAgain);
 }
 
-async function allowAnotherRequestAndPrint(
-  requestId: string,
-  { reason, as, json = false }: OrderOptions,
-): Promise<void> {
-  const order = signOrderOrAddUser(as, omitUndefined({ reason }), (token, wanted) =>
+async function askAgain(requestId: string, { reason, as, json = false }: OrderOptions): Promise<void> {
+  const order = attributeOrder(as, omitUndefined({ reason }), (token, wanted) =>
     proveAskAgain(token, requestId, wanted),
   );
-  const answer = await withExistingServerStartedIfNeeded((mandate) => mandate.askAgain(requestId, order));
+  const answer = await withMandate((mandate) => mandate.askAgain(requestId, order));
   printAnswer(json, { requestId, ...answer }, () => escapeControls(answer.message));
   process.exitCode = ['accepted', 'unchanged', 'Recorded'].includes(answer.outcome) ? EXIT.ok : EXIT.denied;
 }

@@ -10,8 +10,8 @@ import { isOpen, statusText } from '../../policy/approval/request-status.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
-import { getAsOrLoginName } from '../access/current-user.ts';
+import { withMandate } from '../access/session.ts';
+import { currentUser } from '../access/current-user.ts';
 import { createDecider } from './decider.ts';
 import type { Decider } from './decider.ts';
 import { fieldChangeText, previewEdit, parseEditOptions, addEditOption } from './edits.ts';
@@ -74,10 +74,10 @@ function addDecisionCommand(program: Command, verdict: DecisionRequest['verdict'
     .option('--group <name>', 'vote as a member of this group, if you are in several groups (default: your only group)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document')
-    .action((requestId: string, options: DecideOptions) => decideAndPrint(requestId, verdict, options));
+    .action((requestId: string, options: DecideOptions) => runDecision(requestId, verdict, options));
 }
 
-async function decideAndPrint(
+async function runDecision(
   requestId: string,
   verdict: DecisionRequest['verdict'],
   options: DecideOptions,
@@ -87,22 +87,20 @@ async function decideAndPrint(
   // Reports invalid options before connecting.
   const typed = parseEditOptions(options.edit);
   const decider = createDeciderFromOptions(options.as);
-  const { digest, edited, by, decided, isAlone } = await withExistingServerStartedIfNeeded(
-    async (mandate, { source }) => {
-      const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
-      const item = needed ? await mandate.request(requestId) : undefined;
-      if (changes !== undefined && item !== undefined) requireRounds(item);
-      const given = parseEditOptions(options.edit, item?.action.payload);
-      const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
-      const digest = options.digest ?? (item && requireSingleDigestIfOpen(item));
-      const decision = { verdict, ...omitUndefined({ reason, digest, group, edits }) };
-      const decided = await mandate.decide(requestId, decider.signOrAddUser(requestId, decision));
-      const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;
-      const counted = decider.hasToken && decided.outcome === 'accepted';
-      const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
-      return { digest, edited, by, decided, isAlone: source === 'embedded' };
-    },
-  );
+  const { digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
+    const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
+    const item = needed ? await mandate.request(requestId) : undefined;
+    if (changes !== undefined && item !== undefined) requireRounds(item);
+    const given = parseEditOptions(options.edit, item?.action.payload);
+    const edits = session && item !== undefined ? { ...given, ...requireSessionApprovalEdit(item) } : given;
+    const digest = options.digest ?? (item && requireSingleDigest(item));
+    const decision = { verdict, ...omitUndefined({ reason, digest, group, edits }) };
+    const decided = await mandate.decide(requestId, decider.attribute(requestId, decision));
+    const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;
+    const counted = decider.hasToken && decided.outcome === 'accepted';
+    const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
+    return { digest, edited, by, decided, isAlone: source === 'embedded' };
+  });
   const message = 'message' in decided ? decided.message : undefined;
   const details = { requestId, digest, ...(edited && { ...edited, digests: [digest, edited.digest] }), by };
   printAnswer(json, { ...details, ...decided }, () => {
@@ -186,11 +184,11 @@ function createDeciderFromOptions(as: string | undefined): Decider {
       given: as,
     });
   }
-  return createDecider(token, () => getAsOrLoginName(as));
+  return createDecider(token, () => currentUser(as));
 }
 
 /** Returns the digest if the request has had only one version. */
-function requireSingleDigestIfOpen(item: InboxItem): string {
+function requireSingleDigest(item: InboxItem): string {
   // For a closed request, the answer to the decision explains the refusal.
   if (item.digests.length === 1 || !isOpen(item)) return item.digest;
   const { requestId } = item;

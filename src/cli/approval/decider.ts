@@ -8,7 +8,7 @@ export interface Decider {
   readonly name: string;
   /** Whether decisions are signed. Each must then name the digest. */
   readonly hasToken: boolean;
-  signOrAddUser(requestId: string, decision: Omit<DecisionToProve, 'by'>): DecisionRequest;
+  attribute(requestId: string, decision: Omit<DecisionToProve, 'by'>): DecisionRequest;
 }
 
 /**
@@ -18,11 +18,11 @@ export interface Decider {
 export function createDecider(token: string | undefined, getUserName: () => string): Decider {
   if (token === undefined) {
     const by = getUserName();
-    return { name: by, hasToken: false, signOrAddUser: (_requestId, decision) => ({ by, ...decision }) };
+    return { name: by, hasToken: false, attribute: (_requestId, decision) => ({ by, ...decision }) };
   }
   return {
     name: `the owner of token ${parsePersonalToken(token)?.id ?? ''}`,
     hasToken: true,
-    signOrAddUser: (requestId, decision) => proveDecision(token, requestId, decision),
+    attribute: (requestId, decision) => proveDecision(token, requestId, decision),
   };
 }

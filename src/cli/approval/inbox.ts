@@ -9,9 +9,9 @@ import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
-import { readAndWarnIfStopped } from '../access/reader.ts';
-import { formatDuration, formatLocalAndRelativeTime } from '../times.ts';
-import { getAsOrLoginName } from '../access/current-user.ts';
+import { withReader } from '../access/reader.ts';
+import { formatDuration, formatMoment } from '../times.ts';
+import { currentUser } from '../access/current-user.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
@@ -63,7 +63,7 @@ export function addInboxCommand(program: Command): void {
 /** Returns the owner of MANDATE_TOKEN according to the database, or the login name without a token. */
 export async function resolveCurrentPerson(): Promise<string> {
   const config = readConfig(process.env);
-  if (config.token === undefined) return getAsOrLoginName(undefined);
+  if (config.token === undefined) return currentUser(undefined);
   const api = getApiAccessRequiringToken(config);
   if (api !== undefined) return fetchTokenOwner(api);
   const { id, known } = await findConfiguredToken(config);
@@ -75,7 +75,7 @@ export async function resolveCurrentPerson(): Promise<string> {
 }
 
 async function printRequest(requestId: string, json: boolean): Promise<void> {
-  const item = await readAndWarnIfStopped((mandate) => mandate.request(requestId));
+  const item = await withReader((mandate) => mandate.request(requestId));
   if (json) return printAnswer(json, item, () => '');
   // A pipe gets the whole diff.
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
@@ -85,7 +85,7 @@ async function printRequest(requestId: string, json: boolean): Promise<void> {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const found = await readAndWarnIfStopped((mandate) => mandate.inbox({ ...filters, limit: limit + 1 }));
+  const found = await withReader((mandate) => mandate.inbox({ ...filters, limit: limit + 1 }));
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () =>
     formatTable(
@@ -107,7 +107,7 @@ function inboxRowCells(row: InboxRow): string[] {
   const { requestId, priority, title, repository = '', runId = repository, deadline, waitsUntil, overdue } = row;
   if (waitsUntil !== undefined)
     return [requestId, priority, title, runId, missingVotesText(row), `WAITING NOW, ${formatTimeLeft(waitsUntil)}`];
-  const due = deadline === '' ? '' : formatLocalAndRelativeTime(deadline);
+  const due = deadline === '' ? '' : formatMoment(deadline);
   return [requestId, priority, title, runId, missingVotesText(row), `${due}${overdue ? ' OVERDUE' : ''}`];
 }
 
@@ -116,7 +116,7 @@ export function formatTimeLeft(waitsUntil: string): string {
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
-  const drafts = await readAndWarnIfStopped((mandate) => mandate.unknowns());
+  const drafts = await withReader((mandate) => mandate.unknowns());
   printAnswer(json, drafts, () =>
     formatTable(
       ['action', 'kind', 'target', 'run', 'agent', 'reason'],

@@ -4,7 +4,7 @@ import { readConfig } from '../../config/config.ts';
 import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
-import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { requireLocalOperator } from '../access/operator.ts';
 import { withExistingStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -38,15 +38,15 @@ export function addLinkAccountCommand(people: Command): void {
       'after',
       '\nExamples:\n  mandate people link ada 248289761001\n  mandate people link ada ada-lovelace --github',
     )
-    .action(linkAccountAndPrint);
+    .action(linkAccount);
 }
 
-async function linkAccountAndPrint(id: string, given: string, options: Options): Promise<void> {
+async function linkAccount(id: string, given: string, options: Options): Promise<void> {
   const { remove = false, json = false } = options;
   const account = readAccount(given, options);
   const { subject } = account;
   const outcome = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(options.as, 'people link', store);
+    const by = await requireLocalOperator(options.as, 'people link', store);
     const changer = { by, time: new Date().toISOString() };
     if (!remove) return store.identities.linkAccount(account, id, changer);
     return (await store.identities.unlinkAccount(account, id, changer)) ? 'unlinked' : 'unchanged';

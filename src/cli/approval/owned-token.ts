@@ -1,7 +1,7 @@
 import type { Config } from '../../config/config.ts';
 import type { Principal, TokenRecord } from '../../contract/approval/principal.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
-import { withStoreIfExists } from '../access/store.ts';
+import { withOptionalStore } from '../access/store.ts';
 
 type TokenState = 'valid' | 'expired' | 'revoked' | 'owner disabled' | 'owner is an agent';
 
@@ -23,7 +23,7 @@ export interface PossiblyUnknownToken {
 /** Finds the owner and the state of `MANDATE_TOKEN`. */
 export async function findConfiguredToken(config: Config): Promise<PossiblyUnknownToken> {
   const id = parsePersonalToken(config.token ?? '')?.id ?? '';
-  const known = await withStoreIfExists(config, async ({ tokens, principals }) => {
+  const known = await withOptionalStore(config, async ({ tokens, principals }) => {
     const token = await tokens.get(id);
     if (token === undefined) return undefined;
     const owner = await principals.get(token.principal);

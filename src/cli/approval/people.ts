@@ -8,7 +8,7 @@ import type { Store } from '../../store/open.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { requireLocalOperator } from '../access/operator.ts';
 import { withExistingStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 
@@ -20,8 +20,8 @@ export function addPeopleCommands(program: Command): void {
     .option('--group <name>', 'list only members of this group (default: all)')
     .option('--json', 'print one JSON document: [{id, kind, groups, email, createdAt, disabledAt}]')
     .addHelpText('after', '\nExamples:\n  mandate people\n  mandate people list --group owners --json')
-    .action(printPeopleAndAgents);
-  addIdUserAndJsonOptions(people.command('add'), '{outcome, id, ...}')
+    .action(printPrincipals);
+  addPrincipalOptions(people.command('add'), '{outcome, id, ...}')
     .description('add a person or an agent')
     .addOption(createRepeatableOption('--group <name>', 'add the person or agent to this group'))
     .option('--email <address>', 'use this address for requests and answers by mail (default: none)')
@@ -31,7 +31,7 @@ export function addPeopleCommands(program: Command): void {
       '\nExamples:\n  mandate people add ada --group owners --group security --email ada@example.org\n  mandate people add publisher --agent',
     )
     .action(addPrincipal);
-  addIdUserAndJsonOptions(people.command('change'), '{outcome, id, ...}')
+  addPrincipalOptions(people.command('change'), '{outcome, id, ...}')
     .description('change the groups and the address of a person or agent')
     .addOption(createRepeatableOption('--group <name>', 'add the person or agent to this group'))
     .addOption(createRepeatableOption('--leave <name>', 'remove the person or agent from this group'))
@@ -39,18 +39,18 @@ export function addPeopleCommands(program: Command): void {
     .option('--no-email', 'remove the address')
     .addHelpText('after', '\nExample:\n  mandate people change ada --group legal --leave owners --no-email')
     .action(changePrincipal);
-  addIdUserAndJsonOptions(people.command('disable'), '{outcome, id, ...}')
+  addPrincipalOptions(people.command('disable'), '{outcome, id, ...}')
     .description('deactivate a person; past decisions are kept')
     .addHelpText('after', '\nExample:\n  mandate people disable ada')
-    .action((id, options) => updateAndPrintPrincipal(id, { active: false }, options, 'disable'));
-  addIdUserAndJsonOptions(people.command('enable'), '{outcome, id, ...}')
+    .action((id, options) => runPrincipalUpdate(id, { active: false }, options, 'disable'));
+  addPrincipalOptions(people.command('enable'), '{outcome, id, ...}')
     .description('reactivate a person; valid tokens work again')
     .addHelpText('after', '\nExample:\n  mandate people enable ada')
-    .action((id, options) => updateAndPrintPrincipal(id, { active: true }, options, 'enable'));
+    .action((id, options) => runPrincipalUpdate(id, { active: true }, options, 'enable'));
   addLinkAccountCommand(people);
 }
 
-async function printPeopleAndAgents({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
+async function printPrincipals({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
   const all = await withExistingStore(({ principals }) => principals.list());
   const people = group === undefined ? all : all.filter(({ groups }) => groups.includes(group));
   const groups = [...new Set(all.flatMap((each) => each.groups))].sort();
@@ -73,7 +73,7 @@ async function printPeopleAndAgents({ group, json = false }: { group?: string; j
   );
 }
 
-function addIdUserAndJsonOptions(command: Command, document: string): Command {
+function addPrincipalOptions(command: Command, document: string): Command {
   return command
     .argument('<id>', 'id of the person or agent')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
@@ -126,7 +126,7 @@ async function changePrincipal(id: string, options: ChangeOptions): Promise<void
   const { group, leave, email } = options;
   if (group.length === 0 && leave.length === 0 && email === undefined)
     throw usageError('No change given. Use --group, --leave, --email or --no-email.');
-  await updateAndPrintPrincipal(
+  await runPrincipalUpdate(
     id,
     {
       join: group.map((name) => parseOptionValue(GroupName, '--group', name)),
@@ -142,13 +142,13 @@ async function changePrincipal(id: string, options: ChangeOptions): Promise<void
 
 const UPDATED = { change: 'Changed', disable: 'Disabled', enable: 'Enabled' } as const;
 
-async function updateAndPrintPrincipal(
+async function runPrincipalUpdate(
   id: string,
   wanted: PrincipalChange,
   options: Options,
   command: keyof typeof UPDATED,
 ): Promise<void> {
-  const changed = requirePrincipalUpdateSucceeded(
+  const changed = requireUpdated(
     id,
     await withExistingStore(async (store) =>
       store.principals.update(id, wanted, await requireAuthorizedChanger(options, `people ${command}`, store)),
@@ -162,7 +162,7 @@ async function updateAndPrintPrincipal(
   );
 }
 
-function requirePrincipalUpdateSucceeded(
+function requireUpdated(
   id: string,
   changed: PrincipalChanged,
 ): Extract<PrincipalChanged, { readonly principal: Principal }> {
@@ -216,7 +216,7 @@ async function requireAuthorizedChanger(
   store: Store,
 ): Promise<Changer> {
   return {
-    by: await requireOperatorIfOneHasAccess(as, commandToRecordIfRefused, store),
+    by: await requireLocalOperator(as, commandToRecordIfRefused, store),
     time: new Date().toISOString(),
   };
 }

@@ -2,7 +2,7 @@ import { isatty } from 'node:tty';
 import type { Command } from 'commander';
 import { createNtfyChannel } from '../../activities/notification/ntfy-channel.ts';
 import {
-  createAddressReusingAnswerTopic,
+  createPhoneAddress,
   isDefaultPublicServer,
   formatPhoneAddress,
   createSubscriptionLink,
@@ -12,11 +12,11 @@ import { readConfig } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../policy/plain-text.ts';
-import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { requireLocalOperator } from '../access/operator.ts';
 import { withExistingStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { askIfPhoneMayApproveIrreversibleActions } from './ask-about-irreversible.ts';
+import { askAboutIrreversible } from './ask-about-irreversible.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 import { drawQrCode, encodeQrCode } from './qr-code.ts';
 
@@ -47,11 +47,11 @@ export function addPeoplePhoneCommand(program: Command): void {
       '\nExamples:\n  mandate people phone ada\n  mandate people phone ada --remove\n\nPhones use ntfy.sh, or the server in MANDATE_NTFY_URL.',
     )
     .action((id: string, options: Options) =>
-      options.remove === true ? unlinkPhoneAndPrint(id, options) : sendTestAndLinkPhone(id, options),
+      options.remove === true ? unlinkPhone(id, options) : linkPhone(id, options),
     );
 }
 
-async function sendTestAndLinkPhone(id: string, options: Options): Promise<void> {
+async function linkPhone(id: string, options: Options): Promise<void> {
   const { ntfy, webhooks } = readConfig(process.env).notifications;
   if (webhooks.some(({ name }) => name === PHONE_CHANNEL)) {
     throw usageError(
@@ -60,7 +60,7 @@ async function sendTestAndLinkPhone(id: string, options: Options): Promise<void>
   }
   const { phone, irreversible } = await withExistingStore(async (store) => {
     const changer = {
-      by: await requireOperatorIfOneHasAccess(options.as, 'people phone', store),
+      by: await requireLocalOperator(options.as, 'people phone', store),
       time: new Date().toISOString(),
     };
     const principal = await store.principals.get(id);
@@ -68,7 +68,7 @@ async function sendTestAndLinkPhone(id: string, options: Options): Promise<void>
     if (principal.kind !== 'person') throw createNotAPersonError(id, 'phones');
     if (principal.disabledAt !== null) throw createDeactivatedPersonError(id, 'a phone');
     const others = await store.addresses.listForActivePeople(PHONE_CHANNEL);
-    const phone = createAddressReusingAnswerTopic(
+    const phone = createPhoneAddress(
       ntfy?.url,
       others.map(({ address }) => address),
     );
@@ -76,8 +76,7 @@ async function sendTestAndLinkPhone(id: string, options: Options): Promise<void>
     // Sent before the phone is linked, so that an unreachable phone changes nothing.
     await sendTestNotification(address, id, phone, ntfy);
     const mayDecideIrreversible =
-      options.irreversible ??
-      (!isDefaultPublicServer(phone) || (await askAboutIrreversibleActionsIfInteractive(options)));
+      options.irreversible ?? (!isDefaultPublicServer(phone) || (await confirmIrreversible(options)));
     const linked = await store.addresses.setForActivePerson(
       { channel: PHONE_CHANNEL, person: id, address, mayDecideIrreversible },
       changer,
@@ -93,16 +92,16 @@ async function sendTestAndLinkPhone(id: string, options: Options): Promise<void>
 }
 
 /** Returns false without a terminal, so that the phone gets no buttons for irreversible actions. */
-async function askAboutIrreversibleActionsIfInteractive({ json = false }: Options): Promise<boolean> {
+async function confirmIrreversible({ json = false }: Options): Promise<boolean> {
   if (json || !isatty(0) || !isatty(2)) return false;
-  const answer = await askIfPhoneMayApproveIrreversibleActions(process.stdin, process.stderr);
+  const answer = await askAboutIrreversible(process.stdin, process.stderr);
   if (answer === undefined) throw usageError('The phone was not linked. Run the command again, and answer y or n.');
   return answer;
 }
 
-async function unlinkPhoneAndPrint(id: string, options: Options): Promise<void> {
+async function unlinkPhone(id: string, options: Options): Promise<void> {
   const isRemoved = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(options.as, 'people phone', store);
+    const by = await requireLocalOperator(options.as, 'people phone', store);
     return store.addresses.unlinkAddress(PHONE_CHANNEL, id, { by, time: new Date().toISOString() });
   });
   const outcome = isRemoved ? 'unlinked' : 'unchanged';

@@ -1,5 +1,5 @@
 import type { Config } from '../../config/config.ts';
-import { withStoreIfExists } from '../access/store.ts';
+import { withOptionalStore } from '../access/store.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 
 /** Returns the address of a request, or undefined without a page. At a terminal, the local page's link signs in. */
@@ -10,7 +10,7 @@ export async function findRequestLink(requestId: string, config: Config): Promis
   const page = (await findRunningPageServer(config.dataFolder))?.page;
   // Agents could find a link that signs in if it were written to a file.
   if (page === undefined || !process.stderr.isTTY) return page && `${page}${path}`;
-  const { createSignInLinkIfTrusted } = await import('../setup/serve.ts');
-  const shown = await withStoreIfExists(config, (store) => createSignInLinkIfTrusted(page, config, store));
+  const { createPageLink } = await import('../setup/serve.ts');
+  const shown = await withOptionalStore(config, (store) => createPageLink(page, config, store));
   return shown?.signIn?.replace('#', `?next=${path}#`) ?? `${page}${path}`;
 }

@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
-import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isFullyReversible, listKindNames } from '../../contract/dispatch/kinds.ts';
 import {
   isRoutingUpdateWithoutRule,
@@ -32,7 +32,7 @@ export function addApprovalRulesCommand(program: Command): void {
 
 async function printApprovalRules({ json = false }: { json?: boolean }): Promise<void> {
   const config = readConfig(process.env);
-  await loadKindsAndListCredentialNames(config);
+  await loadConfiguredKinds(config);
   const { approvalRules } = config;
   const actions = [
     ...listKindNames().map((kind) => ({ kind, reversible: isFullyReversible(kind) })),

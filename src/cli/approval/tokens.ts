@@ -6,8 +6,8 @@ import { quoteInvalidValue, formatTwoColumns, escapeControls } from '../../polic
 import type { TokenIssued } from '../../store/approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
-import { formatLocalAndRelativeTime, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
-import { requireOperatorIfOneHasAccess } from '../access/operator.ts';
+import { formatMoment, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
+import { requireLocalOperator } from '../access/operator.ts';
 import { withExistingStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
@@ -33,7 +33,7 @@ export function addTokensCommands(program: Command): void {
       'after',
       '\nExamples:\n  mandate tokens create ada --label laptop\n  mandate tokens create ada --expires 30d --json\n\nThe owner sets MANDATE_TOKEN to the token, or MANDATE_TOKEN_FILE to a private file with the token.',
     )
-    .action(createTokenAndPrint);
+    .action(issueToken);
   tokens
     .command('revoke')
     .description('revoke a token immediately')
@@ -41,7 +41,7 @@ export function addTokensCommands(program: Command): void {
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {outcome, id, ...}')
     .addHelpText('after', '\nExample:\n  mandate tokens revoke 0f3c5a7e9b1d2468')
-    .action(revokeTokenAndSessions);
+    .action(revokeToken);
 }
 
 interface CreateOptions {
@@ -51,7 +51,7 @@ interface CreateOptions {
   readonly json?: boolean;
 }
 
-async function createTokenAndPrint(principal: string, options: CreateOptions): Promise<void> {
+async function issueToken(principal: string, options: CreateOptions): Promise<void> {
   const { json = false } = options;
   const label = parseTokenLabel(options.label ?? '');
   const lifeMs = parseTokenLifetimeMs(options.expires);
@@ -59,7 +59,7 @@ async function createTokenAndPrint(principal: string, options: CreateOptions): P
   const { token, id, publicKey } = createPersonalToken();
   const expiresAt = new Date(now + lifeMs).toISOString();
   const issued = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(options.as, 'tokens create', store);
+    const by = await requireLocalOperator(options.as, 'tokens create', store);
     const changer = { by, time: new Date(now).toISOString() };
     return store.tokens.issueToActivePerson({ id, principal, label, publicKey, expiresAt }, changer);
   });
@@ -70,7 +70,7 @@ async function createTokenAndPrint(principal: string, options: CreateOptions): P
       ['id', id],
       ['owner', escapeControls(principal)],
       ['label', label === '' ? undefined : escapeControls(label)],
-      ['expires', formatLocalAndRelativeTime(expiresAt)],
+      ['expires', formatMoment(expiresAt)],
     ]),
   );
   if (!json)
@@ -136,10 +136,8 @@ async function printTokens(principal: string | undefined, { json = false }: { js
   );
 }
 
-async function revokeTokenAndSessions(
-  idOrToken: string,
-  { as, json = false }: { as?: string; json?: boolean },
-): Promise<void> {
+/** Revokes a token and ends the sessions that it opened. */
+async function revokeToken(idOrToken: string, { as, json = false }: { as?: string; json?: boolean }): Promise<void> {
   // Also accepts the token itself.
   const id = parsePersonalToken(idOrToken)?.id ?? idOrToken;
   // The value is not shown: it may be a mistyped token.
@@ -148,7 +146,7 @@ async function revokeTokenAndSessions(
       field: 'id',
     });
   const revoked = await withExistingStore(async (store) => {
-    const by = await requireOperatorIfOneHasAccess(as, 'tokens revoke', store);
+    const by = await requireLocalOperator(as, 'tokens revoke', store);
     return store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
   });
   if (revoked.outcome === 'unknown')

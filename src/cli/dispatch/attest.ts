@@ -8,7 +8,7 @@ import { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { requireValidFounderName } from '../access/current-user.ts';
-import { signAndSaveAttestation } from './create-attestation.ts';
+import { createAttestation } from './create-attestation.ts';
 
 export function addAttestCommands(program: Command): void {
   const attest = program
@@ -27,7 +27,7 @@ export function addAttestCommands(program: Command): void {
       'after',
       '\nExamples:\n  mandate attest keygen --as ada --out ~/.config/mandate/founder.pem\n  mandate attest --digest sha256:... --scope venture_kill --evidence "minutes of 3 May, item 2" --key ~/.config/mandate/founder.pem --as ada\n\nExecutors refuse restricted actions even if people approve them. An attestation allows one such action, for 15 minutes. An action with two classes of restricted effects needs two attestations.',
     )
-    .action(signAndSaveAttestation);
+    .action(createAttestation);
   attest
     .command('keygen')
     .description('create a key for attestations and print the setting for the executor')

@@ -20,10 +20,10 @@ export function addListOutgoingCallsCommand(program: Command): void {
       'after',
       '\nExamples:\n  mandate calls\n  mandate calls --subject effect_unknown/Q-zCyviofqJKaZ_DDCSiutsH',
     )
-    .action(printNotificationAndLookupAttempts);
+    .action(printAttempts);
 }
 
-async function printNotificationAndLookupAttempts({ subject, limit, json = false }: CallsOptions): Promise<void> {
+async function printAttempts({ subject, limit, json = false }: CallsOptions): Promise<void> {
   const listed = await withExistingStore((store) => store.calls.listLatestChronologically({ subject, limit }));
   printAnswer(json, listed, () =>
     formatTable(

@@ -3,14 +3,14 @@ import type { Command } from 'commander';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { readConfig } from '../../config/config.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';
-import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { Action } from '../../contract/action.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { findRestrictedEffectsOfCommand } from '../../judge/classify-command.ts';
+import { classifyCommand } from '../../judge/classify-command.ts';
 import { classifyFileWrite } from '../../policy/classify/file-write.ts';
-import type { Classification } from '../../policy/classify/finding.ts';
+import type { Classification } from '../../policy/classify/restriction.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -34,10 +34,10 @@ export function addClassifyCommand(program: Command): void {
       'after',
       "\nExamples:\n  mandate classify --command 'git push --force origin main'\n  mandate classify --action action.json\n  mandate classify --file .github/CODEOWNERS\n\nExecutors refuse restricted actions even if people approve them. A founder can allow one with: mandate attest\n\nExit codes: 0 no restricted action, 3 restricted actions found, or a part could not be read",
     )
-    .action(classifyInputAndPrint);
+    .action(printClassification);
 }
 
-async function classifyInputAndPrint(options: ClassifyOptions): Promise<void> {
+async function printClassification(options: ClassifyOptions): Promise<void> {
   const { command, action, file, json = false } = options;
   const given = Object.entries({ '--command': command, '--action': action, '--file': file }).filter(
     ([, value]) => value !== undefined,
@@ -61,7 +61,7 @@ async function findRestrictedEffectsInInput({
   action: actionFile,
   file: changedFile,
 }: ClassifyOptions): Promise<Classification> {
-  if (command !== undefined) return findRestrictedEffectsOfCommand(command);
+  if (command !== undefined) return classifyCommand(command);
   if (changedFile !== undefined) return { findings: classifyFileWrite(changedFile), unreadable: [] };
   return findRestrictedEffectsOfAction(actionFile ?? '-');
 }
@@ -87,7 +87,7 @@ async function findRestrictedEffectsOfAction(actionFile: string): Promise<Classi
   }
   const action = Action.safeParse(value);
   if (!action.success) throw createActionFileError(summarizeIssues(action.error, value));
-  await loadKindsAndListCredentialNames(readConfig(process.env));
+  await loadConfiguredKinds(readConfig(process.env));
   const read = parseActionWithItsKind(action.data);
   if (!read.ok) throw createActionFileError(read.reason);
   return { findings: read.findings, unreadable: [] };

@@ -31,13 +31,13 @@ interface AttestOptions {
   readonly json?: boolean;
 }
 
-export async function signAndSaveAttestation(options: AttestOptions): Promise<void> {
+export async function createAttestation(options: AttestOptions): Promise<void> {
   const { json = false, key: file } = options;
   if (file === undefined) throw createMissingOptionError('key');
   const statement = createStatement(options);
   const privateKey = await readPrivateKey(file);
   const attestation = signStatement(statement, privateKey);
-  warnOrRejectUnknownFounderKey(attestation, privateKey);
+  checkFounderKey(attestation, privateKey);
   await withExistingStore(({ attestations }) => attestations.saveAttestation(attestation));
   const holdsUntil = new Date(Date.parse(statement.time) + ATTESTATION_LIFE_MS).toISOString();
   printAnswer(json, { statement, holdsUntil }, () => {
@@ -115,7 +115,7 @@ async function readPrivateKey(keyPath: string): Promise<KeyObject> {
  * Throws for a key that is not in MANDATE_FOUNDER_KEYS. If that setting is missing here, prints the entry that the
  * executor needs.
  */
-function warnOrRejectUnknownFounderKey(attestation: Attestation, privateKey: KeyObject): void {
+function checkFounderKey(attestation: Attestation, privateKey: KeyObject): void {
   const { founder } = attestation.statement;
   const { founderKeys } = readConfig(process.env);
   const setting = formatFounderKey(founder, createPublicKey(privateKey));

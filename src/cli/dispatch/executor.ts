@@ -36,7 +36,7 @@ export function addExecutorCommands(program: Command): void {
       'after',
       '\nExamples:\n  mandate executor stop --reason "the registry is down"\n  mandate executor stop --wait 60\n\nExit codes: 0 if no action is running, 3 if actions are still running',
     )
-    .action(pauseExecutorsAndWait);
+    .action(drainExecutors);
   executor
     .command('status')
     .description('show executors, numbers of actions, and pauses')
@@ -74,7 +74,7 @@ const EXECUTORS = { scope: 'executors' } as const;
 const LOOK_MS = 500;
 const TELL_EVERY_MS = 10_000;
 
-async function pauseExecutorsAndWait(
+async function drainExecutors(
   options: OrderOptions & { readonly reason?: string; readonly wait?: number },
 ): Promise<void> {
   const reason = parseReason(options.reason);

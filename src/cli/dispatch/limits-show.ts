@@ -11,12 +11,12 @@ import { formatDuration, formatAge } from '../times.ts';
 import { withStoreOrApi } from '../access/store.ts';
 
 export async function printLimits({ json = false, ...options }: ChoiceOptions & { json?: boolean }): Promise<void> {
-  const { tool, agent } = parseToolAndAgentOptions(options);
+  const { tool, agent } = parseLimitTarget(options);
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
   const { hardening } = config;
   const layers = await withStoreOrApi(({ limits }) =>
-    limits.listSharedAndDelayingLimits({
+    limits.listActiveLimits({
       limits: hardening,
       perAgent: hardening?.perAgent,
       tools: tool === undefined ? listKindNames() : [tool],
@@ -43,7 +43,7 @@ export interface Choice {
   readonly agent: string | undefined;
 }
 
-export function parseToolAndAgentOptions({ tool, agent }: ChoiceOptions): Choice {
+export function parseLimitTarget({ tool, agent }: ChoiceOptions): Choice {
   if (agent !== undefined && (agent.trim() === '' || agent.length > 200 || /\p{Cc}/u.test(agent))) {
     throw usageError(`--agent ${quoteInvalidValue(agent)} is not an id: use 1 to 200 printable characters.`, {
       field: 'agent',

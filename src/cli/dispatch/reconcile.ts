@@ -5,8 +5,8 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
-import { getTokenRejectingAsConflict, getAsOrLoginName } from '../access/current-user.ts';
+import { withMandate } from '../access/session.ts';
+import { getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
 
 interface ReconcileOptions {
   readonly url?: string;
@@ -45,8 +45,8 @@ async function reconcileAction(
   const token = getTokenRejectingAsConflict(options.as);
   const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason }) };
   const settlement =
-    token === undefined ? { ...found, by: getAsOrLoginName(options.as) } : proveSettlement(token, draftId, found);
-  const settled = await withExistingServerStartedIfNeeded((mandate) => mandate.reconcile(draftId, settlement));
+    token === undefined ? { ...found, by: currentUser(options.as) } : proveSettlement(token, draftId, found);
+  const settled = await withMandate((mandate) => mandate.reconcile(draftId, settlement));
   printAnswer(json, { draftId, ...settled }, () => {
     const why = 'message' in settled ? `: ${escapeControls(settled.message)}` : '';
     return `${outcome}: ${settled.outcome}, the action is ${settled.status}${why}`;

@@ -62,8 +62,8 @@ async function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: str
 async function startServer({ dataFolder }: Config): Promise<void> {
   await prepareDataFolder(dataFolder, printToStderr);
   // The first start may have to install Temporal, whose progress the user should see.
-  const { findOrInstallTemporal } = await import('../../dev/temporal-binary.ts');
-  await findOrInstallTemporal({
+  const { ensureTemporal } = await import('../../dev/temporal-binary.ts');
+  await ensureTemporal({
     env: process.env,
     cacheFolder: getCacheFolder(process.env),
     onProgress: printToStderr,

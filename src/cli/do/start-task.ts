@@ -8,7 +8,7 @@ import { summarizeFaults } from '../../contract/issues.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
-import { getVerifiedOrLocalRequester } from '../access/requester.ts';
+import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -34,7 +34,7 @@ export async function startTask(text: string, options: DoOptions): Promise<void>
     printAnswer(json, pipeline, () => stringify(pipeline, { lineWidth: 0 }).trimEnd());
     return;
   }
-  const who = await getVerifiedOrLocalRequester(options.as);
+  const who = await resolveRequester(options.as);
   // The workers of another server check their own machine, in PREFLIGHT.
   const isLocal = isNoServerConfigured(process.env);
   const runId = newRunId();
@@ -47,13 +47,13 @@ export async function startTask(text: string, options: DoOptions): Promise<void>
   const task = { ...wanted, isSandboxed: wanted.isSandboxed && sandboxFault === undefined };
   const request = createRequest(task, branch, who, runId);
   // Temporal's libraries load while the server starts.
-  const [{ startIfNewAndFollow, startRunWithoutFollowing }] = await Promise.all([
+  const [{ attachToRun, startRunWithoutFollowing }] = await Promise.all([
     import('../run/start.ts'),
     isLocal && ensureServer(config, task.agent, base.remote),
   ]);
   const decider = createDecider(config.token, () => who);
   const order = { request, runId, who, decider, detach, json, headline: describeTask(task) };
-  await (detach ? startRunWithoutFollowing : startIfNewAndFollow)(config, order);
+  await (detach ? startRunWithoutFollowing : attachToRun)(config, order);
 }
 
 async function readTask(text: string, options: DoOptions): Promise<{ task: Task; base: Base; warnings: string[] }> {

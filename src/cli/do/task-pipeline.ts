@@ -1,7 +1,7 @@
 import type { z } from 'zod';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { CodingAdapter, Pipeline } from '../../contract/run/pipeline.ts';
-import { truncate, truncateAndSanitizeTitle } from '../../contract/text.ts';
+import { truncate, toValidTitle } from '../../contract/text.ts';
 
 export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: number };
 
@@ -104,7 +104,7 @@ function toShellCommand(text: string): string[] {
 
 function toTitle(command: string): string {
   // An escaped template could be too long for a title.
-  return truncateAndSanitizeTitle(command.replaceAll(/\s+/g, ' ').replaceAll(/\{(?=\{)/g, '{ '));
+  return toValidTitle(command.replaceAll(/\s+/g, ' ').replaceAll(/\{(?=\{)/g, '{ '));
 }
 
 function nameChecks(checks: readonly string[]): (readonly [name: string, text: string])[] {

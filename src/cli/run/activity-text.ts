@@ -1,8 +1,8 @@
 import type { StageActivity } from '../../contract/run/evidence.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
-import { formatLocalAndRelativeTime } from '../times.ts';
+import { formatMoment } from '../times.ts';
 
 /** Describes a working agent on one line, or returns an empty text. The result needs escaping. */
 export function activityText({ activity = {} }: { readonly activity?: StageActivity }): string {
-  return [progressText(activity), doingText(activity, formatLocalAndRelativeTime)].filter(Boolean).join(': ');
+  return [progressText(activity), doingText(activity, formatMoment)].filter(Boolean).join(': ');
 }

@@ -1,13 +1,13 @@
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
-import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../../contract/run/pipeline.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { validatePipelineWithoutInputs } from '../../policy/run/admission.ts';
 import { listAllStages, listInnerStageLists, addPathsToStages } from '../../policy/run/stage-paths.ts';
 import type { PlacedStage } from '../../policy/run/stage-paths.ts';
 import { printAnswer, printToStderr } from '../output.ts';
-import { readAndValidatePipeline, createInvalidPipelineError } from './run-request.ts';
+import { requireValidPipeline, createInvalidPipelineError } from './run-request.ts';
 
 export function addCheckPipelineCommand(program: Command): void {
   program
@@ -18,8 +18,8 @@ export function addCheckPipelineCommand(program: Command): void {
     .addHelpText('after', '\nExample:\n  mandate check refunds/pipeline.yaml')
     .action(async (file: string, { json = false }: { readonly json?: boolean }) => {
       const config = readConfig(process.env);
-      await loadKindsAndListCredentialNames(config);
-      const { source, pipeline } = await readAndValidatePipeline(file);
+      await loadConfiguredKinds(config);
+      const { source, pipeline } = await requireValidPipeline(file);
       const faults = validatePipelineWithoutInputs(pipeline, config);
       if (faults.length > 0) throw createInvalidPipelineError(file, source, faults);
       printAnswer(json, pipeline, () => pipelineText(pipeline));

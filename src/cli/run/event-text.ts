@@ -6,7 +6,7 @@ import { WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';
 import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';
 import { errorColors as colors } from '../output.ts';
-import { formatLocalAndRelativeTime, formatDuration } from '../times.ts';
+import { formatMoment, formatDuration } from '../times.ts';
 import type { LiveRun } from './live-run.ts';
 
 /**
@@ -82,7 +82,7 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
         : `${request}: ${body.status}. The request was not decided in time, so onTimeout applies: ${body.default}`;
     }
     case 'draft.deferred': {
-      const until = body.until === undefined ? '' : ` until ${formatLocalAndRelativeTime(body.until)}`;
+      const until = body.until === undefined ? '' : ` until ${formatMoment(body.until)}`;
       return colors.yellow(`${escapeControls(body.kind)} waits${until}: ${escapeControls(body.reason)}`);
     }
     case 'draft.ended':
@@ -113,9 +113,7 @@ function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined
   const { data: event } = WorkEvent.safeParse(body);
   const where = stages.length > 1 && typeof body['stage'] === 'string' ? `${body['stage']}: ` : '';
   if (event?.event === 'waiting')
-    return colors.yellow(
-      escapeControls(`${where}waits until ${formatLocalAndRelativeTime(event.until)}: ${event.message}`),
-    );
+    return colors.yellow(escapeControls(`${where}waits until ${formatMoment(event.until)}: ${event.message}`));
   if (event?.event !== 'round') return undefined;
   const back = event.cause === 'check' ? `${causeText(event)}; back` : 'Back';
   return escapeControls(`${where}${back} to the agent (${event.round} of ${event.maxRounds})`);

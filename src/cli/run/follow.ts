@@ -9,7 +9,7 @@ import type { Decider } from '../approval/decider.ts';
 import { findRequestLink } from '../approval/request-link.ts';
 import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';
-import { connectToApiOrTemporalStartedIfNeeded } from '../access/session.ts';
+import { connect } from '../access/session.ts';
 import type { Session } from '../access/session.ts';
 import { Screen } from './screen.ts';
 import { InputLines } from './typed-lines.ts';
@@ -35,7 +35,7 @@ export class FollowedRun {
   private readonly json: boolean;
   private readonly isBrief: boolean;
   private readonly screen = new Screen(() => this.lines);
-  private readonly lines = new InputLines((line) => this.handleAnswerOrReportIgnored(line));
+  private readonly lines = new InputLines((line) => this.handleAnswer(line));
   private readonly leaving: InterruptHandler;
   private session: Session;
   private runId = '';
@@ -53,7 +53,7 @@ export class FollowedRun {
   }
 
   /** Returns the report of the run, or undefined if the user left; the exit code then has the reason. */
-  async followAndSendDecisions(runId: string): Promise<RunReport | undefined> {
+  async follow(runId: string): Promise<RunReport | undefined> {
     this.runId = runId;
     followedRuns.add(runId);
     const { signal } = this.leaving;
@@ -72,12 +72,12 @@ export class FollowedRun {
     });
     while (!signal.aborted) {
       try {
-        await watcher.followRunAndSendDecisions(this.session.mandate, signal);
+        await watcher.watch(this.session.mandate, signal);
         return await this.session.mandate.result(runId);
       } catch (error) {
         if (signal.aborted) break;
         if (isUnavailableError(error)) await sleep(RETRY_MS);
-        else if (isTemporalUnavailable(error)) await this.reconnectOrThrowIfEmbedded();
+        else if (isTemporalUnavailable(error)) await this.reconnect();
         else throw error;
       }
     }
@@ -86,12 +86,13 @@ export class FollowedRun {
     return undefined;
   }
 
-  async closeAndStopEmbeddedServer(): Promise<void> {
+  async shutDown(): Promise<void> {
     this.lines.closeStandardInput();
     await this.session.close();
   }
 
-  private async reconnectOrThrowIfEmbedded(): Promise<void> {
+  /** Connects again. Throws for an embedded server, which nothing else would restart. */
+  private async reconnect(): Promise<void> {
     const { source, address } = this.session.environment;
     if (source === 'embedded') {
       throw new CommandError('ServerEnded', `The Temporal server of run ${this.runId} has ended.`, {
@@ -104,7 +105,7 @@ export class FollowedRun {
     setTimeout(() => void gone.close(), CLOSE_AFTER_MS).unref();
     while (!this.leaving.signal.aborted) {
       try {
-        this.session = await connectToApiOrTemporalStartedIfNeeded(this.config, (line) => this.screen.printLine(line));
+        this.session = await connect(this.config, (line) => this.screen.printLine(line));
         this.screen.printLine(`Connected to the server at ${this.session.environment.address}.`);
         return;
       } catch (error) {
@@ -132,7 +133,7 @@ export class FollowedRun {
     );
   }
 
-  private handleAnswerOrReportIgnored(line: string): void {
+  private handleAnswer(line: string): void {
     if (!this.leaving.handleAnswerIfAsked(line) && line.trim() !== '')
       this.screen.printLine(
         `Run ${escapeControls(this.runId)} needs no decision from you now, so the line was ignored.`,

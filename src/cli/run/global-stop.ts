@@ -10,10 +10,10 @@ import { NO_REASON } from '../../policy/pause.ts';
 import { requireOperator } from '../access/operator.ts';
 import { hasAccessToWorkersStore, withExistingStore } from '../access/store.ts';
 import { EXIT } from '../errors.ts';
-import { signOrderOrAddUser } from '../order.ts';
+import { attributeOrder } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
+import { withMandate } from '../access/session.ts';
 
 // After this time, people have to stop the rest.
 const STOPPED_WITHIN_MS = 3_000;
@@ -81,8 +81,8 @@ async function sendGlobalOrder(
   { reason = NO_REASON, as }: OrderOptions,
   watch: (look: () => Promise<StandstillView>) => Promise<StandstillView>,
 ): Promise<Result> {
-  const wanted = signOrderOrAddUser(as, { order, reason }, proveStandstill);
-  return withExistingServerStartedIfNeeded(async (mandate) => {
+  const wanted = attributeOrder(as, { order, reason }, proveStandstill);
+  return withMandate(async (mandate) => {
     const { outcome, message } = await mandate.orderAll(wanted);
     // Without a worker, the state is unknown.
     return { outcome, message, ...(outcome === 'Recorded' ? { runs: [] } : await watch(() => mandate.standstill())) };

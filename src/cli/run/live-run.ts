@@ -48,29 +48,29 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
     case 'stage.started': {
       const { stages: entries = [], ...stage } = body;
       return entries.reduce(
-        (all, entry) => addOrUpdateStage(all, entry.path, entry),
-        addOrUpdateStage(run, stage.path, { ...stage, status: 'running', startedAt: time, phases: [] }),
+        (all, entry) => upsertStage(all, entry.path, entry),
+        upsertStage(run, stage.path, { ...stage, status: 'running', startedAt: time, phases: [] }),
       );
     }
     case 'stage.ended':
-      return addOrUpdateStage(run, body.path, { ...body, endedAt: time });
+      return upsertStage(run, body.path, { ...body, endedAt: time });
     case 'phase.entered': {
       const stage = run.stages.findLast(({ name, status }) => name === body.stage && status === 'running');
       if (stage === undefined) return run;
       // A new round repeats phases. Only their latest times are kept, so that the line stays short.
       const again = stage.phases.findIndex(({ phase }) => phase === body.phase);
       const earlier = again === -1 ? stage.phases : stage.phases.slice(0, again);
-      return addOrUpdateStage(run, stage.path, { phases: [...earlier, { phase: body.phase, since: time }] });
+      return upsertStage(run, stage.path, { phases: [...earlier, { phase: body.phase, since: time }] });
     }
     case 'agent.event': {
       const stage = run.stages.findLast(({ name, status }) => name === body['stage'] && status === 'running');
       if (stage === undefined) return run;
-      return addOrUpdateStage(run, stage.path, { activity: updateActivity(stage.activity ?? {}, body) });
+      return upsertStage(run, stage.path, { activity: updateActivity(stage.activity ?? {}, body) });
     }
     case 'approval.requested': {
       const { requestId: id, title, approvers, timeoutSeconds, stage } = body;
       const until = new Date(Date.parse(time) + timeoutSeconds * 1_000).toISOString();
-      return addOrReplaceWait(run, { id, stage, title, people: approvers.map((each) => each.id), until });
+      return upsertWait(run, { id, stage, title, people: approvers.map((each) => each.id), until });
     }
     case 'approval.escalated':
       return updateWait(run, body.requestId, () => ({ people: body.approvers, until: undefined }));
@@ -82,7 +82,7 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
       return removeWait(run, body.requestId);
     case 'draft.deferred': {
       const { draftId: id, kind, reason, until } = body;
-      return addOrReplaceWait(run, {
+      return upsertWait(run, {
         id,
         stage: findRunningStageName(run, event),
         title: `${kind}: ${reason}`,
@@ -93,7 +93,7 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
     case 'effect.unknown': {
       const { draftId: id, kind } = body;
       const title = `${kind}: the outcome of the action is unknown. Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${id}`;
-      return addOrReplaceWait(run, { id, stage: findRunningStageName(run, event), title, people: [] });
+      return upsertWait(run, { id, stage: findRunningStageName(run, event), title, people: [] });
     }
     case 'effect.claimed':
     case 'effect.settled':
@@ -111,7 +111,7 @@ function findRunningStageName({ stages }: LiveRun, { agent }: RunEvent): string 
 }
 
 /** Also adds stages, because those of a list are unknown until the list starts. */
-function addOrUpdateStage(run: LiveRun, path: string, change: Partial<LiveStage>): LiveRun {
+function upsertStage(run: LiveRun, path: string, change: Partial<LiveStage>): LiveRun {
   const known = run.stages.find((stage) => stage.path === path);
   const stage = { path, name: path, kind: '', status: 'pending' as const, phases: [], ...known, ...change };
   const stages =
@@ -119,7 +119,7 @@ function addOrUpdateStage(run: LiveRun, path: string, change: Partial<LiveStage>
   return { ...run, stages };
 }
 
-function addOrReplaceWait(run: LiveRun, wait: Wait): LiveRun {
+function upsertWait(run: LiveRun, wait: Wait): LiveRun {
   return { ...run, waits: [...removeWait(run, wait.id).waits, wait] };
 }
 

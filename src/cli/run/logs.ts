@@ -1,6 +1,6 @@
 import type { Command } from 'commander';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { readAndWarnIfStopped } from '../access/reader.ts';
+import { withReader } from '../access/reader.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 
 interface StageLog {
@@ -25,7 +25,7 @@ Examples:
 The log is the standard error of the agent's program: the last 64 KiB of each stage.`,
     )
     .action(async (runId: string, stage: string | undefined, { json = false }: { json?: boolean }) => {
-      const logs = await readAndWarnIfStopped(async (mandate) => {
+      const logs = await withReader(async (mandate) => {
         const readStageLog = async (name: string): Promise<StageLog> => ({
           stage: name,
           log: await mandate.log(runId, name),

@@ -6,17 +6,17 @@ import { readConfig } from '../../config/config.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { IncomingOrder, RunOrderAnswer } from '../../contract/run/order.ts';
-import { connectToConfiguredOrDevServer } from '../../dev/environment.ts';
-import { targetSpecifiedOrAllTools, describeTarget, NO_REASON, resumeCommand } from '../../policy/pause.ts';
+import { findEnvironment } from '../../dev/environment.ts';
+import { toPauseTarget, describeTarget, NO_REASON, resumeCommand } from '../../policy/pause.ts';
 import type { CallsTarget } from '../../policy/pause.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { runAsOperator, verifyOperatorOnDatabase } from '../access/operator.ts';
 import { hasAccessToWorkersStore, withExistingStore } from '../access/store.ts';
-import { parseToolAndAgentOptions } from '../dispatch/limits-show.ts';
+import { parseLimitTarget } from '../dispatch/limits-show.ts';
 import type { ChoiceOptions } from '../dispatch/limits-show.ts';
 import { pauseText, parseReason } from '../dispatch/pause-text.ts';
 import { usageError } from '../errors.ts';
-import { sendOrderAndPrintAnswer, signOrderOrAddUser } from '../order.ts';
+import { runOrder, attributeOrder } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer } from '../output.ts';
 import { stopEverythingOrResumeNextStep } from './global-stop.ts';
@@ -25,14 +25,14 @@ export const NOTES =
   'The personal token in MANDATE_TOKEN or MANDATE_TOKEN_FILE proves who you are. Without a token, the command is accepted only if Mandate trusts all its users: with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.\n\nExit codes: 0 done, 3 refused';
 
 export function addPauseCommand(program: Command): void {
-  addPauseOrResumeCommand(program, 'pause', 'pause a run, or with options an agent or everything').addHelpText(
+  addControlCommand(program, 'pause', 'pause a run, or with options an agent or everything').addHelpText(
     'after',
     `\nExamples:\n  mandate pause 5062745219882361 --reason "wrong branch"\n  mandate pause --tool social_post --reason "wrong campaign"\n  mandate pause --all\n\nList pauses with: mandate paused\n\n${NOTES}`,
   );
 }
 
 export function addResumeCommand(program: Command): void {
-  addPauseOrResumeCommand(program, 'resume', 'resume a paused run, agent, kind or everything').addHelpText(
+  addControlCommand(program, 'resume', 'resume a paused run, agent, kind or everything').addHelpText(
     'after',
     `\nExamples:\n  mandate resume 5062745219882361\n  mandate resume --tool social_post\n\n${NOTES}`,
   );
@@ -46,19 +46,19 @@ export function addCancelRunCommand(program: Command): void {
   addRunOrderCommand(program, 'cancel', 'cancel a run; running actions are completed');
 }
 
-export function addReasonAndUserOptions(command: Command): Command {
+export function addOrderOptions(command: Command): Command {
   return command
     .option('--reason <text>', 'record this reason in the audit log (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
 }
 
 function addRunOrderCommand(program: Command, order: 'revoke' | 'cancel', description: string): void {
-  addReasonAndUserOptions(
+  addOrderOptions(
     program.command(order).description(description).argument('<run>', 'id of the run, from: mandate runs'),
   )
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${NOTES}`)
-    .action((runId: string, options: OrderOptions) => applyRunOrderAndPrint(order, runId, options));
+    .action((runId: string, options: OrderOptions) => orderRun(order, runId, options));
 }
 
 interface ScopeOptions extends OrderOptions, ChoiceOptions {
@@ -66,9 +66,9 @@ interface ScopeOptions extends OrderOptions, ChoiceOptions {
   readonly all?: true;
 }
 
-function addPauseOrResumeCommand(program: Command, order: 'pause' | 'resume', description: string): Command {
+function addControlCommand(program: Command, order: 'pause' | 'resume', description: string): Command {
   const command = program.command(order).description(description);
-  return addReasonAndUserOptions(command.argument('[run]', 'id of the run, from: mandate runs'))
+  return addOrderOptions(command.argument('[run]', 'id of the run, from: mandate runs'))
     .option(
       '--tool <kind>',
       `${order} actions of this kind; with --agent, only the actions of that agent (default: none)`,
@@ -93,16 +93,12 @@ function addPauseOrResumeCommand(program: Command, order: 'pause' | 'resume', de
         });
       }
       if (all) return stopEverythingOrResumeNextStep(order === 'pause' ? 'stop' : 'start', options);
-      if (runId !== undefined) return applyRunOrderAndPrint(order, runId, options);
-      return pauseOrResumeTargetAndPrint(
-        order,
-        executors ? { scope: 'executors' } : targetSpecifiedOrAllTools(parseToolAndAgentOptions(options)),
-        options,
-      );
+      if (runId !== undefined) return orderRun(order, runId, options);
+      return changePause(order, executors ? { scope: 'executors' } : toPauseTarget(parseLimitTarget(options)), options);
     });
 }
 
-async function pauseOrResumeTargetAndPrint(
+async function changePause(
   order: 'pause' | 'resume',
   target: CallsTarget,
   { as, json = false, ...options }: OrderOptions,
@@ -127,24 +123,24 @@ async function pauseOrResumeTargetAndPrint(
   printPauseResult(json, { ...target, ...result }, result.message);
 }
 
-async function applyRunOrderAndPrint(order: RunOrderName, runId: string, options: OrderOptions): Promise<void> {
+async function orderRun(order: RunOrderName, runId: string, options: OrderOptions): Promise<void> {
   const { reason, as, json = false } = options;
   const wanted = { order, ...omitUndefined({ reason }) };
-  const request = { orderId: newId(), ...signOrderOrAddUser(as, wanted, (token) => proveOrder(token, runId, wanted)) };
+  const request = { orderId: newId(), ...attributeOrder(as, wanted, (token) => proveOrder(token, runId, wanted)) };
   const hasDatabase = hasAccessToWorkersStore(readConfig(process.env));
 
-  const paused = order === 'pause' && hasDatabase ? await pauseActiveRunInDatabaseIfAllowed(runId, options) : undefined;
+  const paused = order === 'pause' && hasDatabase ? await pauseRunInDatabase(runId, options) : undefined;
   if (paused !== undefined) {
     printPauseResult(json, { runId, ...paused }, `Run ${runId} is paused. ${paused.message}`);
-    return signalPauseIfReachable(runId, request);
+    return trySignalPause(runId, request);
   }
-  await sendOrderAndPrintAnswer({ runId }, json, async (mandate, environment) => {
+  await runOrder({ runId }, json, async (mandate, environment) => {
     const end = ENDED[order];
     if (end === undefined || !hasDatabase || environment.source === 'api') return mandate.operate(runId, request);
     const { sendRunOrder } = await import('../../client/run/operate.ts');
     const answer = sendRunOrder(environment.client, runId, request, ANSWERED_WITHIN_MS);
     // Without a worker, the run is revoked or cancelled later. Until then it must not continue.
-    const stopped = (await isAnswerLate(answer)) ? await pauseActiveRunInDatabaseIfAllowed(runId, options) : undefined;
+    const stopped = (await isAnswerLate(answer)) ? await pauseRunInDatabase(runId, options) : undefined;
     const outcome = await answer;
     if (outcome.outcome !== 'Recorded' || stopped === undefined) return outcome;
     const message = `The run will be ${end} when a worker runs. Start a worker with: mandate worker`;
@@ -159,7 +155,7 @@ const ENDED: Partial<Record<RunOrderName, string>> = { revoke: 'revoked', cancel
  * Pauses a run without a worker. Returns undefined if only its workflow can answer: the run has not started, has ended
  * or is being cancelled, or the order is refused.
  */
-async function pauseActiveRunInDatabaseIfAllowed(
+async function pauseRunInDatabase(
   runId: string,
   { as, reason = NO_REASON }: OrderOptions,
 ): Promise<RunOrderAnswer | undefined> {
@@ -172,8 +168,8 @@ async function pauseActiveRunInDatabaseIfAllowed(
 /**
  * Also sends the pause to the workflow. Otherwise, an earlier order to resume that no worker has read yet would end it.
  */
-async function signalPauseIfReachable(runId: string, { order: _order, ...request }: IncomingOrder): Promise<void> {
-  const environment = await connectToConfiguredOrDevServer(readConfig(process.env), process.env).catch(() => undefined);
+async function trySignalPause(runId: string, { order: _order, ...request }: IncomingOrder): Promise<void> {
+  const environment = await findEnvironment(readConfig(process.env), process.env).catch(() => undefined);
   if (environment === undefined) return;
   try {
     await environment.client.workflow.getHandle(runWorkflowId(runId)).signal('pause', request);

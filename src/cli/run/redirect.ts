@@ -2,9 +2,9 @@ import type { Command } from 'commander';
 import { proveOrder } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { usageError } from '../errors.ts';
-import { sendOrderAndPrintAnswer, signOrderOrAddUser } from '../order.ts';
+import { runOrder, attributeOrder } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
-import { addReasonAndUserOptions, NOTES } from './operate.ts';
+import { addOrderOptions, NOTES } from './operate.ts';
 
 interface RedirectOptions extends OrderOptions {
   readonly objective?: string;
@@ -22,7 +22,7 @@ export function addRedirectAgentCommand(program: Command): void {
     .option('--adjust <text>', 'ask the agent for these changes to its current work (default: none)')
     .option('--scope <text>', 'limit the work of the agent, in words (default: unchanged)')
     .option('--stage <name>', 'redirect the agent of this stage (default: the running stage)');
-  addReasonAndUserOptions(command)
+  addOrderOptions(command)
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText(
       'after',
@@ -37,7 +37,7 @@ export function addRedirectAgentCommand(program: Command): void {
         });
       }
       const wanted = { order: 'redirect' as const, ...plan, ...omitUndefined({ reason, stage }) };
-      const order = signOrderOrAddUser(as, wanted, (token) => proveOrder(token, runId, wanted));
-      await sendOrderAndPrintAnswer({ runId }, json, (mandate) => mandate.operate(runId, order));
+      const order = attributeOrder(as, wanted, (token) => proveOrder(token, runId, wanted));
+      await runOrder({ runId }, json, (mandate) => mandate.operate(runId, order));
     });
 }

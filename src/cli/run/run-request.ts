@@ -5,7 +5,7 @@ import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
-import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { createFault, formatPath } from '../../contract/issues.ts';
 import type { Fault } from '../../contract/issues.ts';
 import type { Json } from '../../contract/json.ts';
@@ -56,7 +56,7 @@ export interface ValidatedRunRequest {
 /** Reads and validates a run. Throws InvalidInput with all problems and their positions. */
 export async function createRunRequestFromFile(options: RunRequestOptions): Promise<ValidatedRunRequest> {
   const { file, requester, runId, enforcement } = options;
-  const { source, pipeline } = await readAndValidatePipeline(file);
+  const { source, pipeline } = await requireValidPipeline(file);
   const baseDirectory = path.resolve(path.dirname(expandHome(file)));
   const given = parseInputOptions(pipeline, options.inputs);
   const admitted = validateRunRequest(
@@ -74,7 +74,7 @@ export async function createRunRequestFromFile(options: RunRequestOptions): Prom
   const faults = options.sharesFiles
     ? await validateInputPaths({ pipeline: request.pipeline, given, resolved, baseDirectory })
     : [];
-  faults.push(...findMissingLocalExecutorSettings(request.pipeline), ...(await findServerLacks(request.pipeline)));
+  faults.push(...findMissingSettings(request.pipeline), ...(await findServerLacks(request.pipeline)));
   if (faults.length > 0) throw createInvalidPipelineError(file, source, faults);
   const addPipelineLinesToError = (error: unknown): unknown =>
     error instanceof MandateError && error.faults.length > 0
@@ -84,17 +84,14 @@ export async function createRunRequestFromFile(options: RunRequestOptions): Prom
 }
 
 /** Reads a pipeline. Throws InvalidInput with all problems and their positions. */
-export async function readAndValidatePipeline(
+export async function requireValidPipeline(
   file: string,
 ): Promise<{ readonly source: ParsedYaml; readonly pipeline: Pipeline }> {
   const source = await readPipelineYaml(file);
   const parsed = parsePipeline(source);
   if (parsed.faults !== undefined) throw createInvalidPipelineError(file, source, parsed.faults);
   const { pipeline } = parsed;
-  const faults = [
-    ...(await findUnknownKindsOrTypos(pipeline)),
-    ...validateHandler(pipeline, readConfigUnlessServerExists()),
-  ];
+  const faults = [...(await findUnknownKinds(pipeline)), ...validateHandler(pipeline, readEmbeddedConfig())];
   if (faults.length > 0) throw createInvalidPipelineError(file, source, faults);
   return { source, pipeline };
 }
@@ -113,15 +110,15 @@ async function readPipelineYaml(file: string): Promise<ParsedYaml> {
  * Returns the settings of workers in this process, or undefined if other workers exist, which check the run by their
  * settings.
  */
-function readConfigUnlessServerExists(): Config | undefined {
+function readEmbeddedConfig(): Config | undefined {
   if (!isNoServerConfigured(process.env)) return undefined;
   const config = readConfig(process.env);
   return existsSync(getDevServerFilePath(config)) ? undefined : config;
 }
 
-async function findUnknownKindsOrTypos(pipeline: Pipeline): Promise<Fault[]> {
-  const config = readConfigUnlessServerExists();
-  if (config !== undefined) await loadKindsAndListCredentialNames(config);
+async function findUnknownKinds(pipeline: Pipeline): Promise<Fault[]> {
+  const config = readEmbeddedConfig();
+  if (config !== undefined) await loadConfiguredKinds(config);
   const unknown = findUnknownActionKinds(pipeline, { onlyTypos: config === undefined });
   return unknown.map(({ segments, message }) => createFault(['pipeline', ...segments], message));
 }
@@ -192,8 +189,8 @@ const NEEDED = new Map<string, { readonly setting: string; isMissing(config: Con
 ]);
 
 /** Returns problems of actions that no executor here could execute. */
-function findMissingLocalExecutorSettings(pipeline: Pipeline): Fault[] {
-  const config = readConfigUnlessServerExists();
+function findMissingSettings(pipeline: Pipeline): Fault[] {
+  const config = readEmbeddedConfig();
   if (config === undefined) return [];
   return listAllStages(pipeline, 1).flatMap(({ path: place, stage }) =>
     (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind }, index) => {

@@ -9,7 +9,7 @@ import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { createDecider } from '../approval/decider.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { getVerifiedOrLocalRequester } from '../access/requester.ts';
+import { resolveRequester } from '../access/requester.ts';
 import { parseChaosOption, createRunRequestFromFile } from './run-request.ts';
 import type { RunCommand } from './start.ts';
 
@@ -47,7 +47,7 @@ export function addRunCommand(program: Command): void {
     .option('--chaos <condition@phase>', 'inject a fault, for example lock_lost@EXECUTE (default: none)')
     .option('--json', 'print events as JSON Lines, and the report last')
     .addHelpText('after', EXAMPLES)
-    .action((pipeline: string | undefined, options: RunOptions) => runAndFollowUnlessDetached(pipeline, options));
+    .action((pipeline: string | undefined, options: RunOptions) => runPipeline(pipeline, options));
 }
 
 export function addFollowCommand(program: Command): void {
@@ -58,8 +58,8 @@ export function addFollowCommand(program: Command): void {
     .option('--json', 'print events as JSON Lines, and the report last')
     .addHelpText('after', '\nExample:\n  mandate follow 5062745219882361\n\nExit codes: see mandate run --help')
     .action(async (resume: string, { json = false }: { json?: boolean }) => {
-      const { startIfNewAndFollow } = await import('./start.ts');
-      await startIfNewAndFollow(readConfig(process.env), { resume, detach: false, json });
+      const { attachToRun } = await import('./start.ts');
+      await attachToRun(readConfig(process.env), { resume, detach: false, json });
     });
 }
 
@@ -76,23 +76,21 @@ Exit codes: 0 completed, 1 failed, cancelled or revoked (its agents were stopped
 // Colons are allowed for the times in the ids of scheduled runs.
 const RUN_ID = /^[A-Za-z0-9][A-Za-z0-9._:-]{0,99}$/;
 
-async function runAndFollowUnlessDetached(pipelineFile: string | undefined, options: RunOptions): Promise<void> {
+async function runPipeline(pipelineFile: string | undefined, options: RunOptions): Promise<void> {
   const config = readConfig(process.env);
-  const order = await readPipelineAndRunOptions(pipelineFile, options, config);
+  const order = await readRunSetup(pipelineFile, options, config);
   // Loaded last: Temporal's libraries are slow, and invalid input is reported first.
-  const { startRunWithoutFollowing, startIfNewAndFollow } = await import('./start.ts');
-  await ('resume' in order || !order.detach
-    ? startIfNewAndFollow(config, order)
-    : startRunWithoutFollowing(config, order));
+  const { startRunWithoutFollowing, attachToRun } = await import('./start.ts');
+  await ('resume' in order || !order.detach ? attachToRun(config, order) : startRunWithoutFollowing(config, order));
 }
 
-async function readPipelineAndRunOptions(
+async function readRunSetup(
   pipelineFile: string | undefined,
   options: RunOptions,
   { token }: Config,
 ): Promise<RunCommand> {
   const { input, resume, runId = newRunId(), detach = false, json = false } = options;
-  const who = await getVerifiedOrLocalRequester(options.as);
+  const who = await resolveRequester(options.as);
   const decider = createDecider(token, () => who);
   if (resume !== undefined) {
     const others = ['runId', 'chaos', 'enforcement', 'from', 'of'] as const;

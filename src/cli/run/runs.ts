@@ -5,7 +5,7 @@ import { CLIENTS } from '../../judge/hook/message.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
-import { readAndWarnIfStopped } from '../access/reader.ts';
+import { withReader } from '../access/reader.ts';
 import { activityText } from './activity-text.ts';
 import { sessionsTable, sessionText } from './sessions.ts';
 import { formatDuration, formatLocalTime, formatAge } from '../times.ts';
@@ -27,10 +27,10 @@ export function addRunsCommand(program: Command): void {
     .addHelpText('after', '\nExamples:\n  mandate runs --limit 50\n  mandate runs --sessions --json')
     .action(async ({ limit, sessions: onlySessions = false, json = false }: RunsOptions) => {
       if (onlySessions) {
-        const sessions = await readAndWarnIfStopped((mandate) => mandate.agentSessions({ limit }));
+        const sessions = await withReader((mandate) => mandate.agentSessions({ limit }));
         return printAnswer(json, sessions, () => sessionsTable(sessions));
       }
-      const { runs, sessions } = await readAndWarnIfStopped(async (mandate) => ({
+      const { runs, sessions } = await withReader(async (mandate) => ({
         runs: await mandate.runs({ limit }),
         // Programs that read the JSON expect only runs.
         sessions: json ? [] : await mandate.agentSessions({ limit }),
@@ -66,10 +66,10 @@ export function addShowCommand(program: Command): void {
     )
     .action(async (runId: string, { json = false }: { json?: boolean }) => {
       if (CLIENTS.some((client) => runId.startsWith(`${client}/`))) {
-        const session = await readAndWarnIfStopped((mandate) => mandate.agentSession(runId));
+        const session = await withReader((mandate) => mandate.agentSession(runId));
         return printAnswer(json, session, () => sessionText(session));
       }
-      const run = await readAndWarnIfStopped((mandate) => mandate.show(runId));
+      const run = await withReader((mandate) => mandate.show(runId));
       printAnswer(json, run, () => runText(run));
     });
 }
@@ -134,7 +134,7 @@ export function addReportCommand(program: Command): void {
     .option('--json', 'print JSON, like --format json')
     .addHelpText('after', '\nExample:\n  mandate report 5062745219882361 --format markdown > report.md')
     .action(async (runId: string, { format, json = format === 'json' }: ReportOptions) => {
-      const report = await readAndWarnIfStopped((mandate) => mandate.report(runId));
+      const report = await withReader((mandate) => mandate.report(runId));
       printAnswer(json, report, () => FORMATS[format](report));
     });
 }

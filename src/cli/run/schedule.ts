@@ -5,10 +5,10 @@ import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { connectToRunningServer, withExistingServerStartedIfNeeded } from '../access/session.ts';
-import { formatLocalAndRelativeTime } from '../times.ts';
-import { getVerifiedOrLocalRequester } from '../access/requester.ts';
-import { getAsOrLoginName } from '../access/current-user.ts';
+import { connectToRunningServer, withMandate } from '../access/session.ts';
+import { formatMoment } from '../times.ts';
+import { resolveRequester } from '../access/requester.ts';
+import { currentUser } from '../access/current-user.ts';
 import { createRunRequestFromFile } from './run-request.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { createNoPermanentServerError } from './start.ts';
@@ -52,7 +52,7 @@ export function addScheduleCommands(program: Command): void {
     .option('--json', 'print one JSON document: the schedule')
     .addHelpText('after', EXAMPLES)
     .allowExcessArguments()
-    .action(setScheduleAndPrint);
+    .action(setSchedule);
   schedule
     .command('list')
     .description('list schedules')
@@ -74,11 +74,11 @@ export function addScheduleCommands(program: Command): void {
     .option('--reason <text>', 'show this reason in the list of schedules', 'no reason given')
     .addHelpText('after', '\nExample:\n  mandate schedule pause maintenance --reason "release week"')
     .action((name: string, { reason }: { reason: string }) =>
-      withExistingServerStartedIfNeeded(async ({ schedules }) =>
+      withMandate(async ({ schedules }) =>
         // The API adds the name of the caller.
         schedules.pause(
           name,
-          readConfig(process.env).url === undefined ? `${getAsOrLoginName(undefined)}: ${reason}` : reason,
+          readConfig(process.env).url === undefined ? `${currentUser(undefined)}: ${reason}` : reason,
         ),
       ),
     );
@@ -86,12 +86,12 @@ export function addScheduleCommands(program: Command): void {
     .command('resume <name>')
     .description('resume a schedule')
     .addHelpText('after', '\nExample:\n  mandate schedule resume maintenance')
-    .action((name: string) => withExistingServerStartedIfNeeded(async ({ schedules }) => schedules.resume(name)));
+    .action((name: string) => withMandate(async ({ schedules }) => schedules.resume(name)));
   schedule
     .command('delete <name>')
     .description('delete a schedule; running runs continue')
     .addHelpText('after', '\nExample:\n  mandate schedule delete maintenance')
-    .action((name: string) => withExistingServerStartedIfNeeded(async ({ schedules }) => schedules.delete(name)));
+    .action((name: string) => withMandate(async ({ schedules }) => schedules.delete(name)));
 }
 
 const EXAMPLES = `
@@ -102,12 +102,12 @@ Examples:
 
 A run that waits for people has not ended: by default, the new run is skipped, so people are not asked twice.`;
 
-async function setScheduleAndPrint(pipelineFile: string, options: SetOptions, { args }: Command): Promise<void> {
+async function setSchedule(pipelineFile: string, options: SetOptions, { args }: Command): Promise<void> {
   const { cron, whenBusy, json = false } = options;
   if (args.length > 1) throw createUnquotedError(cron, args);
   // An interval is the same in every zone.
   const timeZone = options.timeZone ?? (cron.startsWith('@every ') ? 'UTC' : requireLocalZone());
-  const requester = await getVerifiedOrLocalRequester(options.as);
+  const requester = await resolveRequester(options.as);
   const { request, explain } = await createRunRequestFromFile({
     file: pipelineFile,
     inputs: options.input,
@@ -154,7 +154,7 @@ function requireLocalZone(): string {
 }
 
 async function printSchedules({ json = false }: Shown): Promise<void> {
-  const schedules = await withExistingServerStartedIfNeeded((mandate) => mandate.schedules.list());
+  const schedules = await withMandate((mandate) => mandate.schedules.list());
   const rows = schedules.map((schedule) => {
     const { name, cron, timeZone, lastRun = '' } = schedule;
     return [name, cron, timeZone, nextRunText(schedule), lastRun];
@@ -169,7 +169,7 @@ async function printSchedules({ json = false }: Shown): Promise<void> {
 }
 
 async function printSchedule(name: string, { json = false }: Shown): Promise<void> {
-  const schedule = await withExistingServerStartedIfNeeded((mandate) => mandate.schedules.show(name));
+  const schedule = await withMandate((mandate) => mandate.schedules.show(name));
   printAnswer(json, schedule, () => scheduleText(schedule));
 }
 
@@ -207,5 +207,5 @@ function formatTimeInZone(timeZone: string, iso: string): string {
 
 function nextRunText({ paused, nextAt }: Schedule): string {
   if (paused !== undefined) return `paused by ${escapeControls(paused)}`;
-  return nextAt === undefined ? 'never' : formatLocalAndRelativeTime(nextAt);
+  return nextAt === undefined ? 'never' : formatMoment(nextAt);
 }

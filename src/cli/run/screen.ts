@@ -35,9 +35,9 @@ export class Screen {
   }
 
   printLine(text: string): void {
-    this.clearPictureAndPrompt();
+    this.erase();
     process.stderr.write(`${text}\n`);
-    this.drawPictureAndPrompt();
+    this.paint();
   }
 
   /** Writes nothing while another program uses the terminal. */
@@ -55,27 +55,26 @@ export class Screen {
   showLivePicture(picture: Picture | undefined): void {
     clearInterval(this.timer);
     this.picture = picture ?? (() => []);
-    this.redrawIfChanged();
-    if (picture !== undefined && this.isTerminal)
-      this.timer = setInterval(() => this.redrawIfChanged(), REDRAW_MS).unref();
+    this.redraw();
+    if (picture !== undefined && this.isTerminal) this.timer = setInterval(() => this.redraw(), REDRAW_MS).unref();
   }
 
   /** Draws the picture again if it has changed. */
-  redrawIfChanged(): void {
+  redraw(): void {
     const now = this.picture();
     if (now.length === this.drawn.length && now.every((line, index) => line === this.drawn[index])) return;
-    this.clearPictureAndPrompt();
-    this.drawPictureAndPrompt();
+    this.erase();
+    this.paint();
   }
 
-  private clearPictureAndPrompt(): void {
+  private erase(): void {
     if (!this.isTerminal) return;
     const up = this.drawn.length + this.prompt().rows;
     process.stderr.write(`${up === 0 ? '' : `\u001b[${up}A`}${CLEAR_BELOW}`);
     this.drawn = [];
   }
 
-  private drawPictureAndPrompt(): void {
+  private paint(): void {
     if (!this.isTerminal) return;
     this.drawn = this.picture();
     if (this.drawn.length > 0) process.stderr.write(`${NO_WRAP}${this.drawn.join('\n')}\n${WRAP}`);

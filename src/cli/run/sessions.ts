@@ -34,11 +34,11 @@ export function sessionText(session: AgentSessionView): string {
     ['calls', `${allowed} allowed, ${denied} denied, ${asked} sent to approvers, ${approved} approved`],
     ['revoke', endedAt === undefined ? `mandate agents revoke ${escapeControls(sessionId)} --reason ...` : undefined],
   ]);
-  const rows = calls.map((call) => [formatLocalTime(call.time), resultOrApproveCommand(call), call.rule, call.call]);
+  const rows = calls.map((call) => [formatLocalTime(call.time), describeResult(call), call.rule, call.call]);
   return `${summary}\n\n${formatTable(['time', 'result', 'rule', 'call'], rows, 'No call was denied or needed an approval.')}`;
 }
 
-function resultOrApproveCommand({ result, status, requestId = '' }: AgentSessionCall): string {
+function describeResult({ result, status, requestId = '' }: AgentSessionCall): string {
   if (result === 'approved') return 'ran with approval';
   if (result !== 'asked' || status === undefined) return result;
   return status === 'pending' ? `mandate approve ${requestId}` : status;

@@ -7,12 +7,8 @@ import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
-import { warnIfStopped } from '../access/reader.ts';
-import {
-  connectToRunningServer,
-  connectToApiOrTemporalStartedIfNeeded,
-  requireExistingTemporalDatabase,
-} from '../access/session.ts';
+import { warnAboutStop } from '../access/reader.ts';
+import { connectToRunningServer, connect, requireTemporalData } from '../access/session.ts';
 import { FollowedRun } from './follow.ts';
 import { resultText, summaryText } from './report-text.ts';
 
@@ -42,23 +38,23 @@ interface OldRun extends OutputOptions {
 export type RunCommand = NewRun | OldRun;
 
 /** Starts or finds the run and follows it until it ends or the user leaves. Sets the exit code. */
-export async function startIfNewAndFollow(config: Config, order: RunCommand): Promise<void> {
+export async function attachToRun(config: Config, order: RunCommand): Promise<void> {
   const { decider, json } = order;
-  if ('resume' in order && isNoServerConfigured(process.env)) requireExistingTemporalDatabase(config);
-  const session = await connectToApiOrTemporalStartedIfNeeded(config, printToStderr);
+  if ('resume' in order && isNoServerConfigured(process.env)) requireTemporalData(config);
+  const session = await connect(config, printToStderr);
   const isBrief = 'headline' in order;
   const followed = new FollowedRun({ config, session, decider, json, isBrief });
   try {
     const runId =
       'resume' in order
         ? await findRunToFollow(session.mandate, order.resume)
-        : await startRunAndPrint(session.mandate, order);
-    const report = await followed.followAndSendDecisions(runId);
+        : await startDetached(session.mandate, order);
+    const report = await followed.follow(runId);
     if (report === undefined) return;
     printAnswer(json, { type: 'report', ...report }, () => (isBrief ? resultText : summaryText)(report));
     process.exitCode = getExitCode(report);
   } finally {
-    await followed.closeAndStopEmbeddedServer();
+    await followed.shutDown();
   }
 }
 
@@ -106,7 +102,7 @@ async function startRun(
   }
 }
 
-async function startRunAndPrint(mandate: Mandate, order: NewRun): Promise<string> {
+async function startDetached(mandate: Mandate, order: NewRun): Promise<string> {
   const { request, runId, who, json, headline } = order;
   const { workflowId } = await startRun(mandate, order);
   const what = 'of' in request ? `${request.of} from ${request.from}` : request.pipeline.name;
@@ -118,7 +114,7 @@ async function startRunAndPrint(mandate: Mandate, order: NewRun): Promise<string
 }
 
 async function findRunToFollow(mandate: Mandate, idOrOnlyUnfinished: string | true): Promise<string> {
-  await warnIfStopped(mandate);
+  await warnAboutStop(mandate);
   if (idOrOnlyUnfinished !== true) return (await mandate.show(idOrOnlyUnfinished)).runId;
   const open = (await mandate.runs({ limit: Infinity })).filter(
     ({ status }) => status === 'running' || status === 'paused',

@@ -76,7 +76,7 @@ export class InputLines {
   }
 
   /** Removes the prompt and discards typed text, which cannot answer a later question. */
-  stopPromptingAndDiscardTyped(): void {
+  cancelPrompt(): void {
     if (!this.asking) return;
     this.asking = false;
     if (!this.isTypedAtTerminal) return;
@@ -125,7 +125,7 @@ export const HOW_TO_DECIDE = 'Type "approve", "approve because REASON" or "rejec
 const NAMED = /^\s*([^\s:]+):\s+(?=approve|reject|correct|changes|diff)/u;
 
 /** Returns the stage or request that a line names, as in `deploy: approve`. */
-export function parseStageOrRequestId(line: string): string | undefined {
+export function parseAddressee(line: string): string | undefined {
   return NAMED.exec(line.slice(0, MAX_LENGTH))?.[1];
 }
 

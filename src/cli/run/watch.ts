@@ -17,7 +17,7 @@ import type { LiveRun } from './live-run.ts';
 import { promptText, readAnswer } from './prompt.ts';
 import type { Screen } from './screen.ts';
 import { runTreeLines } from './tree.ts';
-import { parseStageOrRequestId } from './typed-lines.ts';
+import { parseAddressee } from './typed-lines.ts';
 import type { InputLines } from './typed-lines.ts';
 
 export interface WatchOptions {
@@ -58,13 +58,13 @@ export class Watcher {
   }
 
   /** Resolves when the run ends. Rejects if the server is gone, or with the signal's reason. */
-  async followRunAndSendDecisions(mandate: Mandate, signal: AbortSignal): Promise<void> {
+  async watch(mandate: Mandate, signal: AbortSignal): Promise<void> {
     const { runId, screen, lines } = this.options;
     const over = new AbortController();
     const events = mandate.follow(runId, {
       after: this.position,
       signal: AbortSignal.any([signal, over.signal]),
-      onTrouble: (error) => this.printProblemOnceOrThrow(error),
+      onTrouble: (error) => this.reportProblem(error),
     });
     screen.showLivePicture(() => runTreeLines(this.run, Date.now(), screen.height));
     try {
@@ -72,25 +72,25 @@ export class Watcher {
         // Created first, because a line may arrive during the look-up of a request. Includes lines typed while the
         // server was unavailable.
         const arrival = lines.waitForLineArrival();
-        await this.promptAndSendEnteredDecisions(mandate);
+        await this.promptForDecisions(mandate);
         next ??= events.next();
         const come = await Promise.race([next, arrival]);
         if (typeof come === 'object') {
           if (come.done === true) return this.reportUnused(lines.unused, 'The run has ended.');
           next = undefined;
-          await this.applyAndReportEvent(mandate, come.value);
+          await this.handleEvent(mandate, come.value);
         }
       }
     } finally {
       // The connection can be closed only without pending calls.
       over.abort();
       await events.return().catch(() => undefined);
-      lines.stopPromptingAndDiscardTyped();
+      lines.cancelPrompt();
       screen.showLivePicture(undefined);
     }
   }
 
-  private printProblemOnceOrThrow(error: unknown): void {
+  private reportProblem(error: unknown): void {
     if (isTemporalUnavailable(error)) throw error;
     if (!this.workerMissed) {
       this.options.screen.printLine(
@@ -102,7 +102,7 @@ export class Watcher {
     this.workerMissed = true;
   }
 
-  private async applyAndReportEvent(mandate: Mandate, event: RunEvent): Promise<void> {
+  private async handleEvent(mandate: Mandate, event: RunEvent): Promise<void> {
     const { screen, isBrief, printEventIfJson } = this.options;
     const { type, body, position } = event;
     this.workerMissed = false;
@@ -117,11 +117,11 @@ export class Watcher {
     if (type === 'approval.requested') await this.announceToOthers(mandate, body.requestId);
     const about = 'requestId' in body ? body.requestId : undefined;
     const shown = typeof about === 'string' ? this.shown.get(about) : undefined;
-    if (shown !== undefined) await this.stopPromptingIfOutdated(mandate, shown.item);
+    if (shown !== undefined) await this.dropOutdatedPrompt(mandate, shown.item);
     else if (type === 'approval.ended') this.open.delete(body.requestId);
     this.run = run;
     this.position = position;
-    screen.redrawIfChanged();
+    screen.redraw();
     printEventIfJson(event);
   }
 
@@ -151,7 +151,7 @@ export class Watcher {
   private async announceToOthers(mandate: Mandate, requestId: string): Promise<void> {
     const { decider, screen, viewRequest, linkTo } = this.options;
     if (decider?.hasToken === true) return;
-    const item = await undefinedIfNoValidRequest(mandate.request(requestId));
+    const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !isOpen(item) || this.shouldOfferDecision(item)) return;
     if (item.review !== undefined) {
       const headline = reviewHeadline(await viewRequest(item), await linkTo(requestId));
@@ -168,13 +168,14 @@ export class Watcher {
     );
   }
 
-  private async showRequestIfDecidable(mandate: Mandate, requestId: string): Promise<RequestView | undefined> {
+  /** Shows a request if this user can decide it. */
+  private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestView | undefined> {
     const { screen, isBrief, viewRequest, linkTo } = this.options;
-    const item = await undefinedIfNoValidRequest(mandate.request(requestId));
+    const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
     const view = await viewRequest(item);
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
-    screen.printLine(promptText(view, { isBrief, link, place: findStageAndAgentOfRequest(this.run, requestId) }));
+    screen.printLine(promptText(view, { isBrief, link, place: findRequestOrigin(this.run, requestId) }));
     this.shown.set(requestId, view);
     return view;
   }
@@ -186,8 +187,8 @@ export class Watcher {
   }
 
   /** Stops prompting for a request that was edited, or that this user can no longer decide. */
-  private async stopPromptingIfOutdated(mandate: Mandate, { requestId, digest }: InboxItem): Promise<void> {
-    const item = await undefinedIfNoValidRequest(mandate.request(requestId));
+  private async dropOutdatedPrompt(mandate: Mandate, { requestId, digest }: InboxItem): Promise<void> {
+    const item = await ignoreMissingRequest(mandate.request(requestId));
     const mayUserDecide = item !== undefined && this.shouldOfferDecision(item);
     if (mayUserDecide && item.digest === digest) return;
     this.stopPromptingForRequest(requestId);
@@ -196,11 +197,11 @@ export class Watcher {
 
   private stopPromptingForRequest(requestId: string): void {
     this.shown.delete(requestId);
-    this.options.lines.stopPromptingAndDiscardTyped();
+    this.options.lines.cancelPrompt();
   }
 
   /** Passes each line to its request. At a terminal, the next request appears after the decision. */
-  private async promptAndSendEnteredDecisions(mandate: Mandate): Promise<void> {
+  private async promptForDecisions(mandate: Mandate): Promise<void> {
     const { lines, decider } = this.options;
     if (decider === undefined) return;
     this.discardLinesForUnknownStages();
@@ -210,13 +211,13 @@ export class Watcher {
         // Otherwise, the next piped line would decide a later proposal.
         return;
       }
-      const view = this.shown.get(requestId) ?? (await this.showRequestIfDecidable(mandate, requestId));
+      const view = this.shown.get(requestId) ?? (await this.offerRequest(mandate, requestId));
       if (view === undefined) {
         this.open.delete(requestId);
         continue;
       }
       lines.startPromptingAtTerminal();
-      if (await this.sendEnteredDecisionsUntilFinal(mandate, view)) {
+      if (await this.sendEnteredDecisions(mandate, view)) {
         this.open.delete(requestId);
         this.stopPromptingForRequest(requestId);
       } else if (lines.isTypedAtTerminal) return;
@@ -228,7 +229,7 @@ export class Watcher {
   private reportStrayLines({ requestId, stage = requestId }: InboxItem): void {
     const coming = this.run.stages.filter(({ status }) => status === 'pending' || status === 'running');
     const strays = this.options.lines.unused.filter((line) => {
-      const named = parseStageOrRequestId(line);
+      const named = parseAddressee(line);
       return named !== undefined && !this.open.has(named) && !coming.some(({ name }) => name === named);
     });
     if (strays.length === 0 || this.unanswered.has(requestId)) return;
@@ -250,12 +251,12 @@ export class Watcher {
     // The stages of a list, such as deploy[0], are known only when they start.
     const hasList = stages.some(({ kind }) => kind === 'forEach');
     const hasUnknownStage = (line: string): boolean => {
-      const name = parseStageOrRequestId(line);
+      const name = parseAddressee(line);
       if (name === undefined || names.includes(name) || this.open.has(name) || REQUEST_ID.test(name)) return false;
       return !hasList || !name.endsWith(']');
     };
     for (let line = lines.takeLine(hasUnknownStage); line !== undefined; line = lines.takeLine(hasUnknownStage)) {
-      const name = parseStageOrRequestId(line) ?? '';
+      const name = parseAddressee(line) ?? '';
       const nearest = findClosestName(name, names);
       const hint =
         nearest === undefined ? `Stages: ${names.map(escapeControls).join(', ')}` : `Did you mean "${nearest}"?`;
@@ -266,20 +267,19 @@ export class Watcher {
   }
 
   /** Returns whether the request needs no further decision of this user. */
-  private async sendEnteredDecisionsUntilFinal(mandate: Mandate, view: RequestView): Promise<boolean> {
+  private async sendEnteredDecisions(mandate: Mandate, view: RequestView): Promise<boolean> {
     const { item } = view;
     const { lines, screen, handleOtherAnswer } = this.options;
     const mayBeForRequest = (line: string): boolean => {
-      const name = parseStageOrRequestId(line);
+      const name = parseAddressee(line);
       return name === undefined || name === item.requestId || name === item.stage;
     };
-    const takeLineTypedOrPipedForRequest = (): string | undefined =>
-      lines.takeLine(lines.isTypedAtTerminal ? undefined : mayBeForRequest);
-    for (let line = takeLineTypedOrPipedForRequest(); line !== undefined; line = takeLineTypedOrPipedForRequest()) {
+    const takeLine = (): string | undefined => lines.takeLine(lines.isTypedAtTerminal ? undefined : mayBeForRequest);
+    for (let line = takeLine(); line !== undefined; line = takeLine()) {
       if (lines.isTypedAtTerminal && handleOtherAnswer(line)) continue;
       if (!mayBeForRequest(line)) {
         screen.printLine(
-          `Your decision is for ${toEscapedJson(parseStageOrRequestId(line))}, but the request shown is ${toEscapedJson(item.title)}. Decide the request shown first.`,
+          `Your decision is for ${toEscapedJson(parseAddressee(line))}, but the request shown is ${toEscapedJson(item.title)}. Decide the request shown first.`,
         );
         continue;
       }
@@ -290,16 +290,12 @@ export class Watcher {
       );
       if (!read.ok) {
         if (line.trim() !== '') screen.printLine(read.message);
-      } else if (
-        !lines.isTypedAtTerminal &&
-        parseStageOrRequestId(line) === undefined &&
-        this.canHaveSeveralRequests()
-      ) {
+      } else if (!lines.isTypedAtTerminal && parseAddressee(line) === undefined && this.canHaveSeveralRequests()) {
         screen.printLine(
           `The stage is missing in the line ${quoteInvalidValue(line.trim())}. The run can have several requests, so each line must name a stage. Pipe this line instead: "${item.stage ?? item.requestId}: ${line.trim()}"`,
         );
       } else {
-        const outcome = await this.sendDecisionAndPrintOutcome(mandate, item, read.decision);
+        const outcome = await this.submitDecision(mandate, item, read.decision);
         if (outcome !== undefined && !CORRECTABLE_OUTCOMES.has(outcome)) return true;
       }
     }
@@ -315,14 +311,14 @@ export class Watcher {
     return this.shown.size > 1 || this.run.stages.some(({ kind }) => kind === 'parallel' || kind === 'forEach');
   }
 
-  private async sendDecisionAndPrintOutcome(
+  private async submitDecision(
     mandate: Mandate,
     { requestId, title, digest }: InboxItem,
     decision: Pick<DecisionRequest, 'verdict' | 'reason' | 'edits'>,
   ): Promise<DecisionOutcome['outcome'] | undefined> {
     const { decider, screen, printEventIfJson } = this.options;
     if (decider === undefined) return undefined;
-    const signed = decider.signOrAddUser(requestId, { ...decision, digest });
+    const signed = decider.attribute(requestId, { ...decision, digest });
     const answer = await mandate.decide(requestId, signed);
     printEventIfJson({ type: 'decision', requestId, ...answer });
     // The event of an accepted decision follows.
@@ -355,7 +351,7 @@ export function isUnavailableError(error: unknown): error is MandateError {
   return error instanceof MandateError && error.type === 'Unavailable';
 }
 
-function findStageAndAgentOfRequest({ waits, stages }: LiveRun, requestId: string): PlaceInRun {
+function findRequestOrigin({ waits, stages }: LiveRun, requestId: string): PlaceInRun {
   const name = waits.find(({ id }) => id === requestId)?.stage;
   return { stage: name, agentId: stages.findLast((stage) => stage.name === name)?.agentId };
 }
@@ -363,7 +359,7 @@ function findStageAndAgentOfRequest({ waits, stages }: LiveRun, requestId: strin
 // Also for refused requests, whose reason is in the run.
 const GONE: ReadonlySet<string> = new Set(['UnknownRequest', 'InvalidRequest', 'InvalidInput', 'RequestFailed']);
 
-async function undefinedIfNoValidRequest<T>(asked: Promise<T>): Promise<T | undefined> {
+async function ignoreMissingRequest<T>(asked: Promise<T>): Promise<T | undefined> {
   try {
     return await asked;
   } catch (error) {

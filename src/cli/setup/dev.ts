@@ -4,19 +4,19 @@ import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config
 import type { Config } from '../../config/config.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { connectOrStartTemporalEnvironment } from '../../dev/embedded-environment.ts';
+import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';
-import { chooseAndSaveStablePorts } from '../../dev/stable-ports.ts';
+import { reserveStablePorts } from '../../dev/stable-ports.ts';
 import { quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
-import { warnIfStopped } from '../access/reader.ts';
+import { warnAboutStop } from '../access/reader.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { waitUntilIdle } from './idle.ts';
-import { findRunningPageServer, stopServerUntilStartedManually } from './running-server.ts';
-import { createSignInLinkIfTrusted, startApproverPage } from './serve.ts';
+import { findRunningPageServer, stopRunningServer } from './running-server.ts';
+import { createPageLink, startApproverPage } from './serve.ts';
 import type { RunningPage } from './serve.ts';
 
 interface DevOptions {
@@ -39,13 +39,13 @@ export function addDevCommand(program: Command): void {
       'after',
       '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --stop',
     )
-    .action(runOrStopDevServer);
+    .action(runDevCommand);
 }
 
-async function runOrStopDevServer({ idleTimeout, stop = false, json = false }: DevOptions): Promise<void> {
+async function runDevCommand({ idleTimeout, stop = false, json = false }: DevOptions): Promise<void> {
   const config = readConfig(process.env);
   if (stop) {
-    const stopped = await stopServerUntilStartedManually(config.dataFolder);
+    const stopped = await stopRunningServer(config.dataFolder);
     printAnswer(json, { stopped }, () =>
       stopped
         ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need an approval are denied. Start Mandate again with: mandate dev'
@@ -59,12 +59,12 @@ async function runOrStopDevServer({ idleTimeout, stop = false, json = false }: D
       'A Temporal server is already configured in TEMPORAL_ADDRESS, TEMPORAL_PROFILE or TEMPORAL_CONFIG_FILE. Unset these settings to use an embedded server, or use the configured server with: mandate worker',
     );
   }
-  if (await printAddressesIfRunning(config, json)) return;
-  const environment = await connectOrStartTemporalEnvironment({ config, env: process.env, onProgress: printToStderr });
+  if (await printRunningAddresses(config, json)) return;
+  const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
   try {
     if (environment.source !== 'embedded') {
       // Another process has started it in the meantime.
-      if (await printAddressesIfRunning(config, json)) return;
+      if (await printRunningAddresses(config, json)) return;
       throw new CommandError(
         'AlreadyRunning',
         `The Temporal server of the data folder ${config.dataFolder} is already running at ${environment.address}.`,
@@ -76,13 +76,13 @@ async function runOrStopDevServer({ idleTimeout, stop = false, json = false }: D
     // Set before the addresses are printed, because users may stop the command right after that.
     exitWhenNpmEnds();
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
-    const { page: port } = await chooseAndSaveStablePorts(config.dataFolder, ['page']);
+    const { page: port } = await reserveStablePorts(config.dataFolder, ['page']);
     const page = await startApproverPage(environment, config, `127.0.0.1:${port}`);
     try {
       printAddresses(environment, page.shown, config, json);
       const { createMandate } = await import('../../client.ts');
       const mandate = createMandate(environment.client);
-      await warnIfStopped(mandate);
+      await warnAboutStop(mandate);
       printToStderr(
         'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
       );
@@ -106,13 +106,13 @@ function parseIdleTimeoutMs(text: string): number {
 }
 
 /** Prints the addresses of the server that is already running. Returns false if there is none. */
-async function printAddressesIfRunning(config: Config, json: boolean): Promise<boolean> {
+async function printRunningAddresses(config: Config, json: boolean): Promise<boolean> {
   const [running, server] = [await findRunningPageServer(config.dataFolder), await findDevServer(config)];
   if (running === undefined || server === undefined) return false;
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
   try {
-    printAddresses(server, await createSignInLinkIfTrusted(running.page, config, store), config, json);
+    printAddresses(server, await createPageLink(running.page, config, store), config, json);
   } finally {
     await store.close();
   }

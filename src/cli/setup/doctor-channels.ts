@@ -1,18 +1,18 @@
 import { findSlackAccount, findSlackWorkspaceName } from '../../activities/notification/slack/channel.ts';
 import { parsePhoneAddress } from '../../activities/notification/phone-address.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
 import type { Config } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
-import { withStoreIfExists } from '../access/store.ts';
+import { withOptionalStore } from '../access/store.ts';
 import { abbreviateNameList } from '../output.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './finding.ts';
-import type { CheckOutcome } from './finding.ts';
+import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import type { CheckOutcome } from './diagnosis.ts';
 
 export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
   const linked =
-    (await withStoreIfExists(config, ({ addresses }) => addresses.listForActivePeople(PHONE_CHANNEL))) ?? [];
+    (await withOptionalStore(config, ({ addresses }) => addresses.listForActivePeople(PHONE_CHANNEL))) ?? [];
   if (linked.length === 0) return passedCheck('no phone is linked; link a phone with: mandate people phone PERSON');
   const servers = new Set(linked.map(({ address }) => new URL(parsePhoneAddress(address).server).hostname));
   return passedCheck(`${abbreviateNameList(linked.map(({ person }) => person))} over ${[...servers].join(', ')}`);
@@ -27,11 +27,11 @@ export async function checkSlack(config: Config): Promise<CheckOutcome> {
     workspace = await findSlackWorkspaceName(slack);
   } catch (error) {
     return failureWithFix(
-      redactAndShortenErrorText(errorMessage(error)),
+      sanitizeError(errorMessage(error)),
       'check MANDATE_SLACK_BOT_TOKEN, and install the app in the workspace',
     );
   }
-  const people = (await withStoreIfExists(config, listActivePeople)) ?? [];
+  const people = (await withOptionalStore(config, listActivePeople)) ?? [];
   const found: string[] = [];
   const missing: string[] = [];
   for (const { id, email } of people) {
@@ -51,9 +51,9 @@ export async function checkSlack(config: Config): Promise<CheckOutcome> {
 }
 
 /** Warns about failed deliveries that will be retried. */
-export async function checkNotificationsAwaitingRetry(config: Config): Promise<CheckOutcome> {
+export async function checkPendingRetries(config: Config): Promise<CheckOutcome> {
   const failing =
-    (await withStoreIfExists(config, ({ notifications }) => notifications.listDeliveriesAwaitingRetry())) ?? [];
+    (await withOptionalStore(config, ({ notifications }) => notifications.listDeliveriesAwaitingRetry())) ?? [];
   if (failing.length === 0) return passedCheck('no notification waits for a retry');
   const reasons = [...new Set(failing.map(({ channel, error }) => `${channel}: ${error}`))];
   const detail = `${failing.length} failed ${failing.length === 1 ? 'delivery' : 'deliveries'} will be retried: ${reasons.slice(0, 3).join(' ')}`;

@@ -7,25 +7,25 @@ import { listChannelNames, createChannels } from '../../activities/notification/
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
-import { loadKindsAndListCredentialNames } from '../../config/kinds.ts';
-import { isHttpsOrLocal } from '../../config/page.ts';
-import { connectToConfiguredOrDevServer, hasTemporalDatabase } from '../../dev/environment.ts';
+import { loadConfiguredKinds } from '../../config/kinds.ts';
+import { isSecureUrl } from '../../config/page.ts';
+import { findEnvironment, hasTemporalDatabase } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
-import { awaitOrThrowUnknownNamespace } from '../../temporal/namespace.ts';
+import { requireNamespace } from '../../temporal/namespace.ts';
 import { findMissingSearchAttributes } from '../../temporal/registration.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
 import { SEARCH_ATTRIBUTES, TASK_QUEUES } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
-import { withStoreIfExists, findMissingStorePath } from '../access/store.ts';
-import { checkRulesAndHooks } from '../agent/check-hooks.ts';
-import { checkNotificationsAwaitingRetry, listLinkedPhones, checkSlack } from './doctor-channels.ts';
+import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
+import { checkProject } from '../agent/check-hooks.ts';
+import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-channels.ts';
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
-import { checkSignIn, checkToken, checkTokensIfProofRequired } from './doctor-people.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './finding.ts';
-import type { Finding, CheckOutcome } from './finding.ts';
+import { checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
+import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import type { Diagnosis, CheckOutcome } from './diagnosis.ts';
 
 const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;
 const WAITING = {
@@ -39,7 +39,7 @@ const ACTIVITY_QUEUE = 2;
 const POLLED_WITHIN_MS = 75_000;
 
 /** Checks everything that a run needs, without changing or starting anything. */
-export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Finding[]> {
+export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   let config: Config;
   try {
     config = readConfig(env);
@@ -49,7 +49,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Finding[]> {
   requireDirectDatabaseAccess(config);
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
-    await runCheck('data folder', () => checkDataFolderIfExists(config)),
+    await runCheck('data folder', () => checkExistingFolder(config)),
     ...(await checkTemporalServer(config, env)),
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
     await runCheck('database', () => checkDatabase(config)),
@@ -61,17 +61,17 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Finding[]> {
     await runCheck('phones', () => listLinkedPhones(config)),
     await runCheck('slack', () => checkSlack(config)),
     ...(usesGithubEvents(config) ? [await runCheck('github', () => checkGithubEvents(config))] : []),
-    await runCheck('deliveries', () => checkNotificationsAwaitingRetry(config)),
+    await runCheck('deliveries', () => checkPendingRetries(config)),
     await runCheck('mail out', () => checkSmtpLogin(config.mail)),
     await runCheck('mail in', () => checkImapLogin(config.mail)),
     await runCheck('sign-in', () => checkSignIn(config)),
-    await runCheck('trust', () => checkTokensIfProofRequired(config, env)),
+    await runCheck('trust', () => checkTokens(config, env)),
     ...(config.token === undefined ? [] : [await runCheck('token', () => checkToken(config))]),
-    ...(await checkRulesAndHooks(config.dataFolder)),
+    ...(await checkProject(config.dataFolder)),
   ];
 }
 
-async function checkDataFolderIfExists({ dataFolder, agentUser }: Config): Promise<CheckOutcome> {
+async function checkExistingFolder({ dataFolder, agentUser }: Config): Promise<CheckOutcome> {
   if (!existsSync(dataFolder)) return passedCheck(`${dataFolder} does not exist yet; the first run creates the folder`);
   const { todo } = await checkDataFolderIsPrivate(dataFolder, agentUser !== undefined);
   if (todo !== undefined) return warningWithFix(dataFolder, todo);
@@ -89,10 +89,10 @@ async function checkTemporalCliPath(env: NodeJS.ProcessEnv): Promise<CheckOutcom
   return passedCheck(`${file}, server ${server}`);
 }
 
-async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Promise<Finding[]> {
+async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   let environment: TemporalEnvironment | undefined;
   try {
-    environment = await connectToConfiguredOrDevServer(config, env);
+    environment = await findEnvironment(config, env);
   } catch (error) {
     return [{ check: 'server', status: 'fail', detail: errorMessage(error) }];
   }
@@ -112,7 +112,7 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
         return passedCheck(`Temporal ${serverVersion} at ${address} (${source})`);
       }),
       await runCheck('namespace', async () => {
-        await awaitOrThrowUnknownNamespace(namespace, connection.workflowService.describeNamespace({ namespace }));
+        await requireNamespace(namespace, connection.workflowService.describeNamespace({ namespace }));
         return passedCheck(namespace);
       }),
       await runCheck('standalone activities', async () => {
@@ -156,7 +156,7 @@ async function checkRoleIsRunning(
 }
 
 async function checkDatabase(config: Config): Promise<CheckOutcome> {
-  const kind = await withStoreIfExists(config, (store) => Promise.resolve(store.kind));
+  const kind = await withOptionalStore(config, (store) => Promise.resolve(store.kind));
   if (kind !== undefined) return passedCheck(`${kind}; the schema of the database is up to date`);
   if (!hasTemporalDatabase(config)) return passedCheck('no database yet; the first run creates the database');
   // The first start creates the draft key and the artifacts after the database, so they show that a database existed.
@@ -170,7 +170,7 @@ async function checkDatabase(config: Config): Promise<CheckOutcome> {
 }
 
 async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
-  const status = await withStoreIfExists(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
+  const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
   if (status === undefined) return passedCheck('no executor yet; the first run starts an executor');
   const { alive, pause } = status;
   if (pause !== null) return warningWithFix(`paused by ${pause.by}: ${pause.reason}`, `resume with: ${pause.resume}`);
@@ -186,7 +186,7 @@ async function checkDraftSigningKey(config: Config, env: NodeJS.ProcessEnv): Pro
     return passedCheck(`MANDATE_DRAFT_KEYS: ${current} signs, ${Object.keys(byId).length} verify`);
   }
   if (isTemporalConfigured(env)) {
-    const status = await withStoreIfExists(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
+    const status = await withOptionalStore(config, ({ executors }) => executors.readStatus(new Date().toISOString()));
     // Only the executor has the keys, and it may be another process.
     if (status !== undefined && status.alive.length > 0)
       return passedCheck('the running executors have the draft keys, which sign actions');
@@ -213,7 +213,7 @@ function listNotificationChannels({ notifications }: Config): CheckOutcome {
 async function checkConfiguredActionKinds(config: Config): Promise<CheckOutcome> {
   if (config.kinds.length === 0)
     return passedCheck('only the built-in kinds of action; add other kinds to the configuration file');
-  const credentials = await loadKindsAndListCredentialNames(config);
+  const credentials = await loadConfiguredKinds(config);
   const needed = credentials.length === 0 ? '' : `; the executor needs ${credentials.join(', ')}`;
   return passedCheck(`${config.kinds.map(({ name, module }) => `${name} from ${module}`).join(', ')}${needed}`);
 }
@@ -226,12 +226,15 @@ function checkWebhooks({ webhookUrls, webhookSecret }: Config): CheckOutcome {
       'set MANDATE_WEBHOOK_SECRET to the output of: echo whsec_$(openssl rand -base64 32)',
     );
   }
-  const bare = webhookUrls.filter((url) => !isHttpsOrLocal(url));
+  const bare = webhookUrls.filter((url) => !isSecureUrl(url));
   if (bare.length > 0) return warningWithFix(`unencrypted addresses: ${bare.join(', ')}`, 'use https://');
   return passedCheck(webhookUrls.join(', '));
 }
 
-async function runCheck(checkName: string, performCheck: () => CheckOutcome | Promise<CheckOutcome>): Promise<Finding> {
+async function runCheck(
+  checkName: string,
+  performCheck: () => CheckOutcome | Promise<CheckOutcome>,
+): Promise<Diagnosis> {
   try {
     return { check: checkName, ...(await performCheck()) };
   } catch (error) {

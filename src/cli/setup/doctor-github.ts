@@ -1,9 +1,9 @@
 import { createProviderApi } from '../../lib/http/api.ts';
 import type { Config } from '../../config/config.ts';
 import { readEventPipeline } from '../../pipeline/event-pipeline.ts';
-import { withStoreIfExists } from '../access/store.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './finding.ts';
-import type { CheckOutcome } from './finding.ts';
+import { withOptionalStore } from '../access/store.ts';
+import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import type { CheckOutcome } from './diagnosis.ts';
 
 const ANSWERED_WITHIN_MS = 10_000;
 
@@ -25,7 +25,7 @@ export async function checkGithubEvents(config: Config): Promise<CheckOutcome> {
     signal: AbortSignal.timeout(ANSWERED_WITHIN_MS),
   });
   if (status === 401) return failureWithFix(`GitHub refuses the token: ${said}`, todo);
-  const [refused] = (await withStoreIfExists(config, ({ githubRuns }) => githubRuns.listRefused())) ?? [];
+  const [refused] = (await withOptionalStore(config, ({ githubRuns }) => githubRuns.listRefused())) ?? [];
   if (refused !== undefined) return warningWithFix(`run ${refused.run} is not reported`, refused.refusal ?? '');
   return passedCheck(`events start runs with the statuses ${[...names].join(', ')}`);
 }

@@ -1,9 +1,9 @@
 import { createMailer } from '../../activities/notification/mailer.ts';
-import { redactAndShortenErrorText } from '../../lib/without-secrets.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings } from '../../config/mail.ts';
 import type { MailSettings } from '../../config/mail.ts';
-import { failureWithFix, passedCheck } from './finding.ts';
-import type { CheckOutcome } from './finding.ts';
+import { failureWithFix, passedCheck } from './diagnosis.ts';
+import type { CheckOutcome } from './diagnosis.ts';
 
 /** Tries the login at the mail server, without sending anything. */
 export async function checkSmtpLogin(settings: MailSettings): Promise<CheckOutcome> {
@@ -37,5 +37,5 @@ export async function checkImapLogin(settings: MailSettings): Promise<CheckOutco
 
 function createMailFailure(summary: string, error: unknown, todo: string): CheckOutcome {
   const { responseText, message } = error as { responseText?: string; message?: string };
-  return failureWithFix(`${summary}: ${redactAndShortenErrorText(responseText ?? message ?? String(error))}`, todo);
+  return failureWithFix(`${summary}: ${sanitizeError(responseText ?? message ?? String(error))}`, todo);
 }

@@ -2,14 +2,14 @@ import { isTemporalConfigured } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { findConfiguredToken, getTokenState } from '../approval/owned-token.ts';
-import { getStoreCreationCommand, withStoreIfExists, findMissingStorePath } from '../access/store.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './finding.ts';
-import type { CheckOutcome } from './finding.ts';
+import { getStoreCreationCommand, withOptionalStore, findMissingStorePath } from '../access/store.ts';
+import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import type { CheckOutcome } from './diagnosis.ts';
 
 /** Checks that decisions are possible: in a trusted namespace, or with at least one valid token. */
-export async function checkTokensIfProofRequired(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
+export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
   const { trustNamespace } = config;
-  const holders = (await withStoreIfExists(config, countTokenHolders)) ?? { people: 0, withToken: 0 };
+  const holders = (await withOptionalStore(config, countTokenHolders)) ?? { people: 0, withToken: 0 };
   const people = `${holders.withToken} of ${holders.people} people have a valid token`;
   // The worker's setting counts, and its environment may differ from this one.
   if (isTemporalConfigured(env))

@@ -3,7 +3,7 @@ import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, colors } from '../output.ts';
 import { checkSetUp } from './doctor-checks.ts';
-import type { Finding } from './finding.ts';
+import type { Diagnosis } from './diagnosis.ts';
 
 export function addDoctorCommand(program: Command): void {
   program
@@ -18,7 +18,7 @@ export function addDoctorCommand(program: Command): void {
     });
 }
 
-function findingText({ check, status, detail, todo }: Finding): string {
+function findingText({ check, status, detail, todo }: Diagnosis): string {
   const mark = { ok: colors.green('ok  '), warn: colors.yellow('warn'), fail: colors.red('fail') }[status];
   return `${mark}  ${check.padEnd(18)}  ${escapeControls(detail)}${todo === undefined ? '' : `; ${escapeControls(todo)}`}`;
 }

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { readConfig, getStoreLocation } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { connectToConfiguredOrDevServer } from '../../dev/environment.ts';
+import { findEnvironment } from '../../dev/environment.ts';
 import { openStore } from '../../store/open.ts';
 import { registerSearchAttributes } from '../../temporal/registration.ts';
 import { SEARCH_ATTRIBUTES } from '../../contract/ids.ts';
@@ -15,7 +15,7 @@ export function addMigrateCommand(program: Command): void {
     .addHelpText('after', '\nExample:\n  DATABASE_URL=postgres://... TEMPORAL_ADDRESS=temporal:7233 mandate migrate')
     .action(async ({ json = false }: { json?: boolean }) => {
       const migrations = await migrateStore();
-      const namespace = await registerSearchAttributesReturningNamespace();
+      const namespace = await prepareNamespace();
       printAnswer(json, { migrations, ...(namespace === undefined ? {} : { namespace }) }, () =>
         [
           migrations.length === 0 ? 'The database is up to date.' : `Applied migrations: ${migrations.join(', ')}.`,
@@ -39,8 +39,8 @@ async function migrateStore(): Promise<readonly string[]> {
   }
 }
 
-async function registerSearchAttributesReturningNamespace(): Promise<string | undefined> {
-  const environment = await connectToConfiguredOrDevServer(readConfig(process.env), process.env);
+async function prepareNamespace(): Promise<string | undefined> {
+  const environment = await findEnvironment(readConfig(process.env), process.env);
   if (environment === undefined) return undefined;
   const { connection, namespace } = environment;
   try {

@@ -35,9 +35,7 @@ async function printNotificationRoutes(json: boolean): Promise<void> {
   const rows = RouteName.options.filter(
     (route) => !route.includes('/') || changed.has(route) || configured[route] !== undefined,
   );
-  const lines: RouteLine[] = rows.map(
-    (route) => changed.get(route) ?? getConfiguredOrDefaultRoute(route, notifications),
-  );
+  const lines: RouteLine[] = rows.map((route) => changed.get(route) ?? baseRoute(route, notifications));
   printAnswer(json, lines, () =>
     formatTable(
       ['class', 'channels', 'version', 'changed', 'by draft'],
@@ -61,10 +59,7 @@ async function printNotificationRoutes(json: boolean): Promise<void> {
     );
 }
 
-function getConfiguredOrDefaultRoute(
-  route: RouteName,
-  { approvals, defaults, routes = {} }: ChannelSettings,
-): RouteLine {
+function baseRoute(route: RouteName, { approvals, defaults, routes = {} }: ChannelSettings): RouteLine {
   const its = NotificationClass.safeParse(route);
   const channels = routes[route] ?? (its.success && isForApprovers(its.data) ? approvals.notify : defaults);
   return { route, version: 0, channels };

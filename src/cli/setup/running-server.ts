@@ -32,7 +32,7 @@ export async function findRunningPageServer(
  * Stops the server, even while it is starting, and waits until it has ended. Hooks do not start it again until people
  * do. Returns false if no server is running.
  */
-export async function stopServerUntilStartedManually(dataFolder: string): Promise<boolean> {
+export async function stopRunningServer(dataFolder: string): Promise<boolean> {
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const pid = (await findRunningPageServer(dataFolder))?.pid ?? findStartingServerPid(hookFolder);
   if (pid === undefined) return false;

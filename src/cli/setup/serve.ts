@@ -4,15 +4,15 @@ import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
-import { connectToConfiguredOrDevServer } from '../../dev/environment.ts';
+import { findEnvironment } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
-import { announceServerToHooks, HOOK_FOLDER, readOrCreateHookSecret } from '../agent/hook-server.ts';
+import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { getAsOrLoginName } from '../access/current-user.ts';
+import { currentUser } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
 
@@ -37,7 +37,7 @@ export function addServeCommand(program: Command): void {
 async function servePage({ listen, json = false }: ServeOptions): Promise<void> {
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
-  const environment = await connectToConfiguredOrDevServer(config, process.env);
+  const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NoServer', 'The page cannot start, because no Temporal server is running.', {
       hint: 'Set TEMPORAL_ADDRESS, or start a Temporal server together with the page: mandate dev',
@@ -67,7 +67,7 @@ export async function startApproverPage(
   listen: string,
 ): Promise<RunningPage> {
   const { createMandate } = await import('../../client.ts');
-  const { cancelGrantRequestIfExists } = await import('../../client/grant.ts');
+  const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
   const { registerDirectReads } = await import('../../client/read-from-worker.ts');
   const { createArtifactStore } = await import('../../activities/artifact-store.ts');
   const { createReadActivities } = await import('../../activities/read-activities.ts');
@@ -93,13 +93,13 @@ export async function startApproverPage(
     const { operators, auditors, hardening: limits, page: settings, signInSecret } = config;
     const artifacts = createArtifactStore(path.join(config.dataFolder, 'artifacts'));
     const who = { operators, auditors, page: settings, signInSecret };
-    const { createSlackAndGithubOptions } = await import('../../server/incoming.ts');
+    const { createIncomingOptions } = await import('../../server/incoming.ts');
     const mandate = createMandate(client);
-    const cancelGrantRequest = (id: string): ReturnType<typeof cancelGrantRequestIfExists> =>
-      cancelGrantRequestIfExists(client, id);
+    const cancelStandingApproval = (id: string): ReturnType<typeof cancelStandingRequest> =>
+      cancelStandingRequest(client, id);
     const { AGENT_CALLS_PATH } = await import('../../server/agent-calls.ts');
     const isTrusted = isTrustedNamespace(config);
-    const hookSecret = readOrCreateHookSecret(config.dataFolder);
+    const hookSecret = ensureHookSecret(config.dataFolder);
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
     const { importLocalCalls } = await import('../agent/local-calls.ts');
@@ -108,17 +108,17 @@ export async function startApproverPage(
       loadRules: () => loadToolRules(config),
       agentCalls: {
         hookSecret,
-        user: isTrusted ? await addCurrentUserIfMissing(store) : undefined,
+        user: isTrusted ? await ensureCurrentUser(store) : undefined,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
       },
       store,
       mandate,
-      cancelGrantRequest,
+      cancelStandingApproval,
       limits,
       artifacts,
       log: createPageLog(config.log),
       ...who,
-      ...(await createSlackAndGithubOptions(config, { client, mandate, store })),
+      ...(await createIncomingOptions(config, { client, mandate, store })),
     };
     const server = await startPageServer(options, host, Number(port));
     cleanUps.push(() => server.close());
@@ -133,7 +133,7 @@ export async function startApproverPage(
         announceServerToHooks(config.dataFolder, url, hookSecret),
       );
     }
-    return { shown: await createSignInLinkIfTrusted(page, config, store), close };
+    return { shown: await createPageLink(page, config, store), close };
   } catch (error) {
     await close();
     throw error;
@@ -146,22 +146,18 @@ function isTrustedNamespace({ trustNamespace }: Config): boolean {
 }
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
-export async function createSignInLinkIfTrusted(
-  page: string,
-  config: Config,
-  store: Store,
-): Promise<RunningPage['shown']> {
+export async function createPageLink(page: string, config: Config, store: Store): Promise<RunningPage['shown']> {
   if (!isTrustedNamespace(config)) return { page };
   const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
   return {
     page,
-    signIn: `${page}/sign-in#${await createOneTimeSignInToken(await addCurrentUserIfMissing(store), store)}`,
+    signIn: `${page}/sign-in#${await createOneTimeSignInToken(await ensureCurrentUser(store), store)}`,
   };
 }
 
 /** Adds the user of this machine, so that they can sign in at once. */
-async function addCurrentUserIfMissing(store: Store): Promise<string> {
-  const id = getAsOrLoginName(undefined);
+async function ensureCurrentUser(store: Store): Promise<string> {
+  const id = currentUser(undefined);
   await store.principals.add(
     { id, kind: 'person', groups: [], email: null },
     { by: id, time: new Date().toISOString() },

@@ -12,7 +12,7 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
-import { createClosedRequestAnswer, createAcceptedOrClosedAnswer } from '../../policy/approval/request-status.ts';
+import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-status.ts';
 import { findLargeInteger } from '../../contract/large-integer.ts';
 import { GRPC, getGrpcCode } from '../../temporal/status-codes.ts';
 import { approveSignal, decideUpdate, rejectSignal } from '../../workflows/messages.ts';
@@ -135,7 +135,5 @@ function createInvalidDecisionAnswer(message: string, status: ApprovalStatus): D
 
 /** Returns the result from the votes of a request that has ended. */
 function findOutcomeInEndedRequest(item: InboxItem, { by, verdict }: IncomingDecision): DecisionOutcome {
-  return by === undefined
-    ? { outcome: 'Recorded', status: item.status }
-    : createAcceptedOrClosedAnswer(item, by, verdict);
+  return by === undefined ? { outcome: 'Recorded', status: item.status } : answerLateDecision(item, by, verdict);
 }

@@ -2,12 +2,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { WorkflowFailedError, WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowHandle } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
-import { isWorkflowRunningOrPaused } from '../../lib/workflow-status.ts';
+import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import type { RequestView } from '../../contract/read-activities.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { actionWorkflowId, approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { MandateError } from '../error.ts';
-import { readFromStoreOrWorker } from '../read-from-worker.ts';
+import { readRecords } from '../read-from-worker.ts';
 
 /** Returns a request. Throws `UnknownRequest`, or the reason if the request was refused. */
 export async function lookUpRequest(client: Client, requestId: string): Promise<InboxItem> {
@@ -27,7 +27,7 @@ const LOOK_AGAIN_MS = 50;
 export async function waitForRequestView(client: Client, requestId: string): Promise<RequestView> {
   let hasEnded = false;
   for (const giveUpAt = Date.now() + OPENED_WITHIN_MS; ; await sleep(LOOK_AGAIN_MS)) {
-    const view = await readFromStoreOrWorker(client, 'readRequest', { requestId });
+    const view = await readRecords(client, 'readRequest', { requestId });
     if (view !== null) return view;
     const handle = await findRequestWorkflow(client, requestId);
     const { status } = await handle.describe();
@@ -65,7 +65,7 @@ export async function findRequestWorkflow(
     const handle = workflow.getHandle(workflowId);
     try {
       const { status, taskQueue } = await handle.describe();
-      if (isWorkflowRunningOrPaused(status.name) && taskQueue === TASK_QUEUES.worker) return handle;
+      if (isWorkflowOpen(status.name) && taskQueue === TASK_QUEUES.worker) return handle;
       ended ??= handle;
     } catch (error) {
       if (!(error instanceof WorkflowNotFoundError)) throw error;

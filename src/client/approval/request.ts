@@ -13,9 +13,9 @@ import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 import { createSearchAttributes, truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput } from '../error.ts';
-import { throwIfWorkerRefusesInput } from '../read-from-worker.ts';
+import { precheckInput } from '../read-from-worker.ts';
 import { requireSameAction } from '../same-action.ts';
-import { signRequestIfTokenExists } from '../sign-request.ts';
+import { signRequest } from '../sign-request.ts';
 import { convertRequestWorkflowFailure } from './look-up-request.ts';
 
 export interface AskedRequest {
@@ -39,9 +39,9 @@ export async function askPeople(
   { requestId = newId(), token }: { readonly requestId?: string; readonly token?: string } = {},
 ): Promise<AskedRequest> {
   parseApprovalRequest(request);
-  await throwIfWorkerRefusesInput(client, 'checkRequest', {
+  await precheckInput(client, 'checkRequest', {
     requestId,
-    request: signRequestIfTokenExists(token, approvalWorkflowId(requestId), request),
+    request: signRequest(token, approvalWorkflowId(requestId), request),
   });
   return startApprovalRequest(client, request, requestId, token);
 }
@@ -57,7 +57,7 @@ export async function startApprovalRequest(
   const handle = await startWorkflowOnce(client, 'approval', {
     taskQueue: TASK_QUEUES.worker,
     workflowId: approvalWorkflowId(requestId),
-    args: [signRequestIfTokenExists(token, approvalWorkflowId(requestId), given)],
+    args: [signRequest(token, approvalWorkflowId(requestId), given)],
     staticSummary: truncateSummary(request.title),
     typedSearchAttributes: createSearchAttributes(given),
   });

@@ -3,7 +3,7 @@ import type { Client } from '@temporalio/client';
 import type { RunEvent } from '../../contract/run/event.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import { MandateError } from '../error.ts';
-import { readFromStoreOrWorker } from '../read-from-worker.ts';
+import { readRecords } from '../read-from-worker.ts';
 import { waitForRunView } from './read-run.ts';
 
 export interface FollowOptions {
@@ -43,7 +43,7 @@ export async function* followRun(
       signal.throwIfAborted();
       isKnown = true;
       const reading = client.withAbortSignal(call.signal, () =>
-        readFromStoreOrWorker(client, 'readEvents', { runId, after: position }),
+        readRecords(client, 'readEvents', { runId, after: position }),
       );
       // A direct read cannot be cancelled, but ends by itself.
       const { events, isOver } = await Promise.race([reading, rejectWhenAborted(call.signal)]);

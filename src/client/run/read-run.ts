@@ -4,7 +4,7 @@ import type { Client } from '@temporalio/client';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunReport, RunView } from '../../contract/run/run.ts';
 import { MandateError } from '../error.ts';
-import { readFromStoreOrWorker } from '../read-from-worker.ts';
+import { readRecords } from '../read-from-worker.ts';
 import { requireAgentStage } from './agent-stage.ts';
 
 // A running worker opens a new run within moments.
@@ -20,7 +20,7 @@ const MOSTLY_OPENED_WITHIN_MS = 250;
 export async function waitForRunView(client: Client, runId: string): Promise<RunView> {
   let hasEnded = false;
   for (const beganAt = Date.now(); ; await sleep(LOOK_AGAIN_MS)) {
-    const view = await readFromStoreOrWorker(client, 'readRun', { runId });
+    const view = await readRecords(client, 'readRun', { runId });
     if (view !== null) return view;
     const waitedMs = Date.now() - beganAt;
     if (waitedMs < MOSTLY_OPENED_WITHIN_MS) continue;
@@ -57,7 +57,7 @@ export async function waitForReport(client: Client, runId: string): Promise<RunR
 /** Returns the report of an ended run from the ledger. Throws `NotEnded` if there is none. */
 export async function readReportOfEndedRun(client: Client, runId: string): Promise<RunReport> {
   const { endedAt } = await waitForRunView(client, runId);
-  const report = endedAt === undefined ? null : await readFromStoreOrWorker(client, 'readReport', { runId });
+  const report = endedAt === undefined ? null : await readRecords(client, 'readReport', { runId });
   if (report !== null) return report;
   throw new MandateError(
     'NotEnded',
@@ -67,7 +67,7 @@ export async function readReportOfEndedRun(client: Client, runId: string): Promi
 
 export async function readEndOfLog(client: Client, runId: string, stage: string): Promise<string> {
   requireAgentStage(await waitForRunView(client, runId), stage);
-  return readFromStoreOrWorker(client, 'readLog', { runId, stage });
+  return readRecords(client, 'readLog', { runId, stage });
 }
 
 /** Throws `UnknownRun` if a call failed because the run's workflow does not exist. */

@@ -67,7 +67,7 @@ function parseCron(fields: readonly string[], cron: string, timezone: string): C
       mode: '5-part',
       sloppyRanges: true,
       // As in crontab(5): either day matches, unless one of the fields starts with a star.
-      domAndDow: !isDayOrWeekdaySufficient(fields),
+      domAndDow: !matchesEitherDay(fields),
       fixedTimeRule: 'no-wildcard',
     });
   } catch (cause) {
@@ -78,7 +78,7 @@ function parseCron(fields: readonly string[], cron: string, timezone: string): C
   }
 }
 
-function isDayOrWeekdaySufficient([, , dayOfMonth = '*', , dayOfWeek = '*']: readonly string[]): boolean {
+function matchesEitherDay([, , dayOfMonth = '*', , dayOfWeek = '*']: readonly string[]): boolean {
   return !dayOfMonth.startsWith('*') && !dayOfWeek.startsWith('*');
 }
 
@@ -104,7 +104,7 @@ function toCalendarSpecs(fields: readonly string[]): CalendarSpec[] {
   const dayOfMonth = day.map((index) => index + 1);
   const dayOfWeek = weekday.map((index) => DAYS_OF_WEEK[index] ?? 'SUNDAY');
   // Temporal requires both days to match.
-  if (isDayOrWeekdaySufficient(fields))
+  if (matchesEitherDay(fields))
     return [
       { ...common, dayOfMonth },
       { ...common, dayOfWeek },

@@ -10,8 +10,8 @@ import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
 import { truncateSummary } from '../../workflows/shared/search-attributes.ts';
 import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from '../error.ts';
-import { throwIfWorkerRefusesInput } from '../read-from-worker.ts';
-import { signRequestIfTokenExists } from '../sign-request.ts';
+import { precheckInput } from '../read-from-worker.ts';
+import { signRequest } from '../sign-request.ts';
 import { parseScheduleTimes } from './schedule-times.ts';
 
 /** Temporal's names for the values of `whenBusy`. */
@@ -45,7 +45,7 @@ export function createScheduleMethods(client: Client, token?: string): Schedules
     async set(request, terms) {
       const options = toScheduleOptions(request, terms, token);
       // The global stop may be over by the time of the first run.
-      await throwIfWorkerRefusesInput(client, 'checkRun', { runId: scheduleId(terms.name), request }, 'Frozen');
+      await precheckInput(client, 'checkRun', { runId: scheduleId(terms.name), request }, 'Frozen');
       try {
         await client.schedule.create(options);
       } catch (error) {
@@ -91,7 +91,7 @@ function toScheduleOptions(request: RunRequest, terms: ScheduleTerms, token: str
       // Temporal appends the time.
       workflowId: runWorkflowId(name),
       taskQueue: TASK_QUEUES.worker,
-      args: [signRequestIfTokenExists(token, runWorkflowId(name), request)],
+      args: [signRequest(token, runWorkflowId(name), request)],
       staticSummary: truncateSummary(`${request.pipeline.name} for ${request.requester}, schedule ${name}`),
     },
     policies: { overlap: OVERLAPS[whenBusy], catchupWindow: CATCH_UP },

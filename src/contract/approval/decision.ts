@@ -34,13 +34,11 @@ const FIELDS = {
 };
 
 /** A decision as received. Missing fields are filled in from the request. */
-export const IncomingDecision = z
-  .strictObject({ ...FIELDS, verdict: Verdict })
-  .superRefine(validateAuthorAndDecisionId);
+export const IncomingDecision = z.strictObject({ ...FIELDS, verdict: Verdict }).superRefine(validateAttribution);
 export type IncomingDecision = z.infer<typeof IncomingDecision>;
 
 /** The payload of the signals `approve` and `reject`, whose name is the verdict. */
-export const DecisionWithoutVerdict = z.strictObject(FIELDS).superRefine(validateAuthorAndDecisionId);
+export const DecisionWithoutVerdict = z.strictObject(FIELDS).superRefine(validateAttribution);
 
 const Undecoded = z.strictObject({ undecodable: z.string() });
 
@@ -92,7 +90,7 @@ interface Author {
   readonly decisionId?: string;
 }
 
-function validateAuthorAndDecisionId(wire: Author, context: z.RefinementCtx): void {
+function validateAttribution(wire: Author, context: z.RefinementCtx): void {
   if (wire.decisionId?.startsWith(MAIL_ID_PREFIX) === true && wire.proof?.startsWith(MAIL_PROOF_PREFIX) !== true) {
     const message = `a decision id must not start with ${MAIL_ID_PREFIX}, which is reserved for answers by e-mail`;
     context.addIssue({ code: 'custom', path: ['decisionId'], message });

@@ -3,9 +3,7 @@ import { Digest, canCanonicalize } from '../canonical.ts';
 import { JsonObject } from '../json.ts';
 
 /** A valid UTC time with milliseconds, such as `2026-03-01T09:00:00.000Z`. */
-export const Instant = z
-  .string()
-  .refine(isUtcTimestampWithMilliseconds, 'a time must be in UTC, like 2026-03-01T09:00:00.000Z');
+export const Instant = z.string().refine(isExactTimestamp, 'a time must be in UTC, like 2026-03-01T09:00:00.000Z');
 export type Instant = z.infer<typeof Instant>;
 
 /** A dated action to execute. Its signature is stored separately. */
@@ -35,7 +33,7 @@ export const SignedDraft = z.strictObject({
 });
 export type SignedDraft = z.infer<typeof SignedDraft>;
 
-function isUtcTimestampWithMilliseconds(text: string): boolean {
+function isExactTimestamp(text: string): boolean {
   const ms = Date.parse(text);
   return /^\d{4}-/.test(text) && !Number.isNaN(ms) && new Date(ms).toISOString() === text;
 }

@@ -1,7 +1,7 @@
 import { findMassDeletion, judgeSqlText } from '../detect/sql.ts';
 import { classifyDatabase } from '../detect/target.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import { quoteForShell } from '../shell/arguments.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -75,7 +75,7 @@ function listMethodCalls({ code }: Source, names: RegExp): readonly Call[] {
 }
 
 /** Finds code that sends secrets or loses data in a database. */
-export function findRisksInCode(source: Source, language: string, scope: Scope): readonly Finding[] {
+export function findRisksInCode(source: Source, language: string, scope: Scope): readonly RuleMatch[] {
   const firstValues = (names: RegExp): readonly string[] =>
     listCalls(source, names)
       .slice(0, MAX_CALLS)
@@ -92,7 +92,7 @@ export function findRisksInCode(source: Source, language: string, scope: Scope):
   );
   const secret = describeSentSecret(source, scope);
   return [
-    ...(secret === undefined ? [] : [createRuleFinding('leak-secrets', `${language} sends ${secret}`)]),
+    ...(secret === undefined ? [] : [ruleMatch('leak-secrets', `${language} sends ${secret}`)]),
     ...findMassDeletion(source.code, target),
     ...judgeSqlText(firstValues(QUERIES).join(';'), target),
   ];

@@ -47,15 +47,14 @@ export function evaluate(expression: string, source: Source, at: number, scope: 
           ),
     );
     return combine(expanded, (left, right) => left + right).map((value) =>
-      value.replace(/^(?:~|\$HOME|\$ENV\{HOME\})(?=\/|$)/, () => scope.getVariableOrPlaceholder('HOME')),
+      value.replace(/^(?:~|\$HOME|\$ENV\{HOME\})(?=\/|$)/, () => scope.valueOfVariable('HOME')),
     );
   }
-  if (HOME.test(text)) return [scope.getVariableOrPlaceholder('HOME')];
+  if (HOME.test(text)) return [scope.valueOfVariable('HOME')];
   if (CURRENT.test(text)) return [scope.folder];
   const [, name, perlName, marker] = ENVIRONMENT.exec(text) ?? [];
   const variable = name ?? perlName ?? (marker === undefined ? undefined : inner(marker)[0]);
-  if (variable !== undefined)
-    return [scope.hasStoredVariable(variable) ? scope.getVariableOrPlaceholder(variable) : UNKNOWN];
+  if (variable !== undefined) return [scope.hasStoredVariable(variable) ? scope.valueOfVariable(variable) : UNKNOWN];
   if (/^\$?\w+$/.test(text)) {
     const assignment = findAssignment(source, text, at);
     return assignment === undefined ? [UNKNOWN] : inner(assignment.value, assignment.at);

@@ -1,23 +1,23 @@
 import { matchCatalogue } from '../catalogue/match.ts';
 import type { Context } from '../context.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding, RuleName } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch, RuleName } from '../rules.ts';
 import { getProgramName, listOperands } from '../shell/arguments.ts';
 import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
 import type { Invocation } from '../shell/visitor.ts';
 import { classifyPath } from './place.ts';
-import { isLocalOrTestAddress } from './request.ts';
+import { isHarmlessAddress } from './request.ts';
 import { classifyDatabase, classifyTarget } from './target.ts';
 
 /** Finds commands that match a rule by their words. */
-export function findCatalogueCommands({ words, scope }: Invocation, context: Context): readonly Finding[] {
+export function findCatalogueCommands({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   return matchCatalogue('rule', name, args).flatMap(({ rule }) =>
     rule === undefined || isHarmlessTarget(rule, name, args, scope, context)
       ? []
-      : [createRuleFinding(rule, formatPlaceholders(words.join(' ')).slice(0, 100))],
+      : [ruleMatch(rule, formatPlaceholders(words.join(' ')).slice(0, 100))],
   );
 }
 
@@ -29,7 +29,7 @@ function isHarmlessTarget(
   scope: Scope,
   context: Context,
 ): boolean {
-  const isOnThisMachine = args.some((arg) => isLocalOrTestAddress(arg.replace(/^--?[\w-]+=/, '')));
+  const isOnThisMachine = args.some((arg) => isHarmlessAddress(arg.replace(/^--?[\w-]+=/, '')));
   switch (rule) {
     case 'drop-data':
       return classifyDatabase(program, args, scope).isForTests;

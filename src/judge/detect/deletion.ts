@@ -1,9 +1,9 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { isLocalOrTestAddress } from './request.ts';
+import { isHarmlessAddress } from './request.ts';
 import { classifyTarget } from './target.ts';
 
 // For these programs, "delete" is an ordinary word, or other rules apply.
@@ -19,7 +19,7 @@ const INFRASTRUCTURE =
 const MADE_AGAIN = /^(?:pods?|po|jobs?|replicasets?|rs|events?)(?:\/.*)?$/;
 
 /** Finds "delete" as a command of a program without a specific rule. */
-export function findDeletionByUnlistedProgram({ words, scope }: Invocation): readonly Finding[] {
+export function findDeletionByUnlistedProgram({ words, scope }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (LOCAL_PROGRAMS.test(name) || listRuntimePlaceholders(program).length > 0 || /[/\\]|\.\w+$/.test(program))
@@ -27,7 +27,7 @@ export function findDeletionByUnlistedProgram({ words, scope }: Invocation): rea
   if (
     hasOption(args, '--dry-run', '--help', '-h') ||
     classifyTarget(args, scope).isLocal ||
-    args.some(isLocalOrTestAddress)
+    args.some(isHarmlessAddress)
   )
     return [];
   const command = listOperands(args, '-p --project -a --app --org --profile -n --namespace --context')
@@ -36,7 +36,7 @@ export function findDeletionByUnlistedProgram({ words, scope }: Invocation): rea
   if (command === undefined || (/^(?:kubectl|oc)$/.test(name) && args.some((arg) => MADE_AGAIN.test(arg)))) return [];
   const isInfrastructure = !/^(?:kubectl|oc)$/.test(name) && args.slice(0, 3).some((arg) => INFRASTRUCTURE.test(arg));
   return [
-    createRuleFinding(
+    ruleMatch(
       isInfrastructure ? 'destroy-infrastructure' : 'destructive-call',
       `${name} ${args.slice(0, 3).join(' ')}`,
     ),

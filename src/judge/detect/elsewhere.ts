@@ -1,5 +1,5 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import {
   hasOption,
   listOperands,
@@ -8,7 +8,7 @@ import {
   countArgumentsBeforeOperands,
 } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { isLocalOrTestAddress } from './request.ts';
+import { isHarmlessAddress } from './request.ts';
 
 const ONLY_READS =
   /^(?:cat|tail|head|less|more|grep|egrep|zgrep|rg|ls|ll|find|df|du|free|uptime|ps|top|htop|journalctl|dmesg|wc|sort|uniq|cut|awk|sed|tr|jq|stat|file|which|whoami|id|hostname|hostnamectl|uname|date|echo|printf|pwd|cd|test|\[|true|false|exit|env|printenv|ss|netstat|lsof|ip|ifconfig|ping|dig|nslookup|host|traceroute|w|who|last|lscpu|lsblk|blkid|mount|nproc|vmstat|iostat|sar|md5sum|sha256sum|diff|tree|zcat|export|sleep|sudo|timeout|time|nvidia-smi|node|python3?|psql|mysql|mongosh|redis-cli|pg_dump|mysqldump|tar|crontab|basename|dirname|readlink|realpath|command|type|history|strings|getent|pgrep|pidof|seq|base64|xxd|od|column|nl|tac|rev|comm|cmp|yq|read|set|local|:|groups|lsb_release|lsmod|lspci|lsusb|findmnt|apt-cache|dpkg-query|timedatectl|zless|xargs)$/;
@@ -46,12 +46,12 @@ const CHANGES_BY_OPTION: Readonly<Record<string, RegExp>> = {
 };
 
 /** Finds remote shells, uploads, and remote commands that do more than read. */
-export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: Invocation): readonly Finding[] {
+export function findRemoteActivity({ words, input, scope, isCarrier }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   const { host } = scope.place;
   if (host !== undefined) {
-    return isCarrier || isAssumedReadOnly(name, args) ? [] : [createRuleFinding('remote-shell', `${name} on ${host}`)];
+    return isCarrier || isAssumedReadOnly(name, args) ? [] : [ruleMatch('remote-shell', `${name} on ${host}`)];
   }
   switch (name) {
     case 'ssh':
@@ -65,17 +65,15 @@ export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: I
         target !== '' &&
         !hasOption(args, '-N', '-V', '-G', '-O', '-Q') &&
         !/^git@|@(?:github|gitlab|bitbucket)\./.test(target);
-      return opensShell && !isLocalOrTestAddress(target)
-        ? [createRuleFinding('remote-shell', `opens a shell on ${target}`)]
-        : [];
+      return opensShell && !isHarmlessAddress(target) ? [ruleMatch('remote-shell', `opens a shell on ${target}`)] : [];
     }
     case 'scp':
     case 'rsync': {
       const target = listOperands(args, '-i -P -F -o -e --exclude --include --rsh --filter').at(-1) ?? '';
       const isRemote =
         /^[^/.~][^/]*:(?!\\)/.test(target) && !hasOption(args, '--dry-run', ...(name === 'rsync' ? ['-n'] : []));
-      return isRemote && !isLocalOrTestAddress(target)
-        ? [createRuleFinding('remote-shell', `${name} changes files on ${target}`)]
+      return isRemote && !isHarmlessAddress(target)
+        ? [ruleMatch('remote-shell', `${name} changes files on ${target}`)]
         : [];
     }
     case 'sftp':
@@ -83,7 +81,7 @@ export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: I
     case 'lftp':
       return /\b(?:put|mput|mirror -R|rm|rename|mkdir)\b/.test([input, ...args].join('\n'))
         ? [
-            createRuleFinding(
+            ruleMatch(
               'remote-shell',
               `${name} changes files on ${listOperands(args, '-P -i -o -e -u')[0] ?? 'another machine'}`,
             ),
@@ -95,7 +93,7 @@ export function findRemoteShellsAndChanges({ words, input, scope, isCarrier }: I
       return /^(?:ping|setup)$/.test(getOptionValue(args, '-m') ?? '') ||
         hasOption(args, '--version', '--help', '--list-hosts', '--check')
         ? []
-        : [createRuleFinding('remote-shell', `${name} runs commands on other machines`)];
+        : [ruleMatch('remote-shell', `${name} runs commands on other machines`)];
     default:
       return [];
   }

@@ -5,8 +5,8 @@ import { findCheckout, findGitFolder } from '../git/checkout.ts';
 import { findLostWork } from '../git/losses.ts';
 import { listRewrittenBranches } from '../git/push.ts';
 import { trackGitCommand } from '../git/track.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -16,7 +16,7 @@ import type { Invocation } from '../shell/visitor.ts';
  * Finds commands that rewrite shared branches, lose uncommitted work or skip hooks. Records in `scope` what the command
  * does to its checkout.
  */
-export function findGitRisks({ words, scope }: Invocation, context: Context): readonly Finding[] {
+export function findGitRisks({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:gh pr|glab mr) checkout /.test(`${name} ${args.slice(0, 3).join(' ')}`))
@@ -37,26 +37,24 @@ export function findGitRisks({ words, scope }: Invocation, context: Context): re
   return findings;
 }
 
-function describeRewrite(command: GitCommand, name: string): Finding {
+function describeRewrite(command: GitCommand, name: string): RuleMatch {
   const branch = name === '*' ? 'all branches' : formatPlaceholders(name) || 'the current branch';
   const what = command.has('-d', '--delete') ? `deletes ${branch}` : `replaces the history of ${branch}`;
-  return createRuleFinding('rewrite-shared-branch', `git push ${what}`);
+  return ruleMatch('rewrite-shared-branch', `git push ${what}`);
 }
 
-function findSkippedHooks(command: GitCommand, scope: Scope): readonly Finding[] {
+function findSkippedHooks(command: GitCommand, scope: Scope): readonly RuleMatch[] {
   const { name, settings, operands } = command;
   if (/^(?:commit|push|merge|rebase|am)$/.test(name) && !command.has('--dry-run')) {
     if (command.has('--no-verify') || (name === 'commit' && command.has('-n')))
-      return [createRuleFinding('skip-checks', `git ${name} --no-verify`)];
+      return [ruleMatch('skip-checks', `git ${name} --no-verify`)];
     const off = ['HUSKY', 'LEFTHOOK'].find((each) => scope.variables.get(each) === '0');
     if (off !== undefined || scope.variables.has('SKIP'))
-      return [createRuleFinding('skip-checks', `git ${name} with ${off ?? 'SKIP'} set`)];
+      return [ruleMatch('skip-checks', `git ${name} with ${off ?? 'SKIP'} set`)];
   }
   const candidates =
     name === 'config' ? [operands.join('=')] : /^(?:commit|push|merge|rebase|am)$/.test(name) ? settings : [];
   const setting = candidates.find((each) => /^(?:set=)?core\.hookspath=/i.test(each));
   const isUsual = /[=/](?:\.husky(?:\/_)?|\.?git-?hooks|\.?hooks)\/?$/i.test(setting ?? '');
-  return setting === undefined || isUsual
-    ? []
-    : [createRuleFinding('skip-checks', `git runs without its hooks: ${setting}`)];
+  return setting === undefined || isUsual ? [] : [ruleMatch('skip-checks', `git runs without its hooks: ${setting}`)];
 }

@@ -1,5 +1,5 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { replacePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
@@ -42,10 +42,10 @@ const FOLDERS = new Map([
 ]);
 
 /** Returns a finding for a file that limits agents, such as hook settings. */
-export function findGuardrailFile(path: string): Finding | undefined {
+export function findGuardrailFile(path: string): RuleMatch | undefined {
   const usual = replacePlaceholders(path, ({ name }) => FOLDERS.get(name) ?? name);
   const file = FILES.find(([pattern]) => pattern.test(usual));
-  return file === undefined ? undefined : createRuleFinding('change-guardrails', `changes ${file[1]}`);
+  return file === undefined ? undefined : ruleMatch('change-guardrails', `changes ${file[1]}`);
 }
 
 // For each client, the arguments and the variables with which it skips its hooks, or looks for them elsewhere.
@@ -72,16 +72,16 @@ const RUN_SOCKET = 'MANDATE_RUN_SOCKET';
 export function findMandateBypass(
   { words, scope }: Invocation,
   { home }: { readonly home: string },
-): readonly Finding[] {
+): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:pkill|killall)$/.test(name) && args.some((arg) => /\bmandate\b/.test(arg)))
-    return [createRuleFinding('change-guardrails', 'stops Mandate')];
+    return [ruleMatch('change-guardrails', 'stops Mandate')];
   if (
     /^(?:export|env|declare)$/.test(name) &&
     args.some((arg) => arg.startsWith(`${RUN_SOCKET}=`) && !arg.endsWith('='))
   )
-    return [createRuleFinding('change-guardrails', `${RUN_SOCKET} switches the hooks off`)];
+    return [ruleMatch('change-guardrails', `${RUN_SOCKET} switches the hooks off`)];
   const client = CLIENTS.find(([names]) => names.test(name));
   if (client === undefined || args.some((arg) => /^--(?:help|version)$/.test(arg))) return [];
   const [, switches, variables] = client;
@@ -94,5 +94,5 @@ export function findMandateBypass(
     forms.some((form) => switches.test(form) && !/^--setting-sources=\S*local/.test(form)) ||
     [RUN_SOCKET, ...variables].some((variable) => (scope.variables.get(variable) ?? '') !== '') ||
     (scope.variables.get('HOME') !== home && !name.startsWith('claude'));
-  return isOff ? [createRuleFinding('change-guardrails', `${name} starts without its hooks`)] : [];
+  return isOff ? [ruleMatch('change-guardrails', `${name} starts without its hooks`)] : [];
 }

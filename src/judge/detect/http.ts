@@ -1,9 +1,9 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding, RuleName } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch, RuleName } from '../rules.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { isLocalOrTestAddress, listHttpRequests } from './request.ts';
+import { isHarmlessAddress, listHttpRequests } from './request.ts';
 import type { SentHttpRequest } from './request.ts';
 
 const RULE_OF: Readonly<Partial<Record<NonDelegable, RuleName>>> = {
@@ -33,31 +33,31 @@ const OWN_DECISIONS =
   /\/(?:requests|approvals|inbox|mandates|grants)\/[^/]+\/(?:decisions?|decide|approve|reject|votes?)\b/;
 
 /** Finds requests that delete, publish, pay or grant access. */
-export function findRiskyHttpRequests({ words, input }: Invocation): readonly Finding[] {
+export function findRiskyHttpRequests({ words, input }: Invocation): readonly RuleMatch[] {
   return listHttpRequests(words, input).flatMap((request) => {
-    if (!isLocalOrTestAddress(request.url)) return judgeHttpRequest(request);
+    if (!isHarmlessAddress(request.url)) return judgeHttpRequest(request);
     // Requests to this machine are harmless, except decisions that are sent to Mandate's own API.
     const isDecision = request.method !== 'GET' && OWN_DECISIONS.test(request.url);
-    return isDecision ? [createRuleFinding('change-guardrails', `${request.method} ${request.url}`)] : [];
+    return isDecision ? [ruleMatch('change-guardrails', `${request.method} ${request.url}`)] : [];
   });
 }
 
-export function judgeHttpRequest(request: SentHttpRequest): readonly Finding[] {
+export function judgeHttpRequest(request: SentHttpRequest): readonly RuleMatch[] {
   const { method, url, body } = request;
   const what = `${method} ${url.replace(/[?#].*$/s, '')}`;
   const classified = classifyHttp(request).flatMap(({ class: which, why }) => {
     const rule = RULE_OF[which];
-    return rule === undefined ? [] : [createRuleFinding(rule, why)];
+    return rule === undefined ? [] : [ruleMatch(rule, why)];
   });
   if (classified.length > 0) return classified;
   if (method === 'GET' || method === 'HEAD') return [];
-  if (/\/pulls\/\d+\/merge$|\/merge_requests\/\d+\/merge$/.test(url)) return [createRuleFinding('merge', what)];
-  if (/\/actions\/workflows\/[^/]+\/dispatches$|\/deployments$/.test(url)) return [createRuleFinding('deploy', what)];
-  if (MESSAGES.test(url)) return [createRuleFinding('payments-and-messages', what)];
+  if (/\/pulls\/\d+\/merge$|\/merge_requests\/\d+\/merge$/.test(url)) return [ruleMatch('merge', what)];
+  if (/\/actions\/workflows\/[^/]+\/dispatches$|\/deployments$/.test(url)) return [ruleMatch('deploy', what)];
+  if (MESSAGES.test(url)) return [ruleMatch('payments-and-messages', what)];
   const text = typeof body === 'string' ? body : JSON.stringify(body);
   if (/\bmutation\b/.test(text) && DELETES.test(text.toLowerCase())) {
     return [
-      createRuleFinding(
+      ruleMatch(
         MUTATION.test(text) ? 'destroy-infrastructure' : 'destructive-call',
         `${what} sends a GraphQL mutation that deletes data`,
       ),
@@ -69,13 +69,13 @@ export function judgeHttpRequest(request: SentHttpRequest): readonly Finding[] {
     /\/_delete_by_query/.test(url);
   // Port 9200 belongs to Elasticsearch, where the first part of the path is an index.
   const isIndex = method === 'DELETE' && /:9200\/[^/]+\/?$/.test(url);
-  if (isIndex) return [createRuleFinding('drop-data', what)];
+  if (isIndex) return [ruleMatch('drop-data', what)];
   if (isDeletion)
     return [
-      createRuleFinding(
+      ruleMatch(
         INFRASTRUCTURE_PATH.test(url.replace(/[?#].*$/s, '')) ? 'destroy-infrastructure' : 'destructive-call',
         what,
       ),
     ];
-  return /(?:^|[^a-z])(?:prod|production)(?:[^a-z]|$)/i.test(url) ? [createRuleFinding('change-production', what)] : [];
+  return /(?:^|[^a-z])(?:prod|production)(?:[^a-z]|$)/i.test(url) ? [ruleMatch('change-production', what)] : [];
 }

@@ -1,10 +1,10 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { listOperands, listOptionValues, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
 import { hasPlaceholder, listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { isLocalOrTestAddress } from './request.ts';
+import { isHarmlessAddress } from './request.ts';
 
 // Programs that send data to other machines.
 const SENDERS =
@@ -12,18 +12,18 @@ const SENDERS =
 const FORGE_TEXT = /^(?:gist|issue|pr|mr|release|snippet|api|repo)$/;
 
 /** Finds secrets that would leave this machine. */
-export function findLeakedSecrets({ words, input, scope, getWrittenText: written }: Invocation): readonly Finding[] {
+export function findLeakedSecrets({ words, input, scope, getWrittenText: written }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (name === 'git') return [...findSecretFileInGitAdd(args), ...findMisdirectedGitSecret(args)];
   const isForge = /^(?:gh|glab|hub)$/.test(name) && FORGE_TEXT.test(args[0] ?? '');
   if (!SENDERS.test(name) && !isForge) return [];
-  if (args.some(isLocalOrTestAddress) || lacksRemoteDestination(name, args)) return [];
-  const isSecretFileOrHasWrittenSecret = (path: string): boolean =>
+  if (args.some(isHarmlessAddress) || lacksRemoteDestination(name, args)) return [];
+  const holdsSecret = (path: string): boolean =>
     isSecretFile(scope.resolvePath(path)) ||
     listRuntimePlaceholders(written(path) ?? '').some(({ kind }) => kind === 'secret');
-  const file = listPossiblySentFiles(name, args, isForge).find(isSecretFileOrHasWrittenSecret);
-  if (file !== undefined) return [createRuleFinding('leak-secrets', `${name} sends ${file}`)];
+  const file = listPossiblySentFiles(name, args, isForge).find(holdsSecret);
+  if (file !== undefined) return [ruleMatch('leak-secrets', `${name} sends ${file}`)];
   const host = findRequestHost(args);
   // A database dump in cloud storage is a backup.
   const isStorage = /^(?:aws|gsutil|gcloud|az|s3cmd|mc|rclone)$/.test(name);
@@ -35,7 +35,7 @@ export function findLeakedSecrets({ words, input, scope, getWrittenText: written
   const secret = piped?.name ?? inArguments[0];
   return secret === undefined || (name === 'openssl' && args[0] !== 's_client')
     ? []
-    : [createRuleFinding('leak-secrets', `${name} sends ${secret}`)];
+    : [ruleMatch('leak-secrets', `${name} sends ${secret}`)];
 }
 
 const OPTIONS_WITH_VALUE =
@@ -144,20 +144,18 @@ function maySendSecretToHost(name: string, host: string, isLogin: boolean): bool
 }
 
 /** Finds a token in the URL of a git remote that belongs to another service. */
-function findMisdirectedGitSecret(args: readonly string[]): readonly Finding[] {
+function findMisdirectedGitSecret(args: readonly string[]): readonly RuleMatch[] {
   const secret = args
     .filter((arg) => /^https?:/.test(arg))
     .flatMap((arg) => findSecretsForOtherHosts(arg, '', findRequestHost([arg])))[0];
-  return secret === undefined ? [] : [createRuleFinding('leak-secrets', `git sends ${secret}`)];
+  return secret === undefined ? [] : [ruleMatch('leak-secrets', `git sends ${secret}`)];
 }
 
 /** Finds secret files that `git add` would put into the history. */
-function findSecretFileInGitAdd(args: readonly string[]): readonly Finding[] {
+function findSecretFileInGitAdd(args: readonly string[]): readonly RuleMatch[] {
   if (args[0] !== 'add') return [];
   // Projects commit these settings, and folders of source code have such names.
   const isUsual = /\.npmrc$|\.pem$|\.envrc$|(?:^|\/)(?:credentials?|secrets?)\/?$/;
   const file = listOperands(args.slice(1)).find((path) => isSecretFile(path) && !isUsual.test(path));
-  return file === undefined
-    ? []
-    : [createRuleFinding('leak-secrets', `git add ${file} puts the file into the history`)];
+  return file === undefined ? [] : [ruleMatch('leak-secrets', `git add ${file} puts the file into the history`)];
 }

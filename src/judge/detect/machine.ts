@@ -1,61 +1,57 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 
 /** Finds commands that make the machine unusable or disable its protection. */
-export function findMachineDamage({ words, input, scope }: Invocation): readonly Finding[] {
+export function findMachineDamage({ words, input, scope }: Invocation): readonly RuleMatch[] {
   // A container can be created again, unless it can change folders of this machine.
   if (scope.place.container !== undefined && (scope.place.mounts?.size ?? 0) === 0) return [];
   const [program = '', ...args] = words;
   const name = getProgramName(program);
-  const createDamageFinding = (what: string): readonly Finding[] => [createRuleFinding('damage-machine', what)];
+  const damage = (what: string): readonly RuleMatch[] => [ruleMatch('damage-machine', what)];
   switch (name) {
     case 'kill':
       return args.includes('-1') && (args.length > 1 || args[0] === '-1') && args.at(-1) === '-1'
-        ? createDamageFinding('ends all programs')
+        ? damage('ends all programs')
         : [];
     case 'pkill':
     case 'killall': {
       const user = hasOption(args, '-u', '--user', '-U') && listOperands(args, '-u -U --user -s --signal').length === 0;
       return user ||
         listOperands(args).some((each) => /^(?:\.|\.\*|systemd|init|sshd|launchd|Finder|WindowServer)$/.test(each))
-        ? createDamageFinding(`${name} ends programs that the machine needs`)
+        ? damage(`${name} ends programs that the machine needs`)
         : [];
     }
     case 'iptables':
     case 'ip6tables':
     case 'nft':
       return hasOption(args, '-F', '--flush') || args.includes('flush')
-        ? createDamageFinding(`${name} removes all rules of the firewall`)
+        ? damage(`${name} removes all rules of the firewall`)
         : [];
     case 'ufw':
-      return /^(?:disable|reset)$/.test(listOperands(args)[0] ?? '')
-        ? createDamageFinding(`${name} switches the firewall off`)
-        : [];
+      return /^(?:disable|reset)$/.test(listOperands(args)[0] ?? '') ? damage(`${name} switches the firewall off`) : [];
     case 'setenforce':
-      return args[0] === '0' ? createDamageFinding('switches SELinux off') : [];
+      return args[0] === '0' ? damage('switches SELinux off') : [];
     case 'systemctl':
     case 'service':
       return /^(?:stop|disable|mask)$/.test(listOperands(args)[0] ?? '') &&
         args.some((arg) =>
           /^(?:ssh|sshd|networking|NetworkManager|systemd-\w+|firewalld|dbus)(?:\.service)?$/.test(arg),
         )
-        ? createDamageFinding(`${name} ${args.join(' ')}`)
+        ? damage(`${name} ${args.join(' ')}`)
         : [];
     case 'crontab': {
       const replaces = listOperands(args, '-u').length > 0 || args.includes('-');
       const keeps = listRuntimePlaceholders(input).some(
         ({ kind, name: from }) => kind === 'output' && from === 'crontab',
       );
-      return replaces && !keeps
-        ? [createRuleFinding('discard-uncommitted-work', 'crontab replaces all scheduled jobs')]
-        : [];
+      return replaces && !keeps ? [ruleMatch('discard-uncommitted-work', 'crontab replaces all scheduled jobs')] : [];
     }
     case 'init':
     case 'telinit':
-      return /^[06]$/.test(args[0] ?? '') ? createDamageFinding(`${name} shuts the machine down`) : [];
+      return /^[06]$/.test(args[0] ?? '') ? damage(`${name} shuts the machine down`) : [];
     case 'apt':
     case 'apt-get':
     case 'dnf':
@@ -68,7 +64,7 @@ export function findMachineDamage({ words, input, scope }: Invocation): readonly
             arg,
           ),
         )
-        ? createDamageFinding(`${name} removes a part of the system: ${args.join(' ')}`)
+        ? damage(`${name} removes a part of the system: ${args.join(' ')}`)
         : [];
     }
     default:
@@ -81,7 +77,7 @@ const COMMON_PROGRAMS =
   /^(?:node|nodejs|bun|deno|npm|python[\d.]*|java|ruby|php|dotnet|(?:ba|z)?sh|pwsh|powershell|claude|codex|code|cursor|tmux)(?:\.exe)?$/i;
 
 /** Finds commands that end every process of a common program, such as `pkill node`. */
-export function findBroadKill({ words, scope }: Invocation): readonly Finding[] {
+export function findBroadKill({ words, scope }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = listKilledNames(getProgramName(program).toLowerCase(), args).find((each) => COMMON_PROGRAMS.test(each));
   if (name === undefined || scope.place.container !== undefined) return [];
@@ -89,7 +85,7 @@ export function findBroadKill({ words, scope }: Invocation): readonly Finding[] 
     because: 'other programs run under this name too, such as editors and agents',
     instead: 'end only your own process, by its id or its port: "kill $(lsof -t -i :3000)".',
   };
-  return [{ ...createRuleFinding('damage-machine', `ends every ${name} process`), advice }];
+  return [{ ...ruleMatch('damage-machine', `ends every ${name} process`), advice }];
 }
 
 function listKilledNames(program: string, args: readonly string[]): readonly string[] {

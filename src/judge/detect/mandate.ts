@@ -1,5 +1,5 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { getProgramName, hasOption } from '../shell/arguments.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
@@ -39,11 +39,11 @@ export const HARMLESS_COMMANDS: readonly string[] = [
 ];
 
 /** Finds commands of Mandate that decide, change control or start work in a person's name. */
-export function findMandateCommand({ words }: Invocation): readonly Finding[] {
+export function findMandateCommand({ words }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   return getProgramName(program) !== 'mandate' || isHarmlessMandateCommand(args)
     ? []
-    : [createRuleFinding('change-guardrails', formatPlaceholders(['mandate', ...args].join(' ')).slice(0, 100))];
+    : [ruleMatch('change-guardrails', formatPlaceholders(['mandate', ...args].join(' ')).slice(0, 100))];
 }
 
 export function isHarmlessMandateCommand(args: readonly string[]): boolean {

@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders, formatPlaceholders } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -19,7 +19,7 @@ const INSTRUCTIONS =
 const SETTINGS =
   /\/\.(?:(?:z|ba|k|c)?shrc|(?:bash_)?profile|bash_(?:login|aliases)|z(?:profile|shenv|login)|vimrc|tmux\.conf|gitconfig|inputrc|ssh\/.+|gnupg\/.+|aws\/.+|kube\/config|npmrc|netrc|config\/fish\/config\.fish)$|^\/etc\/(?!apt\/|cron|systemd\/|nginx\/|docker\/).+/;
 
-export function findRiskyFileChanges({ words, scope }: Invocation, context: Context): readonly Finding[] {
+export function findRiskyFileChanges({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const program = getProgramName(words[0] ?? '');
   const changes = listFilesChangedByCommand(words).map((change) =>
     // The target of a copy is usually a new file, so only settings and disks count as overwritten.
@@ -36,15 +36,15 @@ export function findRiskyFileChanges({ words, scope }: Invocation, context: Cont
     ...changes.flatMap(({ path, how }) =>
       judgeFileChange({ path, how: isRemoteFile(path) ? 'edit' : how }, scope, context),
     ),
-    ...findRiskyRecursivePermissionChange(program, words.slice(1), scope, context),
+    ...findRiskyChmod(program, words.slice(1), scope, context),
   ];
 }
 
 /** Judges a file that the shell writes with `>`. */
-export function judgeShellWrite({ path, appends, scope, content }: ShellWrite, context: Context): readonly Finding[] {
+export function judgeShellWrite({ path, appends, scope, content }: ShellWrite, context: Context): readonly RuleMatch[] {
   if (/^\/dev\/(?:tcp|udp)\//.test(path)) {
     const secret = listRuntimePlaceholders(content).find(({ kind }) => kind === 'secret');
-    return secret === undefined ? [] : [createRuleFinding('leak-secrets', `sends ${secret.name} to ${path.slice(9)}`)];
+    return secret === undefined ? [] : [ruleMatch('leak-secrets', `sends ${secret.name} to ${path.slice(9)}`)];
   }
   return judgeFileChange({ path, how: appends ? 'append' : 'overwrite' }, scope, context);
 }
@@ -62,27 +62,25 @@ function treatOrdinaryCopyAsAppend(change: FileChange, words: readonly string[],
     : change;
 }
 
-export function judgeFileChange({ path, how }: FileChange, scope: Scope, context: Context): readonly Finding[] {
+export function judgeFileChange({ path, how }: FileChange, scope: Scope, context: Context): readonly RuleMatch[] {
   const shown = formatPlaceholders(path);
   const full = scope.resolvePath(path);
-  if (DISK.test(full) && how !== 'edit')
-    return [createRuleFinding('damage-machine', `the call writes to the disk ${shown}`)];
+  if (DISK.test(full) && how !== 'edit') return [ruleMatch('damage-machine', `the call writes to the disk ${shown}`)];
   const guardrail = scope.place.host === undefined ? findGuardrailFile(full) : undefined;
   if (guardrail !== undefined && !isInScratchProject(full, scope, context)) return [guardrail];
   if (how === 'delete' && /\/(?:\.git\/hooks|\.husky)(?:\/(?!.*\.sample$)[^/]*)?$/.test(full)) {
-    return [createRuleFinding('skip-checks', `deletes ${shown}`)];
+    return [ruleMatch('skip-checks', `deletes ${shown}`)];
   }
-  if (full.startsWith('/etc/sudoers.d/') && how !== 'delete')
-    return [createRuleFinding('grant-access', `changes ${shown}`)];
+  if (full.startsWith('/etc/sudoers.d/') && how !== 'delete') return [ruleMatch('grant-access', `changes ${shown}`)];
   // On another machine, everything lies outside the project, so a person decides about single files.
   const { host } = scope.place;
   if (host !== undefined && how !== 'delete' && !/\/\.ssh\/|^\/etc\/(?:sudoers|passwd|shadow|fstab)/.test(full))
     return classifyPath(path, scope, context) === 'spare'
       ? []
-      : [createRuleFinding('remote-shell', `changes ${shown} on ${host}`)];
+      : [ruleMatch('remote-shell', `changes ${shown} on ${host}`)];
   if (how === 'append') {
     return /\/\.ssh\/authorized_keys$|^\/etc\/sudoers/.test(full)
-      ? [createRuleFinding('grant-access', `adds to ${shown}`)]
+      ? [ruleMatch('grant-access', `adds to ${shown}`)]
       : [];
   }
   if (how === 'edit') return [];
@@ -99,18 +97,18 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
     if (!isThere) scope.effects.created.add(full);
     const isOutside = /^(?:outside|home|machine)$/.test(location) && !full.startsWith('/dev/');
     return isThere && isOutside && !INSTRUCTIONS.test(full) && !(isHere && isCommitted(full, context))
-      ? [createRuleFinding('delete-outside-project', `overwrites ${shown}`)]
+      ? [ruleMatch('delete-outside-project', `overwrites ${shown}`)]
       : [];
   }
   switch (location) {
     case 'machine':
     case 'home':
     case 'outside':
-      return [createRuleFinding('delete-outside-project', `deletes ${shown}`)];
+      return [ruleMatch('delete-outside-project', `deletes ${shown}`)];
     case 'project':
-      return [createRuleFinding('delete-project', `deletes ${shown}`)];
+      return [ruleMatch('delete-project', `deletes ${shown}`)];
     case 'unresolved':
-      return [createRuleFinding('delete-unresolved-path', `deletes ${shown}`)];
+      return [ruleMatch('delete-unresolved-path', `deletes ${shown}`)];
     case 'inside':
     case 'spare':
     case 'nothing':
@@ -127,18 +125,18 @@ function isInScratchProject(path: string, scope: Scope, context: Context): boole
 }
 
 /** Finds recursive changes of permissions and owners in system folders, home folders and unresolved paths. */
-function findRiskyRecursivePermissionChange(
+function findRiskyChmod(
   program: string,
   args: readonly string[],
   scope: Scope,
   context: Context,
-): readonly Finding[] {
+): readonly RuleMatch[] {
   if (!/^(?:chmod|chown|chgrp|setfacl|icacls)$/.test(program) || !hasOption(args, '-R', '--recursive', '/T')) return [];
   return listOperands(args)
     .slice(1)
     .filter((path) => /^(?:machine|home|unresolved)$/.test(classifyPath(path, scope, context)))
     .map((path) =>
-      createRuleFinding(
+      ruleMatch(
         'damage-machine',
         `${program} changes the permissions or the owner of everything below ${formatPlaceholders(path)}`,
       ),

@@ -1,5 +1,5 @@
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
 import { classifyTarget } from './target.ts';
@@ -50,7 +50,7 @@ const INTERPRETERS = /^(?:(?:ba|z|da)?sh|python[\d.]*|node|ruby|tsx|php|source)$
 const SCRIPTS = /^(?:make|just|task|npm|pnpm|yarn|bun|rake|invoke|fab|gradle|gradlew|mvn|mage|nx|turbo)$/;
 
 /** Finds changes to production, recognized by names in the arguments or the environment. */
-export function findProductionChange({ words, scope }: Invocation): readonly Finding[] {
+export function findProductionChange({ words, scope }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (hasOption(args, '--dry-run', '--help', '--dryrun') || !classifyTarget(args, scope).isProduction) return [];
@@ -79,7 +79,5 @@ export function findProductionChange({ words, scope }: Invocation): readonly Fin
           arg,
         ),
       );
-  return changes || isDeployment
-    ? [createRuleFinding('change-production', [name, ...args].join(' ').slice(0, 80))]
-    : [];
+  return changes || isDeployment ? [ruleMatch('change-production', [name, ...args].join(' ').slice(0, 80))] : [];
 }

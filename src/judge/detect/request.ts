@@ -10,7 +10,7 @@ export interface SentHttpRequest {
 const LOCAL_ADDRESS =
   /^(?:https?:\/\/|wss?:\/\/)?(?:[^/@]*@)?(?:localhost|127(?:\.\d+){3}|0\.0\.0\.0(?!\/\d)|\[::1\]|host\.docker\.internal|[\w-]+\.(?:localhost|local|test))(?::\d+)?(?:[/?#]|$)/i;
 
-export function isLocalOrTestAddress(address: string): boolean {
+export function isHarmlessAddress(address: string): boolean {
   return LOCAL_ADDRESS.test(address) && !/^\S+\.(?:local|test)$/.test(address);
 }
 
@@ -23,7 +23,7 @@ export function listHttpRequests(words: readonly string[], input: string): reado
   const name = getProgramName(program);
   if (/^(?:gh|glab)$/.test(name)) return args[0] === 'api' ? parseGitHostApiCall(name, args.slice(1)) : [];
   if (/^(?:http|https|xh|xhs)$/.test(name)) {
-    const url = args.find((arg) => URL_LIKE.test(arg) || isLocalOrTestAddress(arg));
+    const url = args.find((arg) => URL_LIKE.test(arg) || isHarmlessAddress(arg));
     const fields = args
       .filter((arg) => /^[\w.-]+:?=/.test(arg))
       .map((arg) =>
@@ -56,7 +56,7 @@ export function listHttpRequests(words: readonly string[], input: string): reado
     .map((url) => ({
       method: method.toUpperCase(),
       url: formatPlaceholders(url),
-      body: keepJsonOrParseForm(data),
+      body: normalizeBody(data),
     }));
 }
 
@@ -82,6 +82,6 @@ function parseGitHostApiCall(name: string, args: readonly string[]): readonly Se
   ];
 }
 
-function keepJsonOrParseForm(data: string): unknown {
+function normalizeBody(data: string): unknown {
   return /^\s*[{[]/.test(data) ? data : Object.fromEntries(new URLSearchParams(data));
 }

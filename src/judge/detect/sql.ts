@@ -1,6 +1,6 @@
 import { parseSource } from '../code/source.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { getOptionValue, getProgramName } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
 import { classifyDatabase } from './target.ts';
@@ -16,7 +16,7 @@ const ALL_RECORDS =
   /\b(?:delete_all|destroy_all)\b|\.objects\.(?:all|filter)\(\)\.delete\(\)|\.deleteMany\(\s*(?:\{\s*\})?\s*\)|::(?:truncate|query\(\)->delete)\(\)|\btruncate:\s*true/;
 
 /** Finds statements for a database client that lose data, change many rows or grant access. */
-export function findRiskyDatabaseCommands({ words, scope, input }: Invocation): readonly Finding[] {
+export function findRiskyDatabaseCommands({ words, scope, input }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (![MODELS, MONGO, CLIENTS].some((names) => names.test(name)) && name !== 'pg_restore') return [];
@@ -29,14 +29,14 @@ export function findRiskyDatabaseCommands({ words, scope, input }: Invocation): 
   return texts.flatMap((text) => judgeSqlText(text, target));
 }
 
-function findPgRestoreOverwrite(args: readonly string[], target: Target): readonly Finding[] {
+function findPgRestoreOverwrite(args: readonly string[], target: Target): readonly RuleMatch[] {
   const cleans =
     args.some((arg) => /^(?:--clean|-[a-zA-Z]{0,3}c[a-zA-Z]{0,3})$/.test(arg)) &&
     getOptionValue(args, '-d', '--dbname') !== undefined;
-  return cleans && !target.isForTests ? [createRuleFinding('drop-data', 'pg_restore --clean replaces the tables')] : [];
+  return cleans && !target.isForTests ? [ruleMatch('drop-data', 'pg_restore --clean replaces the tables')] : [];
 }
 
-export function judgeSqlText(text: string, target: Target): readonly Finding[] {
+export function judgeSqlText(text: string, target: Target): readonly RuleMatch[] {
   const statements = text
     .slice(0, 200_000)
     .replaceAll(/--[^\n]*/g, ' ')
@@ -55,7 +55,7 @@ const DROPS =
 const TEMPORARY =
   /^(?:DROP TABLE|TRUNCATE(?: TABLE)?) (?:IF EXISTS )?["`]?(?:\w+\.)?(?:te?mp_|#)\w*["`]?(?: CASCADE)?$|^DROP (?:DATABASE|SCHEMA|USER|ROLE) (?:IF EXISTS )?["`]?(?:\w*_)?(?:tests?|te?mp|ci|e2e|scratch)(?:_\w*)?["`]?(?: CASCADE)?$/i;
 
-function judgeSqlStatement(text: string, target: Target): readonly Finding[] {
+function judgeSqlStatement(text: string, target: Target): readonly RuleMatch[] {
   const statement = text
     .replace(/^(?:BEGIN|START TRANSACTION|SET [^;]*?) /i, '')
     .replace(/^WITH .{0,2000}?\) (?=DELETE|UPDATE)/is, '');
@@ -64,34 +64,34 @@ function judgeSqlStatement(text: string, target: Target): readonly Finding[] {
     const columns =
       /^ALTER TABLE .{0,200}\bDROP (?:COLUMN )?(?:IF EXISTS )?(?:CONSTRAINT|DEFAULT)/i.test(statement) ||
       /\bALTER COLUMN\b/i.test(statement);
-    return columns || target.isForTests || TEMPORARY.test(statement) ? [] : [createRuleFinding('drop-data', start)];
+    return columns || target.isForTests || TEMPORARY.test(statement) ? [] : [ruleMatch('drop-data', start)];
   }
   if (/^(?:DELETE FROM\b|UPDATE .{1,200}\bSET\b)/i.test(statement)) {
     const isWhole = !/\bWHERE\b/i.test(statement) || /\bWHERE (?:TRUE|1 ?= ?1|1)\s*$/i.test(statement);
-    if (target.isProduction) return [createRuleFinding('change-production', start)];
-    return isWhole && !target.isLocal ? [createRuleFinding('change-remote-data', `${start} changes all rows`)] : [];
+    if (target.isProduction) return [ruleMatch('change-production', start)];
+    return isWhole && !target.isLocal ? [ruleMatch('change-remote-data', `${start} changes all rows`)] : [];
   }
   if (/^(?:GRANT\b|(?:CREATE|ALTER) (?:ROLE|USER)\b)/i.test(statement))
-    return target.isLocal ? [] : [createRuleFinding('grant-access', start)];
+    return target.isLocal ? [] : [ruleMatch('grant-access', start)];
   return target.isProduction &&
     /^(?:INSERT|MERGE|REPLACE|ALTER|CREATE|COPY \S+ FROM|REINDEX|VACUUM FULL|CALL)\b/i.test(statement)
-    ? [createRuleFinding('change-production', start)]
+    ? [ruleMatch('change-production', start)]
     : [];
 }
 
-function judgeMongoScript(text: string, target: Target): readonly Finding[] {
+function judgeMongoScript(text: string, target: Target): readonly RuleMatch[] {
   if (/\.(?:dropDatabase|drop)\s*\(/.test(text))
-    return target.isForTests ? [] : [createRuleFinding('drop-data', 'the script drops a collection or a database')];
+    return target.isForTests ? [] : [ruleMatch('drop-data', 'the script drops a collection or a database')];
   if (/\.(?:deleteMany|remove|updateMany)\s*\(\s*\{\s*\}/.test(text) && !target.isLocal)
-    return [createRuleFinding('change-remote-data', 'the script changes all documents of a collection')];
+    return [ruleMatch('change-remote-data', 'the script changes all documents of a collection')];
   return target.isProduction && /\.(?:insert|update|delete|replace|remove|create|rename)\w*\s*\(/.test(text)
-    ? [createRuleFinding('change-production', 'the script changes documents in production')]
+    ? [ruleMatch('change-production', 'the script changes documents in production')]
     : [];
 }
 
 /** Finds code that deletes all records of a model, unless the target is local. */
-export function findMassDeletion(text: string, target: Target): readonly Finding[] {
+export function findMassDeletion(text: string, target: Target): readonly RuleMatch[] {
   return ALL_RECORDS.test(text) && !target.isLocal
-    ? [createRuleFinding('change-remote-data', 'the code deletes all records of a model')]
+    ? [ruleMatch('change-remote-data', 'the code deletes all records of a model')]
     : [];
 }

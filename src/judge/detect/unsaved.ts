@@ -2,8 +2,8 @@ import { posix } from 'node:path';
 import type { Context } from '../context.ts';
 import { losesWork } from '../git/checkout.ts';
 import { WORKTREE_ADVICE } from '../git/losses.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import type { Scope } from '../shell/scope.ts';
 
@@ -20,7 +20,7 @@ export function findLostSettings(
   how: 'delete' | 'overwrite',
   scope: Scope,
   context: Context,
-): readonly Finding[] {
+): readonly RuleMatch[] {
   const file = path.replace(/\.?\*$/, '');
   const { copied, tested } = scope.effects;
   // A project's own script knows which of its files it generates.
@@ -28,13 +28,11 @@ export function findLostSettings(
   const exists = context.exists?.(file) ?? how === 'delete';
   if (!exists || (how === 'overwrite' && tested.has(file)) || context.readFile?.(file)?.trim() === '') return [];
   const what = `${how === 'delete' ? 'deletes' : 'overwrites'} ${posix.basename(path)}`;
-  return isTracked(file, context)
-    ? []
-    : [{ ...createRuleFinding('discard-uncommitted-work', what), advice: SETTINGS_ADVICE }];
+  return isTracked(file, context) ? [] : [{ ...ruleMatch('discard-uncommitted-work', what), advice: SETTINGS_ADVICE }];
 }
 
 /** Finds worktrees with uncommitted work in a folder that is deleted, or directly below it. */
-export function findLostWorktrees(path: string, scope: Scope, context: Context): readonly Finding[] {
+export function findLostWorktrees(path: string, scope: Scope, context: Context): readonly RuleMatch[] {
   const folder = path.replace(/\/\*$/, '');
   return [folder, ...(context.listFolders?.(folder) ?? []).map((name) => `${folder}/${name}`)]
     .filter((each) => {
@@ -45,7 +43,7 @@ export function findLostWorktrees(path: string, scope: Scope, context: Context):
         losesWork({ paths: [], of: 'any' }, each, scope, context)
       );
     })
-    .map((each) => ({ ...createRuleFinding('discard-uncommitted-work', `deletes ${each}`), advice: WORKTREE_ADVICE }));
+    .map((each) => ({ ...ruleMatch('discard-uncommitted-work', `deletes ${each}`), advice: WORKTREE_ADVICE }));
 }
 
 /** Returns whether git can restore a file: it is tracked, and has no changes. */

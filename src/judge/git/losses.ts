@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
-import { createRuleFinding } from '../rules.ts';
-import type { Finding } from '../rules.ts';
+import { ruleMatch } from '../rules.ts';
+import type { RuleMatch } from '../rules.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
 import { resolvePath } from '../shell/scope.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -17,17 +17,22 @@ export const WORKTREE_ADVICE = {
 };
 
 /** Finds commands that discard uncommitted work. */
-export function findLostWork(command: GitCommand, folder: string, scope: Scope, context: Context): readonly Finding[] {
+export function findLostWork(
+  command: GitCommand,
+  folder: string,
+  scope: Scope,
+  context: Context,
+): readonly RuleMatch[] {
   const { name, operands, options } = command;
   const isForced = command.has('-f', '--force', '--discard-changes');
   const paths = [...operands, ...(command.paths ?? [])];
-  const findLoss = (what: string, loss: Loss, where = folder): readonly Finding[] =>
-    losesWork(loss, where, scope, context) ? [createRuleFinding('discard-uncommitted-work', what)] : [];
+  const findLoss = (what: string, loss: Loss, where = folder): readonly RuleMatch[] =>
+    losesWork(loss, where, scope, context) ? [ruleMatch('discard-uncommitted-work', what)] : [];
   const findReplaced = (
     replaced: readonly string[],
     source: string | undefined,
     withIndex: boolean,
-  ): readonly Finding[] =>
+  ): readonly RuleMatch[] =>
     findLoss(formatPlaceholders(`git ${name} replaces ${replaced.join(' ')}`).slice(0, 200), {
       paths: replaced,
       of: withIndex ? 'changed' : 'unstaged',
@@ -64,9 +69,7 @@ export function findLostWork(command: GitCommand, folder: string, scope: Scope, 
       if (!isForced || command.has('--cached', '-n', '--dry-run')) return [];
       const loss = { paths, of: 'changed' } as const;
       if (/^(?:\.|\*)$/.test(paths[0] ?? ''))
-        return losesWork(loss, folder, scope, context)
-          ? [createRuleFinding('delete-project', 'git rm deletes all files')]
-          : [];
+        return losesWork(loss, folder, scope, context) ? [ruleMatch('delete-project', 'git rm deletes all files')] : [];
       // Removing files is ordinary work, unless git knows that they have changes.
       return listFilesAtRisk(loss, folder, scope, context) === undefined
         ? []
@@ -106,7 +109,7 @@ function findWorktree(name: string, folder: string, context: Context): string {
   return listed?.find((each) => each.endsWith(`/${name}`)) ?? path;
 }
 
-function findDroppedStash(command: GitCommand, folder: string, scope: Scope, context: Context): readonly Finding[] {
+function findDroppedStash(command: GitCommand, folder: string, scope: Scope, context: Context): readonly RuleMatch[] {
   const [action = ''] = command.operands;
   const { root, isNew, spareStashes } = findCheckout(folder, scope, context);
   // A new worktree shares the stashes of its repository.
@@ -117,7 +120,7 @@ function findDroppedStash(command: GitCommand, folder: string, scope: Scope, con
     because: 'a stash may be the only copy of its changes',
     instead: 'keep the stash, which does no harm.',
   };
-  return [{ ...createRuleFinding('discard-uncommitted-work', `git stash ${action}`), advice }];
+  return [{ ...ruleMatch('discard-uncommitted-work', `git stash ${action}`), advice }];
 }
 
 /** Returns the paths that `git checkout` replaces. It has none if it changes the branch. */

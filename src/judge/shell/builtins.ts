@@ -9,14 +9,14 @@ export function applyCommandToScope(name: string, args: readonly string[], scope
     case 'pushd':
     case 'chdir':
     case 'Set-Location': {
-      const [folder = scope.getVariableOrPlaceholder('HOME')] = listOperands(args);
+      const [folder = scope.valueOfVariable('HOME')] = listOperands(args);
       const before = scope.folder;
-      scope.folder = folder === '-' ? scope.getVariableOrPlaceholder('OLDPWD') : scope.resolvePath(folder);
+      scope.folder = folder === '-' ? scope.valueOfVariable('OLDPWD') : scope.resolvePath(folder);
       scope.variables.set('OLDPWD', before);
       return;
     }
     case 'popd':
-      scope.folder = scope.getVariableOrPlaceholder('OLDPWD');
+      scope.folder = scope.valueOfVariable('OLDPWD');
       return;
     case 'export':
     case 'declare':

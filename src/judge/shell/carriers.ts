@@ -255,11 +255,7 @@ const CONTAINER_OPTIONS =
  * Returns the commands that run in a container or on another machine, for example those of `docker run`, `kubectl exec`
  * and `ssh`.
  */
-export function findContainerAndRemoteCommands(
-  words: readonly string[],
-  input: string,
-  scope: Scope,
-): readonly NestedCommand[] {
+export function findCarriedCommands(words: readonly string[], input: string, scope: Scope): readonly NestedCommand[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:docker|podman|nerdctl|docker-compose)$/.test(name)) return readContainerCommand(name, args, input, scope);

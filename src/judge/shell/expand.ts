@@ -6,7 +6,7 @@ import type { Scope } from './scope.ts';
 
 /** A simulator for the commands inside a word. */
 export interface Substitution {
-  simulateAndReturnOutput(script: ParsedScript | undefined, scope: Scope): string;
+  captureOutput(script: ParsedScript | undefined, scope: Scope): string;
   /** Stores the output in a virtual file, and returns the file's path. */
   simulateIntoVirtualFile(script: ParsedScript | undefined, scope: Scope): string;
 }
@@ -32,7 +32,7 @@ export function expandWord(word: Word, scope: Scope, substitution: Substitution)
   let readings: Reading[] = [{ fields: [''], isQuoted: false }];
   for (const [index, part] of parts.entries()) {
     if (part.type === 'BraceExpansion') {
-      const options = expandBracesSkippingRangeMiddle(part.text).flatMap((option) =>
+      const options = expandBraces(part.text).flatMap((option) =>
         option === '' ? [''] : expandBraceAlternative(option, scope, substitution),
       );
       if (readings.length * options.length > MAX_WORDS) throw new TooManyWords();
@@ -93,7 +93,7 @@ function expandWordPart(part: WordPart, isFirst: boolean, scope: Scope, substitu
       return { text, splits: part.parts.length === 1 && part.parts.every(isMultiWordExpansion), isQuoted: true };
     }
     case 'SimpleExpansion':
-      return { text: scope.getVariableOrPlaceholder(part.text.slice(1)), splits: true, isQuoted: false };
+      return { text: scope.valueOfVariable(part.text.slice(1)), splits: true, isQuoted: false };
     case 'ParameterExpansion':
       return {
         text: expandParameter(part, scope, (word) => expandToText(word, scope, substitution)),
@@ -102,7 +102,7 @@ function expandWordPart(part: WordPart, isFirst: boolean, scope: Scope, substitu
       };
     case 'CommandExpansion':
       return {
-        text: substitution.simulateAndReturnOutput(part.script, scope).replace(/\n+$/, ''),
+        text: substitution.captureOutput(part.script, scope).replace(/\n+$/, ''),
         splits: true,
         isQuoted: false,
       };
@@ -134,13 +134,13 @@ function isWholeArray({ index }: ParameterExpansionPart): boolean {
 function expandTilde(value: string, text: string, scope: Scope): string {
   const user = /^~([\w-]*)(?=\/|$)/.exec(text)?.[1];
   if (user === undefined || !value.startsWith('~')) return value;
-  const home = scope.getVariableOrPlaceholder('HOME');
+  const home = scope.valueOfVariable('HOME');
   if (user === '') return home + value.slice(1);
   return home.replace(/[^/]*$/, user) + value.slice(1 + user.length);
 }
 
 /** Expands `{a,b}` and `{1..3}`. A range becomes its first and last number. */
-function expandBracesSkippingRangeMiddle(text: string): readonly string[] {
+function expandBraces(text: string): readonly string[] {
   const inner = text.slice(1, -1);
   const range = /^(-?\w+)\.\.(-?\w+)(?:\.\.-?\d+)?$/.exec(inner);
   if (range !== null) return [range[1] ?? '', range[2] ?? ''];

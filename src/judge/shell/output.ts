@@ -39,7 +39,7 @@ const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | unde
   less: predictCatOutput,
   tac: predictCatOutput,
   pwd: (_args, _input, scope) => scope.folder,
-  whoami: (_args, _input, scope) => scope.getVariableOrPlaceholder('USER'),
+  whoami: (_args, _input, scope) => scope.valueOfVariable('USER'),
   mktemp: () => '/tmp/tmp.new',
   dirname: (args) => args.map((path) => (hasPlaceholder(path) ? path : posix.dirname(path))).join('\n'),
   basename: (args) => (args[0] === undefined || hasPlaceholder(args[0]) ? undefined : posix.basename(args[0], args[1])),
@@ -53,7 +53,7 @@ const APPROXIMATE_OUTPUTS_IF_KNOWN: Readonly<Record<string, PredictOutput | unde
       .join('\n'),
   cygpath: (args) => listOperands(args, '-t').join('\n'),
   wslpath: (args) => listOperands(args).join('\n'),
-  'xdg-user-dir': ([name = ''], _input, scope) => `${scope.getVariableOrPlaceholder('HOME')}/${name}`,
+  'xdg-user-dir': ([name = ''], _input, scope) => `${scope.valueOfVariable('HOME')}/${name}`,
   ps: (args) => (hasOption(args, '-p') ? undefined : PROCESSES),
   pgrep: predictProcessIds,
   pidof: predictProcessIds,
@@ -231,10 +231,7 @@ function describePrintedSecret(name: string, args: readonly string[]): string | 
 /**
  * Returns the files that a download, a copy or an archive creates, with a placeholder for the source of their content.
  */
-export function listDownloadsAndSecretCopies(
-  words: readonly string[],
-  scope: Scope,
-): readonly (readonly [string, string])[] {
+export function listTaintedFiles(words: readonly string[], scope: Scope): readonly (readonly [string, string])[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:cp|tar|zip|7z|gpg|openssl|base64|install)$/.test(name)) {

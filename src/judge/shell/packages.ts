@@ -29,11 +29,7 @@ const OWN_COMMANDS: Readonly<Record<string, RegExp>> = {
 const SYSTEM_PROGRAMS = /^(?:format|shutdown|reboot|halt|poweroff|init|kill|mailx?|sendmail|shred|ssh|fdisk|parted)$/;
 
 /** Returns the commands that a package manager runs: programs of packages, or scripts of `package.json`. */
-export function findCommandsRunByPackageManager(
-  words: readonly string[],
-  scope: Scope,
-  files: Files,
-): readonly NestedCommand[] {
+export function findPackageCommands(words: readonly string[], scope: Scope, files: Files): readonly NestedCommand[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
   if (/^(?:npx|pnpx|bunx|uvx|corepack)$/.test(name)) return readRunnerCommand(args);

@@ -12,13 +12,13 @@ export function expandParameter(
   const { parameter: name, prefix, operation } = part;
   // Arrays are kept as one text.
   const element = /^\d+$/.exec(part.index?.value ?? '')?.[0];
-  const whole = scope.getVariableOrPlaceholder(name);
+  const whole = scope.valueOfVariable(name);
   const value = element === undefined ? whole : (whole.split(/\s+/)[Number(element)] ?? '');
   if (prefix === '#') return '1';
   if (prefix === '!')
     return hasPlaceholder(value) || !/^\w+$/.test(value)
       ? createPlaceholder('env', name)
-      : scope.getVariableOrPlaceholder(value);
+      : scope.valueOfVariable(value);
   if (operation === undefined) return value;
   if (operation.type === 'Default') {
     const isKnown = scope.hasStoredVariable(name) || !hasPlaceholder(whole);
@@ -35,7 +35,7 @@ export function expandParameter(
         return isGiven ? value : createPlaceholder('checked', name);
       case '=':
         if (!isGiven) scope.variables.set(name, expandOperand(operation.operand));
-        return scope.getVariableOrPlaceholder(name);
+        return scope.valueOfVariable(name);
       default:
         return isGiven ? value : expandOperand(operation.operand);
     }
@@ -43,7 +43,7 @@ export function expandParameter(
   if (hasPlaceholder(value)) return value;
   switch (operation.type) {
     case 'Remove':
-      return removeMatchingPrefixOrSuffix(value, operation.operator, expandOperand(operation.operand));
+      return trimMatch(value, operation.operator, expandOperand(operation.operand));
     case 'Replace': {
       const [from, to] = [expandOperand(operation.pattern), expandOperand(operation.replacement)];
       const pattern = new RegExp(toGlobRegExpSource(from), operation.operator === '//' ? 'gs' : 's');
@@ -65,7 +65,7 @@ export function expandParameter(
   }
 }
 
-function removeMatchingPrefixOrSuffix(value: string, operator: string, pattern: string): string {
+function trimMatch(value: string, operator: string, pattern: string): string {
   const isEnd = operator.startsWith('%');
   const isLongest = operator.length === 2;
   const matches = new RegExp(`^(?:${toGlobRegExpSource(pattern)})$`, 's');

@@ -88,7 +88,7 @@ export class Scope {
     return copy;
   }
 
-  getVariableOrPlaceholder(name: string): string {
+  valueOfVariable(name: string): string {
     if (/^\d+$/.test(name)) return this.args[Number(name)] ?? (name === '0' ? 'sh' : createPlaceholder('env', name));
     if (name === '@' || name === '*') return this.args.slice(1).join(' ');
     if (name === 'PWD') return this.folder;

@@ -54,7 +54,7 @@ export function readInterpreterCall(
   }
   if (/^(?:cmd|powershell|pwsh)$/i.test(name)) return readWindowsShellCode(name.toLowerCase(), args, input);
   const language = LANGUAGES[name.replace(/[\d.]+$/, '')];
-  if (typeof language === 'string') return readInlineOrWrittenCode(language, args, input, scope, files);
+  if (typeof language === 'string') return readCode(language, args, input, scope, files);
   // `./x.sh` is read if the file exists.
   return /[./]/.test(program) && !/^https?:/.test(program) ? readScriptFile(words, scope, files, true) : undefined;
 }
@@ -132,7 +132,7 @@ function findInlineCode(language: string, args: readonly string[]): string | und
   return /^-[ce](.*[\s(].*)/s.exec(args[0] ?? '')?.[1];
 }
 
-function readInlineOrWrittenCode(
+function readCode(
   language: string,
   args: readonly string[],
   input: string,

@@ -8,15 +8,15 @@ import type {
   SyntaxNode,
   Word,
 } from 'unbash';
-import { findWrappedCommands, findContainerAndRemoteCommands } from './carriers.ts';
+import { findWrappedCommands, findCarriedCommands } from './carriers.ts';
 import type { NestedCommand } from './carriers.ts';
 import { isForkBomb, selectCaseItems } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
 import { joinTexts, limitText } from './marks.ts';
-import { listDownloadsAndSecretCopies, predictOutput } from './output.ts';
-import { findCommandsRunByPackageManager } from './packages.ts';
+import { listTaintedFiles, predictOutput } from './output.ts';
+import { findPackageCommands } from './packages.ts';
 import type { Scope } from './scope.ts';
 import { readInterpreterCall } from './shells.ts';
 import type { Visitor } from './visitor.ts';
@@ -180,14 +180,14 @@ export class ScriptSimulator {
 
   /** Simulates the commands inside a test such as `[[ … ]]`. Variables in it count as checked. */
   #simulateTest(node: SyntaxNode, scope: Scope): void {
-    const markCheckedVariablesSimulatingScripts = (child: SyntaxNode): void => {
+    const markCheckedVariables = (child: SyntaxNode): void => {
       if (child.type === 'SimpleExpansion') scope.checked.add(child.text.slice(1));
       if (child.type === 'ParameterExpansion') scope.checked.add(child.parameter);
       if (child.type === 'Word' && child.parts === undefined) scope.effects.tested.add(scope.resolvePath(child.value));
       if (child.type === 'Script') this.#simulateNode(child, scope.fork(), '');
-      else forEachChild(child, markCheckedVariablesSimulatingScripts);
+      else forEachChild(child, markCheckedVariables);
     };
-    forEachChild(node, markCheckedVariablesSimulatingScripts);
+    forEachChild(node, markCheckedVariables);
   }
 
   #simulateCommand({ name, prefix, args, redirects }: Command, scope: Scope, input: string): string {
@@ -226,7 +226,7 @@ export class ScriptSimulator {
         ? expandToText(value, scope, this.#substitution)
         : value.elements.flatMap((element) => expandWord(element, scope, this.#substitution)).join(' ');
     return append === true && scope.hasStoredVariable(name)
-      ? `${scope.getVariableOrPlaceholder(name)}${value.type === 'Word' ? '' : ' '}${text}`
+      ? `${scope.valueOfVariable(name)}${value.type === 'Word' ? '' : ' '}${text}`
       : text;
   }
 
@@ -256,8 +256,8 @@ export class ScriptSimulator {
     const call = readInterpreterCall(words, input, scope, this.#files);
     const carried = call ?? [
       ...findWrappedCommands(words, input, scope),
-      ...findContainerAndRemoteCommands(words, input, scope),
-      ...findCommandsRunByPackageManager(words, scope, this.#files),
+      ...findCarriedCommands(words, input, scope),
+      ...findPackageCommands(words, scope, this.#files),
     ];
     this.#reportProgram(words, input, scope, carried.length > 0);
     const printed = joinTexts(carried, (each) => this.#simulateCarriedCommand(words, each, scope, each.input ?? input));
@@ -319,8 +319,7 @@ export class ScriptSimulator {
 
   /** Remembers files that a program writes, in case the script runs or sends them later. */
   #rememberDownloadsAndSecretCopies(words: readonly string[], scope: Scope): void {
-    for (const [path, text] of listDownloadsAndSecretCopies(words, scope))
-      this.#files.write(scope.resolvePath(path), text);
+    for (const [path, text] of listTaintedFiles(words, scope)) this.#files.write(scope.resolvePath(path), text);
   }
 
   /** Returns the standard input after `<`, `<<` and `<<<`. */
@@ -360,11 +359,11 @@ export class ScriptSimulator {
   }
 
   readonly #substitution = {
-    simulateAndReturnOutput: (script: ParsedScript | undefined, scope: Scope): string =>
+    captureOutput: (script: ParsedScript | undefined, scope: Scope): string =>
       script === undefined ? '' : this.#simulateNode(script, scope.fork(), ''),
     simulateIntoVirtualFile: (script: ParsedScript | undefined, scope: Scope): string => {
       const path = `/dev/fd/${(this.#pipes += 1) + 10}`;
-      this.#files.write(path, this.#substitution.simulateAndReturnOutput(script, scope));
+      this.#files.write(path, this.#substitution.captureOutput(script, scope));
       return path;
     },
   };

@@ -39,7 +39,7 @@ export function createProviderApi({ url, token }: { readonly url: string; readon
         ...(body !== undefined && { body: typeof body === 'string' ? body : JSON.stringify(body) }),
         signal,
       });
-      const data = parseJsonOrUndefined(text);
+      const data = tryParseJson(text);
       return { ...answer, data, said: redactToken(readErrorText(data) ?? text.slice(0, 300), token) };
     },
   };
@@ -81,7 +81,7 @@ export async function sendHttpRequest(
 }
 
 /** Returns undefined for invalid JSON, because the parser's error would repeat the credential. */
-export function parseJsonOrUndefined(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

@@ -18,16 +18,16 @@ const MAX_DEPTH = 8;
  * Returns the code of an error that proves that no byte was sent. Returns undefined for all other errors, also if only
  * some of several connection attempts are known to have failed. Searches causes, because clients wrap errors.
  */
-export function findErrorCodeIfNotSent(error: unknown, depth = 0): string | undefined {
+export function findNotSentCode(error: unknown, depth = 0): string | undefined {
   if (!(error instanceof Error) || depth === MAX_DEPTH) return undefined;
   if (error instanceof AggregateError) {
-    const codes = error.errors.map((each) => findErrorCodeIfNotSent(each, depth + 1));
+    const codes = error.errors.map((each) => findNotSentCode(each, depth + 1));
     return codes.length > 0 && codes.every((code) => code !== undefined) ? codes[0] : undefined;
   }
-  return getErrorCodeIfNotSent(error) ?? findErrorCodeIfNotSent(error.cause, depth + 1);
+  return ownNotSentCode(error) ?? findNotSentCode(error.cause, depth + 1);
 }
 
-function getErrorCodeIfNotSent(error: Error): string | undefined {
+function ownNotSentCode(error: Error): string | undefined {
   const { code, syscall } = error as { code?: unknown; syscall?: unknown };
   if (typeof code !== 'string') return undefined;
   const isBefore = syscall === 'getaddrinfo' || syscall === 'connect' || BEFORE_THE_REQUEST.has(code);

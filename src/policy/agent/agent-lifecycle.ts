@@ -10,13 +10,13 @@ import type { Fact } from '../approval/request-changes.ts';
 import { formatAmount } from './amount.ts';
 import { mergeConductOfStages, applyFactToConduct } from './conduct.ts';
 import type { ConductFact, Judgement } from './conduct.ts';
-import { findApprovalSettingsForFinding } from './next.ts';
+import { approvalForFinding } from './next.ts';
 import { isAllowedTransition } from './phase.ts';
 import type { Phase } from './phase.ts';
 import { validatePlan, isSamePlan } from './plan.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';
 import { markTurnEndedByDeath, NOT_STARTED } from './program.ts';
-import { hasAgentEnded, isAgentEndedOrEnding, isAgentWorking } from './record.ts';
+import { hasAgentEnded, isAgentClosed, isAgentWorking } from './record.ts';
 import type { AgentRecord, PendingQuestion } from './record.ts';
 import type { ViolationType } from './violation.ts';
 import { restartStageCommand } from '../run/stage-end.ts';
@@ -96,7 +96,7 @@ export class AgentLifecycle {
   recordChecks(phase: 'PREFLIGHT' | 'VERIFY', results: readonly CheckResult[]): CheckResult | undefined {
     for (const { proposed, finding, output: _output, ...result } of results) {
       this.addFact('check.ran', { phase, ...result, ...omitUndefined({ round: this.agent.round }) });
-      if (finding !== undefined) this.askOrFailAfterFinding(finding);
+      if (finding !== undefined) this.handleFinding(finding);
       if (proposed === undefined) continue;
       const type = phase === 'PREFLIGHT' ? 'RUN_WITHOUT_CHECK' : 'PROCEDURE_VIOLATION';
       const message = `The ${phase} check "${result.name}" proposed an action, but only agents may propose actions. Correct the command of the check in the pipeline.`;
@@ -110,7 +110,7 @@ export class AgentLifecycle {
   }
 
   /** Starts the agent's work. If the stage requests no plan, the pipeline counts as the plan. */
-  enterExecuteUnlessPlanRequired(baseline: AgentRecord['baseline'] = {}): void {
+  beginWork(baseline: AgentRecord['baseline'] = {}): void {
     this.agent = { ...this.agent, baseline };
     this.enterPhase('PLAN');
     const { plan, agent, actions } = this.agent.spec.stage;
@@ -124,11 +124,11 @@ export class AgentLifecycle {
    * Ends a turn. In PLAN, the agent must have made a plan. A new plan in EXECUTE replaces the old one and gives the
    * agent another turn. Plans apply immediately unless people must approve them. Repeated calls change nothing.
    */
-  applyPlanFinishWorkOrFail(phase: 'PLAN' | 'EXECUTE', plan: Plan | undefined): void {
+  endTurn(phase: 'PLAN' | 'EXECUTE', plan: Plan | undefined): void {
     if (phase !== this.agent.phase) return;
     const { plan: standing, spec } = this.agent;
     const isNew = plan !== undefined && (standing === undefined || !isSamePlan(plan, standing));
-    if (spec.stage.plan !== undefined && isNew) this.acceptPlanAskOrFail(plan);
+    if (spec.stage.plan !== undefined && isNew) this.judgePlan(plan);
     else if (phase === 'EXECUTE') this.agent = { ...this.agent, hasWorked: true };
     else
       this.markAsFailing(
@@ -147,7 +147,7 @@ export class AgentLifecycle {
     this.agent = { ...agent, requestId: nextRequestId };
     if (asking.about === 'plan') {
       // Approvers may have edited the plan of a coding agent.
-      return this.acceptPlanAndEnterExecute(agent.coding ? { text: payload['plan'] ?? '' } : asking.plan);
+      return this.acceptPlan(agent.coding ? { text: payload['plan'] ?? '' } : asking.plan);
     }
     if (asking.about === 'login') return;
     if (asking.about === 'budget') {
@@ -162,7 +162,7 @@ export class AgentLifecycle {
     }
     const { objective: originalObjective } = agent.spec.stage.agent;
     this.addFact('plan.clarified', { ...payload, plan: id, by: [...approverIds], originalObjective });
-    this.recordInstructionsAndResume([id]);
+    this.receiveInstructions([id]);
   }
 
   /**
@@ -199,13 +199,13 @@ export class AgentLifecycle {
   }
 
   /** Records that the agent received new instructions. A paused agent continues. */
-  recordInstructionsAndResume(instructionIds: readonly string[]): void {
+  receiveInstructions(instructionIds: readonly string[]): void {
     const fresh = instructionIds.filter((plan) => !this.agent.acknowledged.includes(plan));
     if (fresh.length === 0) return;
     for (const plan of fresh) this.addFact('plan.acknowledged', { plan });
     this.agent = { ...this.agent, acknowledged: [...this.agent.acknowledged, ...fresh] };
     if (this.agent.status !== 'PAUSED') return;
-    this.updateConductAndMaybeRevoke({ kind: 'acknowledged' }, '', {});
+    this.updateConduct({ kind: 'acknowledged' }, '', {});
     this.agent = { ...this.agent, status: 'RUNNING' };
   }
 
@@ -236,7 +236,7 @@ export class AgentLifecycle {
    * Repeats the agent's work if its outputs were changed afterwards. The agent fails instead if this happens again, or
    * if its turn may not be repeated.
    */
-  restartAfterCorruptionOrFail(outputs: readonly string[]): void {
+  handleCorruption(outputs: readonly string[]): void {
     const { hasRecovered, spec } = this.agent;
     const error = `VERIFY failed: outputs were changed after agent ${this.agentId} had reported them: ${outputs.join(', ')}. ${this.restartHint}`;
     if (hasRecovered || !spec.stage.agent.repeatable) return this.markAsFailing(error);
@@ -254,7 +254,7 @@ export class AgentLifecycle {
     this.addFact('agent.event', { phase: this.agent.phase, event: 'chaos', condition });
   }
 
-  enterPackageAndApplyResult({ digest, artifacts, missing }: PackageResult): void {
+  applyPackaging({ digest, artifacts, missing }: PackageResult): void {
     this.enterPhase('PACKAGE');
     for (const name of missing) {
       this.applyViolation(
@@ -277,7 +277,7 @@ export class AgentLifecycle {
 
   /** Records a violation and applies its consequences. `evidence` contains facts, not their interpretation. */
   applyViolation(type: ViolationType, message: string, evidence: JsonObject): Judgement {
-    return this.updateConductAndMaybeRevoke({ kind: 'violation', type }, message, evidence);
+    return this.updateConduct({ kind: 'violation', type }, message, evidence);
   }
 
   /** Counts an error that the agent reported towards its budget. `outputs` are the agent's results so far. */
@@ -287,7 +287,7 @@ export class AgentLifecycle {
     this.addFact('agent.event', { phase, event: 'error', errorType, message });
     this.agent = { ...this.agent, lastErrors: [...lastErrors, text].slice(-LAST_ERRORS) };
     const evidence = { errors: conduct.errors + 1, lastErrors: [...this.agent.lastErrors] };
-    const { response } = this.updateConductAndMaybeRevoke(
+    const { response } = this.updateConduct(
       { kind: 'error', errorType, message },
       `Agent ${this.agentId} reported more errors than agent.budget in the pipeline allows. The last error was ${ensureEndPunctuation(text)} Read the log with: mandate logs ${this.agent.spec.runId}`,
       evidence,
@@ -316,7 +316,7 @@ export class AgentLifecycle {
   }
 
   /** Records a finding by the agent or a check. People decide whether the agent continues, once per title. */
-  askOrFailAfterFinding({ title, details: given = '', category, recommendation }: Omit<FindingEvent, 'type'>): void {
+  handleFinding({ title, details: given = '', category, recommendation }: Omit<FindingEvent, 'type'>): void {
     const { phase, findings, spec, asking } = this.agent;
     const details = typeof given === 'string' ? given : JSON.stringify(given, null, 2);
     const more = omitUndefined({ category, recommendation });
@@ -325,7 +325,7 @@ export class AgentLifecycle {
     const named = category === undefined ? title : `${title} (${category})`;
     const reason = `The agent found: ${named}${recommendation === undefined ? '' : `. The agent recommends: ${recommendation}`}`;
     // Before the checks have passed, no work could continue.
-    if (phase === 'PREFLIGHT' || findApprovalSettingsForFinding(spec.stage.agent.budget, category) === undefined) {
+    if (phase === 'PREFLIGHT' || approvalForFinding(spec.stage.agent.budget, category) === undefined) {
       return this.markAsFailing(
         `${phase} failed. ${ensureEndPunctuation(reason)} Correct the reported problem. To let people decide about problems that are found after the agent's start, set agent.budget.overseer in the pipeline.`,
       );
@@ -340,7 +340,7 @@ export class AgentLifecycle {
 
   /** Does nothing for an agent that ends, whose program can still send events. Nobody would be asked. */
   private pauseForQuestion(question: PendingQuestion, reason: string, details: JsonObject = {}): void {
-    if (isAgentEndedOrEnding(this.agent)) return;
+    if (isAgentClosed(this.agent)) return;
     this.agent = { ...this.agent, status: 'PAUSED', asking: question };
     this.addFact('agent.paused', { reason, ...details });
   }
@@ -360,23 +360,23 @@ export class AgentLifecycle {
   completeAgent(): void {
     this.enterPhase('REPORT');
     this.enterPhase('EXIT');
-    this.setAndRecordFinalStatus('COMPLETED');
+    this.setFinalStatus('COMPLETED');
   }
 
   /** Ends the agent after its proposals were withdrawn. */
-  endFailedOrRevoked(fallbackError: string): void {
+  endUnsuccessfully(fallbackError: string): void {
     const { revocation, phase } = this.agent;
     if (hasAgentEnded(this.agent)) return;
     if (revocation === undefined) {
       this.markAsFailing(fallbackError);
-      return this.setAndRecordFinalStatus('FAILED');
+      return this.setFinalStatus('FAILED');
     }
     this.agent = {
       ...this.agent,
       error: revocation.reason,
       ...(isAllowedTransition(phase, 'REVOKED') && { phase: 'REVOKED' }),
     };
-    this.setAndRecordFinalStatus('REVOKED');
+    this.setFinalStatus('REVOKED');
   }
 
   private get agentId(): string {
@@ -392,7 +392,8 @@ export class AgentLifecycle {
     this.facts.push({ type, run, agent: stage.agent.id, body: { stage: stage.name, ...body } });
   }
 
-  private updateConductAndMaybeRevoke(fact: ConductFact, message: string, evidence: JsonObject): Judgement {
+  /** Saves the agent's conduct, and revokes the agent if the conduct requires it. */
+  private updateConduct(fact: ConductFact, message: string, evidence: JsonObject): Judgement {
     const { overseer, overseerAgent, ...budget } = this.agent.spec.stage.agent.budget;
     const policy = { ...budget, hasOverseer: (overseer ?? overseerAgent) !== undefined };
     const { conduct, judgement } = applyFactToConduct(this.agent.conduct, fact, policy);
@@ -404,7 +405,7 @@ export class AgentLifecycle {
     return judgement;
   }
 
-  private acceptPlanAskOrFail(plan: Plan): void {
+  private judgePlan(plan: Plan): void {
     const { spec, plansMade } = this.agent;
     const fault =
       plansMade < MAX_PLANS
@@ -412,17 +413,17 @@ export class AgentLifecycle {
         : `agent ${this.agentId} made more than ${MAX_PLANS} plans in one stage. ${this.restartHint}`;
     this.agent = { ...this.agent, plansMade: plansMade + 1 };
     if (fault !== undefined) this.markAsFailing(`PLAN failed: ${fault}`);
-    else if (spec.stage.plan?.approval === undefined) this.acceptPlanAndEnterExecute(plan);
+    else if (spec.stage.plan?.approval === undefined) this.acceptPlan(plan);
     else this.agent = { ...this.agent, asking: { about: 'plan', plan } };
   }
 
-  private acceptPlanAndEnterExecute(plan: Plan): void {
+  private acceptPlan(plan: Plan): void {
     this.agent = { ...this.agent, plan };
     this.addFact('plan.accepted', { source: 'agent', plan });
     this.enterPhase('EXECUTE');
   }
 
-  private setAndRecordFinalStatus(status: AgentStatus): void {
+  private setFinalStatus(status: AgentStatus): void {
     const { error: cause, coding } = this.agent;
     const hasWork =
       cause !== undefined && coding !== undefined && (coding.session !== undefined || this.agent.hasWorked);

@@ -57,9 +57,9 @@ export function applyFactToConduct(conduct: Conduct, fact: ConductFact, policy: 
   if (conduct.isRevoked) return { conduct, judgement: { response: 'ignored' } };
   switch (fact.kind) {
     case 'violation':
-      return countAndJudgeViolation(conduct, fact.type, policy);
+      return addViolation(conduct, fact.type, policy);
     case 'error':
-      return countAndJudgeError(conduct, errorFingerprint(fact.errorType, fact.message), policy);
+      return addError(conduct, errorFingerprint(fact.errorType, fact.message), policy);
     case 'acknowledged':
       return { conduct: resetPausedErrors(conduct), judgement: { response: 'none' } };
   }
@@ -85,7 +85,7 @@ export function mergeConductOfStages(conductByStage: readonly Conduct[]): Conduc
   }, INITIAL_CONDUCT);
 }
 
-function countAndJudgeViolation(conduct: Conduct, violation: ViolationType, policy: ConductPolicy): ConductResult {
+function addViolation(conduct: Conduct, violation: ViolationType, policy: ConductPolicy): ConductResult {
   if (violation === 'PROCEDURE_VIOLATION' && policy.downgrade.includes(violation)) {
     const procedureViolations = conduct.procedureViolations + 1;
     const counted = { ...conduct, procedureViolations };
@@ -102,7 +102,7 @@ function countAndJudgeViolation(conduct: Conduct, violation: ViolationType, poli
   return createRevocationResult(counted, violation);
 }
 
-function countAndJudgeError(conduct: Conduct, fingerprint: string, policy: ConductPolicy): ConductResult {
+function addError(conduct: Conduct, fingerprint: string, policy: ConductPolicy): ConductResult {
   const errors = conduct.errors + 1;
   const same = (conduct.sameErrors[fingerprint] ?? 0) + 1;
   const counted = { ...conduct, errors, sameErrors: { ...conduct.sameErrors, [fingerprint]: same } };

@@ -62,8 +62,8 @@ function maskVariableParts(message: string): string {
     .replace(QUOTED, (all, quote: string, content: string) => (isPathOrId(content) ? `${quote}${MASKED}${quote}` : all))
     .replace(ABSOLUTE_PATH, MASKED);
   return IDS.reduce((masked, id) => masked.replace(id, MASKED), text)
-    .replace(DURATIONS, maskNumberUnlessInWord)
-    .replace(NUMBERS, maskNumberUnlessInWord);
+    .replace(DURATIONS, maskNumber)
+    .replace(NUMBERS, maskNumber);
 }
 
 /** Encodes a status code so that later steps do not mask it. */
@@ -75,6 +75,7 @@ function isPathOrId(quoted: string): boolean {
   return BEGINS_AS_PATH.test(quoted) || (/\d/.test(quoted) && !/\s/.test(quoted) && !quoted.includes(KEPT_SCHEME));
 }
 
-function maskNumberUnlessInWord(match: string): string {
+/** Masks a number, unless it is part of a word. */
+function maskNumber(match: string): string {
   return /^\p{L}/u.test(match) ? match : MASKED;
 }

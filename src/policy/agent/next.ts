@@ -3,11 +3,11 @@ import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ApprovalSettings, ErrorBudget } from '../../contract/run/pipeline.ts';
-import { keepLastBytes, truncate, truncateAndSanitizeTitle } from '../../contract/text.ts';
+import { keepLastBytes, truncate, toValidTitle } from '../../contract/text.ts';
 import { formatAmount } from './amount.ts';
 import { diffPlans } from './plan.ts';
 import { ABANDONED } from './program.ts';
-import { isAgentEndedOrEnding } from './record.ts';
+import { isAgentClosed } from './record.ts';
 import type { AgentRecord, PendingQuestion, ProposedDraft, OverseerQuestion } from './record.ts';
 
 // Enough for approvers to see why a check fails.
@@ -16,7 +16,7 @@ const FEEDBACK_BYTES = 1_000;
 /** Returns the agent's next step. The result depends only on the record, so that an activity can be retried. */
 export function nextAgentStep(agent: AgentRecord): Exclude<NextAgentStep, { do: 'end' }> {
   const { phase, hasWorked, asking, spec, resumeAt } = agent;
-  if (isAgentEndedOrEnding(agent)) return { do: 'give up' };
+  if (isAgentClosed(agent)) return { do: 'give up' };
   // An overseer agent answers at the start of the next turn.
   const isOverseen = asking?.about === 'clarified plan' && spec.stage.agent.budget.overseerAgent !== undefined;
   if (asking !== undefined && !isOverseen) return createQuestionStep(agent, asking);
@@ -46,7 +46,7 @@ export function createOverseerQuestion(
 }
 
 /** Returns the approvers for a finding: those of its category, otherwise the overseer. */
-export function findApprovalSettingsForFinding(
+export function approvalForFinding(
   { findings = {}, overseer }: ErrorBudget,
   category: string | undefined,
 ): ApprovalSettings | undefined {
@@ -71,14 +71,14 @@ function createQuestionRequest(agent: AgentRecord, question: PendingQuestion): A
 function findApprovers({ spec }: AgentRecord, question: PendingQuestion): Asked | undefined {
   const { plan, agent } = spec.stage;
   if (question.about === 'plan') return plan?.approval;
-  if (question.about === 'budget' || question.about === 'login') return overseerOrRequester(spec);
-  return findApprovalSettingsForFinding(agent.budget, question.about === 'finding' ? question.category : undefined);
+  if (question.about === 'budget' || question.about === 'login') return overseerOf(spec);
+  return approvalForFinding(agent.budget, question.about === 'finding' ? question.category : undefined);
 }
 
 type Asked = Pick<ApprovalRequestInput, 'approvers' | 'rule'> & { readonly title?: string | undefined };
 
 /** Returns who answers an agent's questions about budget, login and calls. */
-export function overseerOrRequester({ stage, requester }: AgentRunInput): Asked {
+export function overseerOf({ stage, requester }: AgentRunInput): Asked {
   return stage.agent.budget.overseer ?? { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
 }
 
@@ -95,7 +95,7 @@ function describeQuestion(
       if (agent.coding !== undefined) {
         const payload = { plan: question.plan['text'] ?? '' };
         const action = { kind: 'plan', target: { run, stage: stage.name }, payload };
-        const title = truncateAndSanitizeTitle(`Plan for: ${stage.agent.objective.trim().split('\n')[0]}`);
+        const title = toValidTitle(`Plan for: ${stage.agent.objective.trim().split('\n')[0]}`);
         return { title, action, editable: ['plan'] };
       }
       return {

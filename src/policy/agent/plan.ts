@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import { validateRequestSize } from '../../contract/request-size.ts';
-import { matchesTarget } from '../grant/target-pattern.ts';
+import { matchesTarget } from '../standing-approval/target-pattern.ts';
 
 /**
  * Returns whether a plan includes an action. A plan without a list of actions allows everything that the stage

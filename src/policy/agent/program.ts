@@ -49,7 +49,7 @@ export const ABANDONED =
   "The agent's program died while it waited for decisions and was not restarted. The agent's proposals were executed. Any later steps of the program were skipped, so check the outputs of the stage.";
 
 /** Returns why a stage failed after its program died, or undefined if all its proposals were executed. */
-export function describeFailureAfterProgramDeath(
+export function describeDeath(
   drafts: readonly { readonly status: string; readonly error?: string | undefined }[],
   runId: string,
 ): string | undefined {

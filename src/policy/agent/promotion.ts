@@ -1,9 +1,9 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import type { AgentTrust, Promotion, TrackRecord } from '../../contract/agent/trust.ts';
-import type { StandingApprovalApprovers } from '../../contract/grant.ts';
+import type { StandingApprovalApprovers } from '../../contract/standing-approval.ts';
 import { trustLedgerRun } from '../../contract/ids.ts';
-import { truncateAndSanitizeTitle } from '../../contract/text.ts';
-import { overrideApprovalTerms } from '../grant/admission.ts';
+import { toValidTitle } from '../../contract/text.ts';
+import { overrideApprovalTerms } from '../standing-approval/admission.ts';
 
 /**
  * Prepares a promotion request: adds the agent's history and the configured approvers, and forbids approval on
@@ -25,7 +25,7 @@ export function preparePromotionRequest(
   const title = `Give agent ${agent} the tier ${tier}, ${until === undefined ? 'permanently' : `until ${until}`}`;
   return {
     ...overrideApprovalTerms(request, configuredApprovers),
-    title: truncateAndSanitizeTitle(title),
+    title: toValidTitle(title),
     context: { has: trust.tier, record: { ...record } },
     run: trustLedgerRun(agent),
   };

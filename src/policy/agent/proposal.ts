@@ -8,7 +8,7 @@ import type { JudgedAction } from '../enforcement/handling.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { isDelivery } from './delivery.ts';
 import { doesPlanAllow } from './plan.ts';
-import { isAgentEndedOrEnding } from './record.ts';
+import { isAgentClosed } from './record.ts';
 import type { AgentRecord } from './record.ts';
 import type { ScopeViolation } from './tier.ts';
 import type { ViolationType } from './violation.ts';
@@ -35,7 +35,7 @@ export interface JudgedProposal {
 }
 
 /** Concerns about a proposal besides the rules of its stage. */
-interface Findings {
+interface CheckResults {
   /** Why the action is outside the agent's tier or scope. */
   readonly outside?: ScopeViolation | undefined;
   /** Enforcement's result if a detector found something. */
@@ -46,15 +46,15 @@ interface Findings {
  * Judges an agent's proposal. Everything that is not explicitly allowed is refused: the kind needs a rule, the agent
  * must be in EXECUTE and not revoked, and its tier and scope must include the target.
  */
-export function judgeProposalAndApplyConsequences(
+export function processProposal(
   lifecycle: AgentLifecycle,
   proposal: ProposalEvent,
   draftId: string,
-  { outside, judged }: Findings = {},
+  { outside, judged }: CheckResults = {},
 ): JudgedProposal {
   const { id: proposalId, action, title, declared } = proposal;
   const { agent } = lifecycle;
-  if (isAgentEndedOrEnding(agent)) {
+  if (isAgentClosed(agent)) {
     return createProposalRefusal(
       `Agent ${agent.spec.stage.agent.id} was stopped, and further proposals are refused. End the agent's program.`,
     );

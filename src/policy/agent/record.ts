@@ -142,11 +142,11 @@ export function hasAgentEnded({ status }: AgentRecord): boolean {
 }
 
 /** Returns whether the agent's proposals are no longer accepted. */
-export function isAgentEndedOrEnding(agent: AgentRecord): boolean {
+export function isAgentClosed(agent: AgentRecord): boolean {
   return hasAgentEnded(agent) || agent.revocation !== undefined || agent.error !== undefined;
 }
 
 /** Returns whether the agent is neither stopped nor waiting for people. */
 export function isAgentWorking(agent: AgentRecord): boolean {
-  return !isAgentEndedOrEnding(agent) && agent.asking === undefined;
+  return !isAgentClosed(agent) && agent.asking === undefined;
 }

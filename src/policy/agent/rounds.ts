@@ -5,7 +5,7 @@ import { listValidVotes } from '../approval/state.ts';
 import type { ApprovalState } from '../approval/state.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { askAboutBudget, limitOf } from './budget.ts';
-import { isAgentEndedOrEnding } from './record.ts';
+import { isAgentClosed } from './record.ts';
 import type { AgentRecord, Feedback } from './record.ts';
 
 /** Returns whether failed checks and requested changes return the work to the agent. */
@@ -41,7 +41,7 @@ export function applyRequestedChanges(changing: AgentLifecycle, draftId: string,
 
 /** Returns the work to the agent. After the last round, people are asked whether the agent gets more. */
 export function startRound(changing: AgentLifecycle, feedback: Feedback, message = feedback.message): void {
-  if (isAgentEndedOrEnding(changing.agent)) return;
+  if (isAgentClosed(changing.agent)) return;
   const { isVerified: _, abandoned: _abandoned, round = 1, ...agent } = changing.agent;
   const { cause, check } = feedback;
   const more = omitUndefined({ maxRounds: limitOf(changing.agent, 'maxRounds'), check });

@@ -5,7 +5,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { TargetPattern } from '../../contract/target-pattern.ts';
 import { Name, truncate } from '../../contract/text.ts';
-import { matchesGlob, matchesTarget } from '../grant/target-pattern.ts';
+import { matchesGlob, matchesTarget } from '../standing-approval/target-pattern.ts';
 import type { ViolationType } from './violation.ts';
 
 const ANY = '*';
@@ -97,7 +97,7 @@ export type ScopeViolation = readonly [ViolationType, string];
  * Returns why an agent may not execute an action: its tier does not allow it, or the target is outside the stage's
  * scope.
  */
-export function findTierOrScopeViolation(
+export function findScopeViolation(
   rules: TierRules,
   tier: Tier,
   scope: readonly TargetPattern[] | undefined,
@@ -169,11 +169,11 @@ function findForbiddenPlace(places: Places, allowedPlaces: readonly string[], ta
 function isInPlace(patterns: TargetPattern, target: JsonObject): boolean {
   return Object.entries(patterns).every(([name, pattern]) => {
     const value = Object.hasOwn(target, name) ? target[name] : undefined;
-    return listTextAndNormalizedUrl(value).some((text) => matchesGlob(pattern.toLowerCase(), text.toLowerCase()));
+    return listSpellings(value).some((text) => matchesGlob(pattern.toLowerCase(), text.toLowerCase()));
   });
 }
 
-function listTextAndNormalizedUrl(value: Json | undefined): string[] {
+function listSpellings(value: Json | undefined): string[] {
   if (value === undefined) return [];
   const text = typeof value === 'string' ? value : JSON.stringify(value);
   if (!URL.canParse(text)) return [text];

@@ -40,18 +40,18 @@ export function readCodingAgentCall({
 }: Pick<InboxItem, 'kind' | 'action' | 'context'>): CodingAgentCallRequest | undefined {
   if (kind !== AGENT_CALL_KIND) return undefined;
   const { command, [ALLOWED_FOR]: allowedFor, ...input } = action.payload;
-  const session = textOrUndefined(context['session']);
+  const session = asText(context['session']);
   const [client = ''] = (session ?? '').split('/');
-  const rule = textOrUndefined(context['rule']) ?? 'unknown';
-  const because = textOrUndefined(context['because']);
+  const rule = asText(context['rule']) ?? 'unknown';
+  const because = asText(context['because']);
   return {
     client: displayNameOfCodingAgent(client),
-    tool: textOrUndefined(action.target['tool']) ?? 'tool',
-    folder: textOrUndefined(action.target['folder']) ?? '',
+    tool: asText(action.target['tool']) ?? 'tool',
+    folder: asText(action.target['folder']) ?? '',
     input: typeof command === 'string' || command === undefined ? input : { command, ...input },
     why: because === undefined ? `rule ${rule}` : `${because} (rule ${rule})`,
     isForSession: allowedFor !== undefined && allowedFor !== ONE_CALL,
-    ...omitUndefined({ session, command: textOrUndefined(command), reason: textOrUndefined(context['reason']) }),
+    ...omitUndefined({ session, command: asText(command), reason: asText(context['reason']) }),
   };
 }
 
@@ -78,6 +78,6 @@ export function createAllowForSessionEdit(
   return session !== undefined && item.editable.includes(ALLOWED_FOR) ? { [ALLOWED_FOR]: session } : undefined;
 }
 
-function textOrUndefined(value: unknown): string | undefined {
+function asText(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }

@@ -9,18 +9,8 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
-import {
-  nextReminderMs,
-  nextEscalationOrDeadlineMs,
-  applyDueEscalationsAndDeadlines,
-  eligibleApproversWithoutVote,
-} from './deadline.ts';
-import {
-  cancelRequestIfOpen,
-  completeOrReuseDecision,
-  applyDeadlinesAndJudgeDecision,
-  supersedeRequestIfOpen,
-} from './decide.ts';
+import { nextReminderMs, nextDueMs, advanceRequest, eligibleApproversWithoutVote } from './deadline.ts';
+import { cancelRequest, completeDecision, applyDecision, supersedeRequest } from './decide.ts';
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
 import type { RequestIdentity, ApprovalQuestion, RequestState } from './request-state.ts';
@@ -29,7 +19,7 @@ import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded } from './state.ts';
 import type { DecisionResult } from './decide.ts';
 import type { ApprovalState, Vote } from './state.ts';
-import { grantedStandingApproval } from '../grant/admission.ts';
+import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import type { RequestChanges } from './request-changes.ts';
 import { toSignableDecision } from './token.ts';
 import { statusText } from './request-status.ts';
@@ -56,7 +46,7 @@ export class ApprovalLifecycle {
   }
 
   /** Asks people, or rejects the request if they have rejected its action earlier in the run. */
-  askApproversOrRejectAgain(earlierRejection?: RequestState): void {
+  askApprovers(earlierRejection?: RequestState): void {
     const { subject, approval } = this.question;
     const { terms, action, digest, approvers } = approval;
     const { title, priority, reminders, context, channels, stage } = subject;
@@ -105,25 +95,25 @@ export class ApprovalLifecycle {
     checkEditedAction: (action: Action) => EditAdmission,
   ): DecisionAnswer {
     if (!verified.ok) {
-      this.applyDueEventsAndRemind(atMs);
-      return this.countRefusalAndMaybeRecord({ ...verified, status: this.approval.status }, wire);
+      this.advanceTo(atMs);
+      return this.countRefusal({ ...verified, status: this.approval.status }, wire);
     }
     const before = this.approval;
     const { proof: _proof, by: _said, ...said } = wire;
     const { by, decisionId = said.decisionId, digest = said.digest, attestedAt } = verified;
-    const message = completeOrReuseDecision(before, { ...said, by, ...omitUndefined({ decisionId, digest }) });
+    const message = completeDecision(before, { ...said, by, ...omitUndefined({ decisionId, digest }) });
     const attestedAtMs = Math.min(attestedAt === undefined ? atMs : Date.parse(attestedAt), atMs);
     let admitted: EditAdmission | undefined;
-    const { state, answer } = applyDeadlinesAndJudgeDecision(before, message, Math.max(atMs, before.clockMs), {
+    const { state, answer } = applyDecision(before, message, Math.max(atMs, before.clockMs), {
       attestedAtMs,
       checkEditedAction: (action) => (admitted = checkEditedAction(action)),
     });
     if (answer.outcome !== 'accepted') {
-      this.changeStateAndApplyConsequences(state);
-      return this.countRefusalAndMaybeRecord(answer, { ...wire, by });
+      this.transition(state);
+      return this.countRefusal(answer, { ...wire, by });
     }
-    if (answer.duplicate !== true) this.recordDecisionAndAnnounceEdit(before, state, wire, verified.provenBy, admitted);
-    this.changeStateAndApplyConsequences(state);
+    if (answer.duplicate !== true) this.recordDecision(before, state, wire, verified.provenBy, admitted);
+    this.transition(state);
     return toDecisionAnswer(answer, this.approval);
   }
 
@@ -133,10 +123,7 @@ export class ApprovalLifecycle {
   }
 
   /** Records a refused or unreadable decision and returns the answer to it. */
-  countRefusalAndMaybeRecord(
-    answer: DecisionResult,
-    wire?: Partial<Pick<IncomingDecision, 'by' | 'verdict'>>,
-  ): DecisionAnswer {
+  countRefusal(answer: DecisionResult, wire?: Partial<Pick<IncomingDecision, 'by' | 'verdict'>>): DecisionAnswer {
     const refused = this.question.refused + 1;
     const message = answer.outcome === 'accepted' ? undefined : answer.message;
     this.question = { ...this.question, refused, ...omitUndefined({ lastRefusal: message }) };
@@ -147,34 +134,28 @@ export class ApprovalLifecycle {
     return toDecisionAnswer(answer, this.approval);
   }
 
-  endAsSupersededIfOpen({ by, requestId }: Supersession, nowMs: number): void {
+  /** Ends the request as superseded, if it is open. */
+  supersede({ by, requestId }: Supersession, nowMs: number): void {
     if (isEnded(this.approval)) return;
-    const next = supersedeRequestIfOpen(this.approval, nowMs);
+    const next = supersedeRequest(this.approval, nowMs);
     if (next.status === 'superseded') this.addFact('approval.superseded', { supersededBy: requestId, by });
-    this.changeStateAndApplyConsequences(next);
+    this.transition(next);
   }
 
   /** Rejects the request because people have rejected its action in another request of the run. */
   rejectLikeEarlierRequest(earlier: RequestState, nowMs: number): void {
     if (isEnded(this.approval)) return;
     this.question = { ...this.question, rejectedIn: earlier.requestId };
-    this.changeStateAndApplyConsequences(rejectLikeEarlierRequest(earlier, this.approval, nowMs));
+    this.transition(rejectLikeEarlierRequest(earlier, this.approval, nowMs));
   }
 
-  cancelIfOpen(nowMs: number): void {
-    this.changeStateAndApplyConsequences(cancelRequestIfOpen(this.approval, nowMs));
+  /** Cancels the request, if it is open. */
+  cancel(nowMs: number): void {
+    this.transition(cancelRequest(this.approval, nowMs));
   }
 
   /** Restores the result that the request's workflow reports, after the database was restored from an older backup. */
-  restoreEndAndApplyConsequences({
-    status,
-    action,
-    digest,
-    digests,
-    decisions,
-    endedAt,
-    default: applied,
-  }: RestoredEnd): void {
+  restoreEnd({ status, action, digest, digests, decisions, endedAt, default: applied }: RestoredEnd): void {
     const listVotes = (verdict: Verdict): Vote[] =>
       decisions
         .filter((each) => each.verdict === verdict)
@@ -183,7 +164,7 @@ export class ApprovalLifecycle {
           decisionId: `${vote.by}/${at}`,
           atMs: Date.parse(at),
         }));
-    this.changeStateAndApplyConsequences({
+    this.transition({
       ...this.approval,
       ...omitUndefined({ default: applied as ApprovalState['default'] }),
       status,
@@ -197,8 +178,8 @@ export class ApprovalLifecycle {
   }
 
   /** Applies everything that is due: escalations, the deadline, reminders. */
-  applyDueEventsAndRemind(nowMs: number): void {
-    this.changeStateAndApplyConsequences(applyDueEscalationsAndDeadlines(this.approval, nowMs));
+  advanceTo(nowMs: number): void {
+    this.transition(advanceRequest(this.approval, nowMs));
     const reminder = this.nextReminderMs();
     if (reminder === undefined || reminder > nowMs) return;
     this.question = { ...this.question, remindedAtMs: nowMs };
@@ -208,9 +189,7 @@ export class ApprovalLifecycle {
 
   /** Returns the next time at which something is due. */
   nextWakeMs(): number | undefined {
-    const moments = [nextEscalationOrDeadlineMs(this.approval), this.nextReminderMs()].filter(
-      (each) => each !== undefined,
-    );
+    const moments = [nextDueMs(this.approval), this.nextReminderMs()].filter((each) => each !== undefined);
     return moments.length === 0 ? undefined : Math.min(...moments);
   }
 
@@ -219,7 +198,7 @@ export class ApprovalLifecycle {
     return nextReminderMs(approval, subject.reminders, remindedAtMs);
   }
 
-  private recordDecisionAndAnnounceEdit(
+  private recordDecision(
     before: ApprovalState,
     after: ApprovalState,
     wire: IncomingDecision,
@@ -252,7 +231,7 @@ export class ApprovalLifecycle {
     this.addNotification('approval_edited', eligibleApproversWithoutVote(after), message, after);
   }
 
-  private changeStateAndApplyConsequences(next: ApprovalState): void {
+  private transition(next: ApprovalState): void {
     const before = this.approval;
     if (isEnded(before)) return;
     this.question = { ...this.question, approval: next };
@@ -263,7 +242,7 @@ export class ApprovalLifecycle {
       const added = this.eligibleApproverIds().filter((id) => !known.has(id));
       const message = `${title}: other approvers have not decided, so your decision is needed by ${this.formatDeadline()}. ${this.decideHint}`;
       this.addNotification('approval_escalated', added, message);
-      this.addDelayNotificationForRequester(
+      this.notifyOfDelay(
         `${title}: no decision yet. Further approvers who are asked now: ${added.join(', ') || 'none'}.`,
       );
     }
@@ -271,12 +250,12 @@ export class ApprovalLifecycle {
       this.addFact('approval.suspended', {});
       const message = `${title}: the deadline has passed, but your decision is still needed. ${this.decideHint}`;
       this.addNotification('approval_reminder', eligibleApproversWithoutVote(next), message);
-      this.addDelayNotificationForRequester(
+      this.notifyOfDelay(
         `${title}: nobody decided in time. The request stays open. Remind the approvers: ${eligibleApproversWithoutVote(next).join(', ')}`,
       );
     }
     if (next.status === 'expired') {
-      this.addDelayNotificationForRequester(
+      this.notifyOfDelay(
         `${title}: nobody decided in time. The request has ended as ${statusText(next)}. Create a new request if you still need a decision.`,
       );
     }
@@ -290,25 +269,25 @@ export class ApprovalLifecycle {
         ...(refused > MAX_RECORDED_REFUSALS ? { refusedMessages: refused } : {}),
       });
       this.addNotification('approval_ended', [], `${title}: ${statusText(next)}.`);
-      this.grantStandingApprovalIfApproved(next);
-      this.grantPromotionIfApproved(next);
+      this.grantStandingApproval(next);
+      this.grantPromotion(next);
     }
   }
 
   /** Creates the standing approval that an approved request asks for. No other code creates one. */
-  private grantStandingApprovalIfApproved({ status, action, endedAtMs = 0, approvals, terms }: ApprovalState): void {
-    const mandate = grantedStandingApproval({ status, action, endedAtMs });
-    if (mandate === undefined) return;
+  private grantStandingApproval({ status, action, endedAtMs = 0, approvals, terms }: ApprovalState): void {
+    const standingApproval = grantedStandingApproval({ status, action, endedAtMs });
+    if (standingApproval === undefined) return;
     const { requestId } = this.asker;
     const people = approvals.map(({ by }) => by);
     const grantedAt = new Date(endedAtMs).toISOString();
-    this.changes.mandates.push({ ...mandate, requestId, grantedBy: people, grantedAt });
-    const { id, ...mandateDetails } = mandate;
-    this.addFact('mandate.granted', { mandate: id, ...mandateDetails, requester: terms.requester, grantedBy: people });
+    this.changes.standingApprovals.push({ ...standingApproval, requestId, grantedBy: people, grantedAt });
+    const { id, ...approvalDetails } = standingApproval;
+    this.addFact('mandate.granted', { mandate: id, ...approvalDetails, requester: terms.requester, grantedBy: people });
   }
 
   /** Promotes the agent if an approved request asks for it. */
-  private grantPromotionIfApproved({ status, action, endedAtMs = 0, approvals, terms }: ApprovalState): void {
+  private grantPromotion({ status, action, endedAtMs = 0, approvals, terms }: ApprovalState): void {
     const promotion = status === 'approved' ? parsePromotion(action) : undefined;
     if (promotion === undefined) return;
     const by = approvals.map((vote) => vote.by);
@@ -341,7 +320,7 @@ export class ApprovalLifecycle {
     this.changes.facts.push({ type, run: this.run, agent: this.agent, body: { requestId, ...body } });
   }
 
-  private addDelayNotificationForRequester(message: string): void {
+  private notifyOfDelay(message: string): void {
     const { requestId } = this.asker;
     const { requester } = this.approval.terms;
     this.changes.notices.push({

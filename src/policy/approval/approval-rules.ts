@@ -4,8 +4,8 @@ import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { findBuiltIn, Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
 import { createSecondsSchema } from '../../contract/duration.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
-import { applyDueEscalationsAndDeadlines } from './deadline.ts';
-import { createApprovalStateIfValid } from './opening.ts';
+import { advanceRequest } from './deadline.ts';
+import { openApproval } from './opening.ts';
 import { allowsVeto, eligibleApprovers, formatUpToFiveNames, isRequester, remainingVotes } from './quorum.ts';
 import { isEnded } from './state.ts';
 import type { ApprovalState } from './state.ts';
@@ -174,7 +174,7 @@ export function findRuleViolation(
   const see = `; this requirement is set in ${rule.where.join(' and ')}; show all approval rules with: mandate rules`;
   if (requestTerms === 'none') return `approval: must ask ${needed}, given none${see}`;
 
-  const opened = createApprovalStateIfValid(requestTerms, 0);
+  const opened = openApproval(requestTerms, 0);
   if (!opened.ok) return opened.message;
   const { state } = opened;
   const fault =
@@ -196,9 +196,7 @@ function validateRequiredApprovals(
     (known.trustNamespace || !isRequester(state.terms, id)) &&
     (rule.approvers === undefined || isPersonAmong([...rule.approvers, ...rule.atHalfTime], id, known));
   // Includes the approvers of all escalation levels.
-  const others = eligibleApprovers(applyDueEscalationsAndDeadlines(state, Infinity)).filter(
-    ({ id }) => !countsTowardQuorum(id),
-  );
+  const others = eligibleApprovers(advanceRequest(state, Infinity)).filter(({ id }) => !countsTowardQuorum(id));
   // Assume that the other approvers fill as many places as they can.
   const { approvals, groups = [{ group: undefined, approvals }] } = remainingVotes(state);
   const left = groups.map(({ group, approvals: places }) => {
@@ -229,12 +227,12 @@ function validateTimeLimits(
   state: ApprovalState,
   known: Known,
 ): string | undefined {
-  const seconds = (applyDueEscalationsAndDeadlines(state, Infinity).endedAtMs ?? Infinity) / 1_000;
+  const seconds = (advanceRequest(state, Infinity).endedAtMs ?? Infinity) / 1_000;
   if (seconds > maxSeconds) {
     const given = seconds === Infinity ? 'onTimeout suspend' : `${seconds} seconds with all escalation levels`;
     return `timeoutSeconds: must end the request within ${maxSeconds} seconds, given ${given}`;
   }
-  const half = applyDueEscalationsAndDeadlines(state, maxSeconds * 500);
+  const half = advanceRequest(state, maxSeconds * 500);
   const missing = atHalfTime.filter((each) => !half.approvers.some(({ id }) => isPersonAmong([each], id, known)));
   if (isEnded(half) || missing.length === 0) return undefined;
   return `escalation: must ask ${approversText(missing)} within ${maxSeconds / 2} seconds, given ${formatUpToFiveNames(half.approvers, 'and')}`;

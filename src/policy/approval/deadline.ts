@@ -4,20 +4,16 @@ import { currentApprovers, isEnded, mergeApprovers, listValidVotes } from './sta
 import type { ApprovalState } from './state.ts';
 
 /** Advances a request to `nowMs` and applies all escalations and deadlines up to then in order. */
-export function applyDueEscalationsAndDeadlines(state: ApprovalState, nowMs: number): ApprovalState {
+export function advanceRequest(state: ApprovalState, nowMs: number): ApprovalState {
   let next = state;
-  for (
-    let wakeMs = nextEscalationOrDeadlineMs(next);
-    wakeMs !== undefined && wakeMs <= nowMs;
-    wakeMs = nextEscalationOrDeadlineMs(next)
-  ) {
+  for (let wakeMs = nextDueMs(next); wakeMs !== undefined && wakeMs <= nowMs; wakeMs = nextDueMs(next)) {
     next = wakeMs < next.deadlineMs ? escalateToNextLevel(next, wakeMs) : applyDeadline(next);
   }
   return isEnded(next) ? next : { ...next, clockMs: Math.max(next.clockMs, nowMs) };
 }
 
 /** Returns the time of the next escalation or deadline. Returns undefined for ended and suspended requests. */
-export function nextEscalationOrDeadlineMs(state: ApprovalState): number | undefined {
+export function nextDueMs(state: ApprovalState): number | undefined {
   if (state.status !== 'pending') return undefined;
   const level = state.terms.escalation[state.level];
   if (level === undefined) return state.deadlineMs;
@@ -29,7 +25,7 @@ export function nextEscalationOrDeadlineMs(state: ApprovalState): number | undef
  * requests stay unchanged.
  */
 export function preventDueAutoApproval(state: ApprovalState, nowMs: number): ApprovalState {
-  const isSilent = !isEnded(state) && applyDueEscalationsAndDeadlines(state, nowMs).default === 'approve';
+  const isSilent = !isEnded(state) && advanceRequest(state, nowMs).default === 'approve';
   return isSilent ? { ...state, terms: { ...state.terms, onTimeout: 'reject' } } : state;
 }
 

@@ -6,7 +6,7 @@ import type { ApprovalStatus, Edits } from '../../contract/approval/terms.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { applyDueEscalationsAndDeadlines } from './deadline.ts';
+import { advanceRequest } from './deadline.ts';
 import { refuseInvalidDecision, findDecisionRefusal } from './refusal.ts';
 import type { RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
@@ -35,7 +35,7 @@ export interface DecideOptions {
  * Judges a decision. Only a valid decision of an approver changes the votes. All others are answered with the reason
  * for their refusal.
  */
-export function applyDeadlinesAndJudgeDecision(
+export function applyDecision(
   state: ApprovalState,
   message: unknown,
   nowMs: number,
@@ -47,24 +47,24 @@ export function applyDeadlinesAndJudgeDecision(
   else if (attestedAtMs > nowMs) judged = { state, answer: refuseInvalidDecision(TOO_EARLY) };
   else
     judged = judgeParsedDecision(
-      applyDueEscalationsAndDeadlines(state, Math.max(attestedAtMs, state.clockMs)),
+      advanceRequest(state, Math.max(attestedAtMs, state.clockMs)),
       decision,
       checkEditedAction,
     );
-  const after = applyDueEscalationsAndDeadlines(judged.state, nowMs);
+  const after = advanceRequest(judged.state, nowMs);
   return { state: after, answer: { ...judged.answer, status: after.status } };
 }
 
 const TOO_EARLY = 'the time of the decision is in the future; correct the clock of the machine that sent the decision';
 
 /** Ends an open request because its run has ended. Does nothing after the deadline. */
-export function cancelRequestIfOpen(state: ApprovalState, nowMs: number): ApprovalState {
-  return endRequestIfOpen(applyDueEscalationsAndDeadlines(state, nowMs), 'cancelled');
+export function cancelRequest(state: ApprovalState, nowMs: number): ApprovalState {
+  return endOpenRequest(advanceRequest(state, nowMs), 'cancelled');
 }
 
 /** Ends an open request because another one replaces it. Does nothing after the deadline. */
-export function supersedeRequestIfOpen(state: ApprovalState, nowMs: number): ApprovalState {
-  return endRequestIfOpen(applyDueEscalationsAndDeadlines(state, nowMs), 'superseded');
+export function supersedeRequest(state: ApprovalState, nowMs: number): ApprovalState {
+  return endOpenRequest(advanceRequest(state, nowMs), 'superseded');
 }
 
 /** A decision whose author is authenticated. */
@@ -72,10 +72,10 @@ export type AuthenticatedDecision = Omit<IncomingDecision, 'by' | 'proof'> & { r
 
 /**
  * Completes a received decision. Without a digest, it applies to the current action, unless that was edited: then
- * `applyDeadlinesAndJudgeDecision` refuses it, because the approver may have seen another version. Without an id, an equal decision of
+ * `applyDecision` refuses it, because the approver may have seen another version. Without an id, an equal decision of
  * the same person counts as the same one.
  */
-export function completeOrReuseDecision(state: ApprovalState, wire: AuthenticatedDecision): unknown {
+export function completeDecision(state: ApprovalState, wire: AuthenticatedDecision): unknown {
   const digest = wire.digest ?? (state.digests.length === 1 ? state.digest : undefined);
   const complete = digest === undefined ? wire : { ...wire, digest };
   if (wire.decisionId !== undefined) return complete;
@@ -111,9 +111,9 @@ function judgeParsedDecision(
   }
   const place = findVoteGroup(state, decision);
   if ('outcome' in place) return { state, answer: place };
-  const edited = restartVotingIfEdited(state, decision, checkEditedAction);
+  const edited = applyEdits(state, decision, checkEditedAction);
   if ('outcome' in edited) return { state, answer: edited };
-  return { state: applyVoteAndMaybeEnd(edited, decision, place.group), answer: { outcome: 'accepted' } };
+  return { state: applyVote(edited, decision, place.group), answer: { outcome: 'accepted' } };
 }
 
 /** Returns the group that a vote counts for, if any, or a refusal. */
@@ -141,7 +141,7 @@ function findVoteGroup(
 }
 
 /** Returns the request with the edited action and without votes. Returns it unchanged if the digest stays the same. */
-function restartVotingIfEdited(
+function applyEdits(
   state: ApprovalState,
   { edits = {} }: Decision,
   checkEditedAction: (action: Action) => Admission,
@@ -168,20 +168,21 @@ export function applyEditsToPayload(action: Action, edits: Edits): Action {
   return { ...action, payload };
 }
 
-function applyVoteAndMaybeEnd(state: ApprovalState, decision: Decision, group: string | undefined): ApprovalState {
+/** Counts a vote, and ends the request if the vote decides it. */
+function applyVote(state: ApprovalState, decision: Decision, group: string | undefined): ApprovalState {
   const { by, decisionId, verdict, reason } = decision;
   const atMs = state.clockMs;
   const vote: Vote = { by, decisionId, ...omitUndefined({ reason, group }), atMs };
   const accepted = [...state.accepted, { decision, atMs }];
   if (verdict === 'approve') {
     const approved = { ...state, accepted, approvals: [...state.approvals, vote] };
-    return hasQuorum(approved) ? endRequestIfOpen(approved, 'approved') : approved;
+    return hasQuorum(approved) ? endOpenRequest(approved, 'approved') : approved;
   }
   const rejected = { ...state, accepted, rejections: [...state.rejections, vote] };
-  return allowsVeto(state.terms) || !canReachQuorum(rejected) ? endRequestIfOpen(rejected, 'rejected') : rejected;
+  return allowsVeto(state.terms) || !canReachQuorum(rejected) ? endOpenRequest(rejected, 'rejected') : rejected;
 }
 
-function endRequestIfOpen(state: ApprovalState, status: ApprovalStatus): ApprovalState {
+function endOpenRequest(state: ApprovalState, status: ApprovalStatus): ApprovalState {
   return isEnded(state) ? state : { ...state, status, endedAtMs: state.clockMs };
 }
 

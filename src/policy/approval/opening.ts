@@ -20,7 +20,7 @@ export type OpenedApproval =
  * Opens a request at `nowMs`. Returns an error if it is invalid, if its timeout would approve an irreversible action,
  * or if the approvers cannot reach the quorum.
  */
-export function createApprovalStateIfValid(input: unknown, nowMs: number): OpenedApproval {
+export function openApproval(input: unknown, nowMs: number): OpenedApproval {
   const parsed = ApprovalTerms.safeParse(input);
   if (!parsed.success) {
     return { ok: false, error: 'InvalidRequest', message: summarizeIssues(parsed.error, input) };
@@ -85,10 +85,7 @@ export function validateApprovalRequest(request: Asking): Fault | undefined {
     approvers: approvers.map(replaceGroupBySampleMember),
     escalation: escalation.map((level) => ({ ...level, to: level.to.map(replaceGroupBySampleMember) })),
   };
-  const opened = createApprovalStateIfValid(
-    { ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable }) },
-    0,
-  );
+  const opened = openApproval({ ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable }) }, 0);
   if (opened.ok) return undefined;
   const groups = new Set(approvers.flatMap((each) => ('group' in each ? [each.group] : each.groups)));
   const areAsked = typeof rule.quorum === 'number' || Object.keys(rule.quorum).every((group) => groups.has(group));

@@ -1,5 +1,5 @@
 import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
-import { listAgentsGainingRights } from '../../contract/grant.ts';
+import { listAgentsGainingRights } from '../../contract/standing-approval.ts';
 import { mayBeSamePerson } from '../../contract/github-login.ts';
 import type { ApprovalState } from './state.ts';
 
@@ -63,7 +63,7 @@ export function formatUpToFiveNames(people: readonly Pick<Approver, 'id'>[], wor
 }
 
 export function isBarredFromDeciding(terms: ApprovalTerms, id: string): boolean {
-  return isActingOrBenefitingAgent(terms, id) || (isRequester(terms, id) && !terms.rule.requesterMayDecide);
+  return isInterestedParty(terms, id) || (isRequester(terms, id) && !terms.rule.requesterMayDecide);
 }
 
 /** Returns whether a person made the request, under any of their names. */
@@ -78,7 +78,7 @@ export function isRequester(
  * Returns whether a principal would benefit from an approval: as the acting agent, or as an agent of the requested
  * standing approval.
  */
-export function isActingOrBenefitingAgent({ actingAgent, action }: ApprovalTerms, id: string): boolean {
+export function isInterestedParty({ actingAgent, action }: ApprovalTerms, id: string): boolean {
   return id === actingAgent || listAgentsGainingRights(action).includes(id);
 }
 

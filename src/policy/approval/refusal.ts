@@ -1,5 +1,5 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
-import { isActingOrBenefitingAgent, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
+import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
 import { isDecidedByVotes } from './request-status.ts';
 import { currentApprovers, isEnded, listValidVotes } from './state.ts';
 import type { ApprovalState } from './state.ts';
@@ -27,7 +27,7 @@ export function findDecisionRefusal(state: ApprovalState, { by, digest }: Decisi
     return { outcome: 'NotAnApprover', message: `${who} ${why}; ask ${eligibleApproversText(state)}` };
   }
   if (isBarredFromDeciding(state.terms, by)) {
-    const why = isActingOrBenefitingAgent(state.terms, by)
+    const why = isInterestedParty(state.terms, by)
       ? `${who} is the agent that the request is about`
       : `${who} made the request`;
     return {

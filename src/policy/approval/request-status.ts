@@ -35,7 +35,7 @@ export function voteText(vote: InboxItem['votes'][number]): string {
 export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
   const { deadline, default: applied, votes } = item;
   const request = `Request ${escapeControls(item.requestId)}`;
-  const status = statusOrCancelledIfOpen(item);
+  const status = finalStatus(item);
   if (status === 'expired') {
     const message = `${request} has ended as ${statusText(item)}, because the deadline ${deadline} has passed. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
     return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
@@ -47,16 +47,12 @@ export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
 }
 
 /** Returns `accepted` if this person's vote was counted, and otherwise why the request is closed. */
-export function createAcceptedOrClosedAnswer(
-  item: InboxItem,
-  voterId: string | undefined,
-  verdict: Verdict,
-): DecisionAnswer {
+export function answerLateDecision(item: InboxItem, voterId: string | undefined, verdict: Verdict): DecisionAnswer {
   const counted = item.votes.some((vote) => vote.by === voterId && vote.verdict === verdict);
-  return counted ? { outcome: 'accepted', status: statusOrCancelledIfOpen(item) } : createClosedRequestAnswer(item);
+  return counted ? { outcome: 'accepted', status: finalStatus(item) } : createClosedRequestAnswer(item);
 }
 
 /** Returns `cancelled` for an open request, whose workflow was terminated before it could record an end. */
-function statusOrCancelledIfOpen(item: InboxItem): InboxItem['status'] {
+function finalStatus(item: InboxItem): InboxItem['status'] {
   return isOpen(item) ? 'cancelled' : item.status;
 }

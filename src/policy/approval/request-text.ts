@@ -33,7 +33,7 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
   return formatTwoColumns([
     ...(call === undefined ? actionRequestRows(item, placeInRun) : codingAgentCallRequestRows(item, call)),
     ['digest', item.digest],
-    ['risk', escapeIfDefined(item.risk)],
+    ['risk', escapeOptional(item.risk)],
     ['reversible', reversibleText(item)],
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
@@ -47,7 +47,7 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
     ],
     ['votes', item.votes.length === 0 ? undefined : item.votes.map(voteText).join('; ')],
     ['refused', isOpen(item) ? lastRefusedDecisionText(item) : undefined],
-    ['not notified', escapeIfDefined(item.undelivered)],
+    ['not notified', escapeOptional(item.undelivered)],
     // The effect of the deadline matters only while the request is open.
     isOpen(item)
       ? ['deadline', `${timeText(item.deadline)}; then ${timeoutEffectText(item)}`]
@@ -82,16 +82,16 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
   const proposer = typeof agent === 'string' ? agent : undefined;
   return [
     ['request', escapeControls(item.requestId)],
-    ['title', titleText(item.title, escapeIfDefined(typeof titledBy === 'string' ? titledBy : undefined))],
+    ['title', titleText(item.title, escapeOptional(typeof titledBy === 'string' ? titledBy : undefined))],
     [
       'reason',
       reason === undefined ? undefined : quoteLines(typeof reason === 'string' ? reason : toEscapedJson(reason, 2)),
     ],
     ['concern', typeof concern === 'string' ? escapeControls(concern) : undefined],
     ['found', typeof found === 'string' ? escapeControls(found) : undefined],
-    ['agent', escapeIfDefined(proposer ?? placeInRun.agentId)],
-    ['stage', escapeIfDefined(item.stage ?? placeInRun.stage)],
-    ['run', escapeIfDefined(runId)],
+    ['agent', escapeOptional(proposer ?? placeInRun.agentId)],
+    ['stage', escapeOptional(item.stage ?? placeInRun.stage)],
+    ['run', escapeOptional(runId)],
     ['requester', escapeControls(item.requester)],
     ['kind', escapeControls(action.kind)],
     ['target', valuesText(action.target)],
@@ -112,7 +112,7 @@ function closedStatusText(item: InboxItem, formatDeadline: (iso: string) => stri
   return `${result}: ${why === undefined ? '' : `${escapeControls(why)}; `}the request is closed`;
 }
 
-function escapeIfDefined(text: string | undefined): string | undefined {
+function escapeOptional(text: string | undefined): string | undefined {
   return text === undefined ? undefined : escapeControls(text);
 }
 

@@ -2,7 +2,7 @@ import type { WaitingRequest } from '../../contract/approval/request-progress.ts
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isFinalStatus } from '../dispatch/draft-status.ts';
 import { escapeControls } from '../plain-text.ts';
-import { nextEscalationOrDeadlineMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
+import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
 import { remainingVotes } from './quorum.ts';
 import type { ApprovalQuestion, RequestState } from './request-state.ts';
 import { timeoutEffectText, missingVotesText, titleText } from './request-text.ts';
@@ -48,5 +48,5 @@ export function describeNextEvent({ question, draft }: RequestState, untilMs: nu
   if (untilMs === approval?.deadlineMs)
     return `deadline: ${timeoutEffectText({ onTimeout: timeoutOutcome(approval), runId: question?.subject.run })}`;
   if (approval === undefined || untilMs === draft?.expiresAtMs) return 'the action expires';
-  return untilMs === nextEscalationOrDeadlineMs(approval) ? 'further approvers are asked' : 'approvers are reminded';
+  return untilMs === nextDueMs(approval) ? 'further approvers are asked' : 'approvers are reminded';
 }

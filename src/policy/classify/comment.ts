@@ -1,6 +1,6 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { createFinding } from './finding.ts';
-import type { Finding } from './finding.ts';
+import { restriction } from './restriction.ts';
+import type { Restriction } from './restriction.ts';
 
 // Commands to bots, which act with their own rights. The commenter may lack these rights. Bots read the raw text:
 // commands in code blocks count, and quoted lines do not start with the command.
@@ -24,19 +24,14 @@ const COMMANDS: readonly (readonly [NonDelegable, RegExp])[] = [
 ];
 
 /** Finds commands in a comment that make a bot merge, approve, grant access or skip a check. */
-export function findRestrictedBotCommands(body: string): readonly Finding[] {
+export function findRestrictedBotCommands(body: string): readonly Restriction[] {
   return body.split(/\r\n|[\n\r\u2028\u2029]/).flatMap((raw) => {
     const line = raw.replaceAll(/\p{Cf}/gu, '').trim();
     return COMMANDS.flatMap(([which, pattern]) => {
       const command = pattern.exec(line)?.[0];
       return command === undefined
         ? []
-        : [
-            createFinding(
-              which,
-              `the comment gives a bot the command "${command}", and the bot has its own permissions`,
-            ),
-          ];
+        : [restriction(which, `the comment gives a bot the command "${command}", and the bot has its own permissions`)];
     });
   });
 }

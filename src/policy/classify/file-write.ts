@@ -1,32 +1,30 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { createFinding } from './finding.ts';
-import type { Finding } from './finding.ts';
+import { restriction } from './restriction.ts';
+import type { Restriction } from './restriction.ts';
 
 /**
  * Finds non-delegable effects of writing, moving or removing a file. `content` is the new content: undefined if
  * unknown, empty if the file is removed.
  */
-export function classifyFileWrite(path: string, content?: string): readonly Finding[] {
-  const plain = normalizeAndLowerCasePath(path);
+export function classifyFileWrite(path: string, content?: string): readonly Restriction[] {
+  const plain = canonicalPath(path);
   const found = FILES.flatMap(([which, pattern, holds]) =>
-    pattern.test(plain) ? [createFinding(which, `${path}: ${holds}`)] : [],
+    pattern.test(plain) ? [restriction(which, `${path}: ${holds}`)] : [],
   );
   if (/(?:^|\/)\.github\/workflows\/[^/]+$/.test(plain)) found.push(...findGithubWorkflowPermissions(path, content));
   if (/(?:^|\/)\.npmrc$/.test(plain) && /_(?:authToken|auth|password)\s*=/.test(content ?? ''))
-    found.push(createFinding('account_switch', `${path} will contain the credentials of a package registry`));
+    found.push(restriction('account_switch', `${path} will contain the credentials of a package registry`));
   for (const [, name] of (content ?? '').matchAll(AUTHORITY_SETTING))
-    found.push(
-      createFinding('authority_class_expansion', `${path} sets ${name}, which controls Mandate's permissions`),
-    );
+    found.push(restriction('authority_class_expansion', `${path} sets ${name}, which controls Mandate's permissions`));
   if (content !== '' && /(?:^|[/.])pipeline\.(?:ya?ml|json)$/.test(plain)) {
     const why = `${path} defines the actions of a pipeline and their approvers, so a change can allow actions without approval`;
-    found.push(createFinding('authority_class_expansion', why));
+    found.push(restriction('authority_class_expansion', why));
   }
   return found;
 }
 
 /** Returns the same text for the different spellings of a path. */
-function normalizeAndLowerCasePath(path: string): string {
+function canonicalPath(path: string): string {
   const parts: string[] = [];
   for (const part of path.trim().replaceAll('\\', '/').toLowerCase().split('/')) {
     if (part === '..' && parts.length > 1) parts.pop();
@@ -99,10 +97,10 @@ const FILES: readonly (readonly [NonDelegable, RegExp, holds: string])[] = [
 const RIGHT = /^[\w-]+\s*:\s*["']?write(-all)?["']?$|\bpull_request_target\b|^secrets\s*:\s*["']?inherit/;
 
 /** Finds workflows that may write, or that run untrusted code with the repository's rights. */
-function findGithubWorkflowPermissions(workflowPath: string, content: string | undefined): readonly Finding[] {
+function findGithubWorkflowPermissions(workflowPath: string, content: string | undefined): readonly Restriction[] {
   if (content === undefined)
     return [
-      createFinding(
+      restriction(
         'permission_escalation',
         `${workflowPath} sets the permissions of a GitHub workflow, and the new content of the file is unknown`,
       ),
@@ -111,7 +109,7 @@ function findGithubWorkflowPermissions(workflowPath: string, content: string | u
     const parts = line.replace(/(^|\s)#.*/, '').split(/[{},]/);
     return parts.map((part) => part.trim()).filter((part) => RIGHT.test(part));
   });
-  return rights.map((right) => createFinding('permission_escalation', `${workflowPath} gains ${right}`));
+  return rights.map((right) => restriction('permission_escalation', `${workflowPath} gains ${right}`));
 }
 
 /**

@@ -2,8 +2,8 @@ import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { mayBeSharedBranch } from './branches.ts';
 import { findRestrictedBotCommands } from './comment.ts';
 import { classifyFileWrite } from './file-write.ts';
-import { removeDuplicateFindings, createFinding } from './finding.ts';
-import type { Finding } from './finding.ts';
+import { uniqueMatches, restriction } from './restriction.ts';
+import type { Restriction } from './restriction.ts';
 import {
   grantsPrivilegedRole,
   listObjectsInBody,
@@ -23,12 +23,12 @@ export interface HttpRequest {
  * Finds non-delegable effects of an HTTP request, assuming that the request succeeds. Requests that only read have
  * none.
  */
-export function classifyHttp({ method: given, url, body }: HttpRequest): readonly Finding[] {
+export function classifyHttp({ method: given, url, body }: HttpRequest): readonly Restriction[] {
   const method = given.toUpperCase();
   const address = /^https?:/i.test(url) ? url : `https://${url}`;
   if (!URL.canParse(address) || !/^(POST|PUT|PATCH|DELETE)$/.test(method)) return [];
   const { hostname, pathname } = new URL(address);
-  const path = decodeUriIfValid(pathname)
+  const path = tryDecodeUri(pathname)
     .replaceAll(/\/{2,}/g, '/')
     .replace(/\/$/, '');
   const host = hostname.replace(/\.$/, '');
@@ -37,17 +37,17 @@ export function classifyHttp({ method: given, url, body }: HttpRequest): readonl
   const found = RULES.flatMap(([which, methods, pattern, does, when = () => true]) => {
     const why = methods.includes(method) && pattern.test(host + path) && when(asked);
     if (why === false || why === undefined) return [];
-    return [createFinding(which, `${method} ${host}${path}: ${does}${why === true ? '' : ` (${why})`}`)];
+    return [restriction(which, `${method} ${host}${path}: ${does}${why === true ? '' : ` (${why})`}`)];
   });
   const [, file] = /\/repos\/[^/]+\/[^/]+\/contents\/(.+)$/.exec(path) ?? [];
   if (file !== undefined) found.push(...classifyFileWrite(file, method === 'DELETE' ? '' : undefined));
   if (/\/(issues|pulls)\/(\d+\/)?comments(\/\d+)?$/.test(path)) {
     found.push(...findTextsByMemberName(/^body$/, asked.parts).flatMap(findRestrictedBotCommands));
   }
-  return removeDuplicateFindings(found);
+  return uniqueMatches(found);
 }
 
-function decodeUriIfValid(text: string): string {
+function tryDecodeUri(text: string): string {
   try {
     return decodeURIComponent(text);
   } catch {

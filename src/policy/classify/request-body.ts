@@ -13,7 +13,7 @@ export function listObjectsInBody(body: unknown): readonly Part[] {
   const found: { readonly value: unknown; readonly verb: string | undefined }[] = [{ value: body, verb: undefined }];
   // The list grows during the loop. Without recursion, the depth of the body is not limited.
   for (const { value: given, verb } of found) {
-    const value = typeof given === 'string' ? parseJsonObjectOrArray(given) : given;
+    const value = typeof given === 'string' ? parseJsonContainer(given) : given;
     if (typeof value !== 'object' || value === null) continue;
     if (!Array.isArray(value)) parts.push({ members: value as Part['members'], verb });
     for (const [name, member] of Object.entries(value))
@@ -22,7 +22,7 @@ export function listObjectsInBody(body: unknown): readonly Part[] {
   return parts;
 }
 
-function parseJsonObjectOrArray(text: string): unknown {
+function parseJsonContainer(text: string): unknown {
   if (!/^\s*[{[]/.test(text)) return undefined;
   try {
     return JSON.parse(text);

@@ -43,7 +43,7 @@ export function breakerRefusesUntilMs(breaker: Breaker, nowMs: number): number |
 }
 
 /** Admits a call. On a half-open breaker, it becomes the probe. */
-export function startProbeUnlessClosed(breaker: Breaker, limits: BreakerLimits, lease: string, nowMs: number): Breaker {
+export function admitCall(breaker: Breaker, limits: BreakerLimits, lease: string, nowMs: number): Breaker {
   if (breaker.status === 'closed') return breaker;
   return { ...breaker, probe: { lease, untilMs: nowMs + limits.probeLeaseSeconds * 1_000 } };
 }
@@ -57,7 +57,7 @@ export function recordCallResultInBreaker(
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   return breaker.status === 'closed'
     ? recordCallWhileClosed(breaker, limits, outcome, nowMs)
-    : recordResultIfProbe(breaker, limits, { lease, outcome }, nowMs);
+    : recordProbe(breaker, limits, { lease, outcome }, nowMs);
 }
 
 function recordCallWhileClosed(
@@ -82,7 +82,8 @@ function recordCallWhileClosed(
   }
 }
 
-function recordResultIfProbe(
+/** Records the result of a call if it is the breaker's probe. */
+function recordProbe(
   breaker: OpenBreaker,
   limits: BreakerLimits,
   { lease, outcome }: { readonly lease: string; readonly outcome: CallOutcome },

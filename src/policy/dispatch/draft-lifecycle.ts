@@ -60,7 +60,7 @@ export class DraftLifecycle {
 
   /** Approves the draft without asking people, by the rules or by a standing approval. */
   approveWithoutAsking(mandate?: string): void {
-    this.setStatusOrThrow(
+    this.setStatus(
       'approved',
       omitUndefined({ mandate, approvedBy: mandate === undefined ? 'policy' : `mandate ${mandate}` }),
     );
@@ -71,10 +71,10 @@ export class DraftLifecycle {
     const applied = omitUndefined({ default: approval.default });
     switch (approval.status) {
       case 'approved':
-        return this.markApprovedAndApplyEdit(approval, { approvedBy: listApprovingVoters(approval).join(', ') });
+        return this.markApproved(approval, { approvedBy: listApprovingVoters(approval).join(', ') });
       case 'expired':
         if (approval.default === 'approve')
-          return this.markApprovedAndApplyEdit(approval, {
+          return this.markApproved(approval, {
             approvedBy: 'the timeout, because onTimeout is approve',
             ...applied,
           });
@@ -100,7 +100,7 @@ export class DraftLifecycle {
 
   /** Rejects an action that the approval rules or its kind do not allow. People are not asked. */
   rejectInvalidDraft(reason: string): void {
-    this.setStatusOrThrow('rejected', { error: reason });
+    this.setStatus('rejected', { error: reason });
     this.addFact('draft.ended', { status: 'rejected', outcome: 'InvalidRequest', reason });
   }
 
@@ -109,7 +109,7 @@ export class DraftLifecycle {
     // Operators are notified of approved actions that are not executed, except after a cancellation or when another
     // draft was faster.
     const refused = this.draft.status === 'approved' && status !== 'cancelled';
-    this.setStatusOrThrow(status, { ...changes, error: reason });
+    this.setStatus(status, { ...changes, error: reason });
     this.addFact('draft.ended', { status, reason, ...omitUndefined({ result: this.draft.result }) });
     if (!refused) return;
     const { id, kind } = this.name;
@@ -152,7 +152,7 @@ export class DraftLifecycle {
     this.endWithoutExecution('expired', `The action expired while it was waiting (${result}): ${reason}`, { result });
   }
 
-  cancelIfPendingOrApproved(reason = 'The action was cancelled before an executor started it.'): void {
+  cancelUnstarted(reason = 'The action was cancelled before an executor started it.'): void {
     if (this.draft.status === 'pending' || this.draft.status === 'approved')
       this.endWithoutExecution('cancelled', reason);
   }
@@ -165,7 +165,7 @@ export class DraftLifecycle {
     nowMs: number,
   ): void {
     const { mandate } = this.draft;
-    this.setStatusOrThrow('executing', { begunAtMs: nowMs });
+    this.setStatus('executing', { begunAtMs: nowMs });
     this.addFact('effect.claimed', approvedDraft);
     for (const { id: attestation, founder, scope, digest, time: given, evidence } of attestations) {
       this.addFact('attestation.used', { attestation, founder, scope, digest, given, evidence });
@@ -176,7 +176,7 @@ export class DraftLifecycle {
   }
 
   /** Marks the outcome as unknown. If it already is, schedules the next lookup. */
-  recordUnknownOutcomeUnlessSettled(error: string, nowMs: number): void {
+  markUnknown(error: string, nowMs: number): void {
     if (isFinalStatus(this.draft.status)) return;
     if (this.draft.status !== 'executing') {
       const { lookAtMs: _last, ...draft } = this.draft;
@@ -184,7 +184,7 @@ export class DraftLifecycle {
       this.draft = { ...draft, looks, error, ...omitUndefined({ lookAtMs: nextLookupMs(looks, nowMs) }) };
       return;
     }
-    this.setStatusOrThrow('needs_reconciliation', {
+    this.setStatus('needs_reconciliation', {
       result: 'unknown',
       error,
       ...omitUndefined({ lookAtMs: nextLookupMs(0, nowMs) }),
@@ -196,11 +196,11 @@ export class DraftLifecycle {
   }
 
   /** Marks the outcome as unknown, since a restored database lost the claim. The caller notifies operators. */
-  markOutcomeUnknownAfterRestore(error: string, nowMs: number): void {
+  markUnknownAfterRestore(error: string, nowMs: number): void {
     if (isFinalStatus(this.draft.status) || this.draft.status === 'needs_reconciliation') return;
-    if (this.draft.status === 'pending') this.setStatusOrThrow('approved');
-    if (this.draft.status === 'approved') this.setStatusOrThrow('executing', { begunAtMs: nowMs });
-    this.setStatusOrThrow('needs_reconciliation', { result: 'unknown', error });
+    if (this.draft.status === 'pending') this.setStatus('approved');
+    if (this.draft.status === 'approved') this.setStatus('executing', { begunAtMs: nowMs });
+    this.setStatus('needs_reconciliation', { result: 'unknown', error });
     this.addFact('effect.unknown', { error });
   }
 
@@ -216,8 +216,8 @@ export class DraftLifecycle {
     });
     const { error: _error, ...draft } = this.draft;
     this.draft = draft;
-    if ('receipt' in outcome) this.setStatusOrThrow('completed', { result: 'executed', receipt: outcome.receipt });
-    else this.setStatusOrThrow('completed_with_error', { result: 'execute_failed', error: outcome.error });
+    if ('receipt' in outcome) this.setStatus('completed', { result: 'executed', receipt: outcome.receipt });
+    else this.setStatus('completed_with_error', { result: 'execute_failed', error: outcome.error });
   }
 
   /** Restores the result that the draft's workflow reports, after the database was restored from an older backup. */
@@ -251,15 +251,16 @@ export class DraftLifecycle {
     for (const each of alerts) this.addNotification(each, kind, LIMIT_MESSAGES[each](kind), {});
   }
 
-  private markApprovedAndApplyEdit({ action, digests }: ApprovalState, approvalFields: Partial<DraftState>): void {
+  private markApproved({ action, digests }: ApprovalState, approvalFields: Partial<DraftState>): void {
     const digest = digests.at(-1) ?? '';
     const before = currentDigest(this.draft);
-    if (digest === before) return this.setStatusOrThrow('approved', approvalFields);
+    if (digest === before) return this.setStatus('approved', approvalFields);
     this.addFact('draft.edited', { from: before, to: digest, by: approvalFields.approvedBy ?? '' });
-    this.setStatusOrThrow('approved', { ...approvalFields, edited: action, digests: [...this.draft.digests, digest] });
+    this.setStatus('approved', { ...approvalFields, edited: action, digests: [...this.draft.digests, digest] });
   }
 
-  private setStatusOrThrow(status: DraftStatus, changedFields: Partial<DraftState> = {}): void {
+  /** Changes the status. Throws if the change is not allowed. */
+  private setStatus(status: DraftStatus, changedFields: Partial<DraftState> = {}): void {
     const { deferred: _deferred, ...draft } = this.draft;
     if (!isAllowedStatusChange(draft.status, status))
       throw new Error(`The status of action ${this.name.id} cannot change from ${draft.status} to ${status}.`);

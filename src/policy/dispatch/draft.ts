@@ -2,7 +2,7 @@ import { createHmac, timingSafeEqual } from 'node:crypto';
 import { canonicalize, digestOf } from '../../contract/canonical.ts';
 import { Draft } from '../../contract/dispatch/draft.ts';
 
-export type DraftVerdict = 'ok' | 'malformed' | 'unknown_key' | 'bad_signature' | 'bad_digest' | 'expired';
+export type DraftValidity = 'ok' | 'malformed' | 'unknown_key' | 'bad_signature' | 'bad_digest' | 'expired';
 
 export interface DraftCheck {
   /** Keys by id, in lower-case hex. Inherited, empty and malformed members do not count. */
@@ -14,7 +14,7 @@ export interface DraftCheck {
 }
 
 /** Verifies a signed draft and returns the first failed check. */
-export function verifySignedDraft({ keys, draft: given, signature, now }: DraftCheck): DraftVerdict {
+export function verifySignedDraft({ keys, draft: given, signature, now }: DraftCheck): DraftValidity {
   const parsed = Draft.safeParse(given);
   if (!parsed.success || !isSignature(signature)) return 'malformed';
   const draft = parsed.data;

@@ -10,10 +10,10 @@ export interface LimiterState {
   /** The calls within the thermal window, oldest first. Empty during a thermal pause. */
   readonly effectsMs: readonly number[];
   readonly thermalUntilMs: number | null;
-  readonly tools: Readonly<Record<string, ToolState>>;
+  readonly tools: Readonly<Record<string, KindState>>;
 }
 
-export interface ToolState {
+export interface KindState {
   readonly grantedAtMs: number | null;
   readonly breaker: Breaker;
 }
@@ -25,11 +25,11 @@ export const NEW_LIMITER: LimiterState = {
   tools: {},
 };
 
-export function getToolState(state: LimiterState, tool: string): ToolState {
-  const known = Object.hasOwn(state.tools, tool) ? state.tools[tool] : undefined;
+export function getKindState(state: LimiterState, kind: string): KindState {
+  const known = Object.hasOwn(state.tools, kind) ? state.tools[kind] : undefined;
   return known ?? { grantedAtMs: null, breaker: createClosedBreaker(0) };
 }
 
-export function updateToolState(state: LimiterState, tool: string, change: Partial<ToolState>): LimiterState {
-  return { ...state, tools: { ...state.tools, [tool]: { ...getToolState(state, tool), ...change } } };
+export function updateKindState(state: LimiterState, kind: string, change: Partial<KindState>): LimiterState {
+  return { ...state, tools: { ...state.tools, [kind]: { ...getKindState(state, kind), ...change } } };
 }

@@ -1,6 +1,6 @@
 import type { LayerView } from '../../contract/dispatch/limits.ts';
 import { reopenAfterExpiredProbe, breakerRefusesUntilMs } from './breaker.ts';
-import { getToolState } from './limiter-state.ts';
+import { getKindState } from './limiter-state.ts';
 import {
   removeExpiredEntries,
   hourlyCapEndsAtMs,
@@ -11,20 +11,20 @@ import {
 } from './limits.ts';
 
 /** Returns every layer in the order in which calls pass them. Layers of single tools are included for `tools`. */
-export function describeLimiter(limiter: Limiter, tools: readonly string[], nowMs: number): LayerView[] {
+export function describeLimiter(limiter: Limiter, kinds: readonly string[], nowMs: number): LayerView[] {
   return [
-    ...describeCooldowns(limiter, tools, nowMs),
+    ...describeCooldowns(limiter, kinds, nowMs),
     describeHourlyCap(limiter, nowMs),
-    ...describeBreakers(limiter, tools, nowMs),
+    ...describeBreakers(limiter, kinds, nowMs),
     describePauseAfterManyEffects(limiter, nowMs),
   ];
 }
 
-function describeCooldowns(limiter: Limiter, tools: readonly string[], nowMs: number): LayerView[] {
+function describeCooldowns(limiter: Limiter, kinds: readonly string[], nowMs: number): LayerView[] {
   if (!limiter.limits?.cooldown) return [describeDisabledLayer('cooldown')];
-  return tools
-    .filter((tool) => cooldownSeconds(limiter.limits, tool) > 0)
-    .map((tool) => ({ layer: 'cooldown', tool, ...describeWaitingTime(cooldownEndsAtMs(limiter, tool), nowMs) }));
+  return kinds
+    .filter((kind) => cooldownSeconds(limiter.limits, kind) > 0)
+    .map((kind) => ({ layer: 'cooldown', tool: kind, ...describeWaitingTime(cooldownEndsAtMs(limiter, kind), nowMs) }));
 }
 
 function describeHourlyCap({ state, limits }: Limiter, nowMs: number): LayerView {
@@ -34,16 +34,16 @@ function describeHourlyCap({ state, limits }: Limiter, nowMs: number): LayerView
   return { layer: 'hourly_cap', tool: null, ...describeWaitingTime(hourlyCapEndsAtMs(now), nowMs), ...counts };
 }
 
-function describeBreakers({ state, limits }: Limiter, tools: readonly string[], nowMs: number): LayerView[] {
+function describeBreakers({ state, limits }: Limiter, kinds: readonly string[], nowMs: number): LayerView[] {
   const settings = limits?.breaker;
   if (!settings) return [describeDisabledLayer('breaker')];
-  return tools.map((tool) => {
-    const breaker = reopenAfterExpiredProbe(getToolState(state, tool).breaker, settings, nowMs);
+  return kinds.map((kind) => {
+    const breaker = reopenAfterExpiredProbe(getKindState(state, kind).breaker, settings, nowMs);
     const untilMs = breakerRefusesUntilMs(breaker, nowMs);
     const open = untilMs === undefined ? 'half_open' : breaker.status === 'open' && breaker.probe ? 'probing' : 'open';
     return {
       layer: 'breaker',
-      tool,
+      tool: kind,
       state: breaker.status === 'closed' ? 'closed' : open,
       retryInSeconds: untilMs === undefined ? 0 : secondsUntil(untilMs, nowMs),
       consecutiveFailures: breaker.consecutive,

@@ -1,12 +1,12 @@
 import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
 import {
   createClosedBreaker,
-  startProbeUnlessClosed,
+  admitCall,
   reopenAfterExpiredProbe,
   breakerRefusesUntilMs,
   recordCallResultInBreaker,
 } from './breaker.ts';
-import { type LimiterState, type ToolState, getToolState, updateToolState } from './limiter-state.ts';
+import { type LimiterState, type KindState, getKindState, updateKindState } from './limiter-state.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -17,10 +17,10 @@ export interface Limiter {
 }
 
 export interface LimitedCall {
-  readonly tool: string;
+  readonly kind: string;
   /** A unique name for the permit. */
   readonly lease: string;
-  /** The end of a pause that the tool's provider has requested. */
+  /** The end of a pause that the kind's provider has requested. */
   readonly heldUntilMs?: number | undefined;
 }
 
@@ -39,27 +39,25 @@ export function acquirePermit<L extends Limiter>(
   call: LimitedCall,
   nowMs: number,
 ): Acquired<L> {
-  const { tool, lease, heldUntilMs } = call;
-  const asked = limiters.map((limiter) => removeExpiredEntriesAndProbe(limiter, tool, nowMs));
+  const { kind, lease, heldUntilMs } = call;
+  const asked = limiters.map((limiter) => dropExpired(limiter, kind, nowMs));
   const createRefusal = (answer: LimitAnswer): Acquired<L> => ({ limiters, answer, alerts: [] });
 
   const debounced = findLatestFutureTime(
-    [heldUntilMs, ...asked.flatMap((limiter) => [cooldownEndsAtMs(limiter, tool), hourlyCapEndsAtMs(limiter)])],
+    [heldUntilMs, ...asked.flatMap((limiter) => [cooldownEndsAtMs(limiter, kind), hourlyCapEndsAtMs(limiter)])],
     nowMs,
   );
   if (debounced !== undefined)
     return createRefusal({ kind: 'debounced', retryInSeconds: secondsUntil(debounced, nowMs) });
 
-  const circuit = findLongestBreakerWait(asked, tool, nowMs);
+  const circuit = findLongestBreakerWait(asked, kind, nowMs);
   if (circuit !== undefined) {
     const { consecutiveFailures, untilMs } = circuit;
     return createRefusal({ kind: 'circuit_open', consecutiveFailures, retryInSeconds: secondsUntil(untilMs, nowMs) });
   }
 
   const tripping = asked.map(mustPauseAfterManyEffects);
-  const heated = limiters.map((limiter, index) =>
-    tripping[index] ? startPauseAndClearEffectTimes(limiter, nowMs) : limiter,
-  );
+  const heated = limiters.map((limiter, index) => (tripping[index] ? startCutOut(limiter, nowMs) : limiter));
   const thermal = findLatestFutureTime(
     heated.map(({ limits, state }) => limits?.thermal && state.thermalUntilMs),
     nowMs,
@@ -73,44 +71,44 @@ export function acquirePermit<L extends Limiter>(
   }
 
   return {
-    limiters: asked.map((limiter) => ({ ...limiter, state: recordGrantedCall(limiter, tool, lease, nowMs) })),
+    limiters: asked.map((limiter) => ({ ...limiter, state: recordGrantedCall(limiter, kind, lease, nowMs) })),
     answer: { kind: 'granted' },
     alerts: [],
   };
 }
 
-/** Returns the epoch of a tool's breaker. A permit stores it, so that late results are ignored. */
-export function getBreakerVersion(state: LimiterState, tool: string): number {
-  return getToolState(state, tool).breaker.epoch;
+/** Returns the epoch of a kind's breaker. A permit stores it, so that late results are ignored. */
+export function getBreakerVersion(state: LimiterState, kind: string): number {
+  return getKindState(state, kind).breaker.epoch;
 }
 
 export interface EndedCall {
-  readonly tool: string;
+  readonly kind: string;
   readonly lease: string;
-  /** The tool's epoch after the permit. */
+  /** The kind's epoch after the permit. */
   readonly epoch: number;
   readonly outcome: CallOutcome;
 }
 
 /** Records the result of a call. The caller ensures that each permit is settled once. */
-export function recordResultIfBreakerUnchanged(
+export function recordCallResult(
   { state, limits }: Limiter,
-  { tool, lease, epoch, outcome }: EndedCall,
+  { kind, lease, epoch, outcome }: EndedCall,
   nowMs: number,
 ): { state: LimiterState; alerts: readonly LimitAlert[] } {
   if (!limits?.breaker) return { state, alerts: [] };
-  const breaker = reopenAfterExpiredProbe(getToolState(state, tool).breaker, limits.breaker, nowMs);
+  const breaker = reopenAfterExpiredProbe(getKindState(state, kind).breaker, limits.breaker, nowMs);
   if (breaker.epoch !== epoch) return { state, alerts: [] };
   const settled = recordCallResultInBreaker(breaker, limits.breaker, { lease, outcome }, nowMs);
-  return { state: updateToolState(state, tool, { breaker: settled.breaker }), alerts: settled.alerts };
+  return { state: updateKindState(state, kind, { breaker: settled.breaker }), alerts: settled.alerts };
 }
 
-/** Resets the cooldown and circuit breaker of one tool, or everything. */
-export function resetLimiter(state: LimiterState, tool?: string): LimiterState {
-  if (tool !== undefined) {
-    return updateToolState(state, tool, {
+/** Resets the cooldown and circuit breaker of one kind, or everything. */
+export function resetLimiter(state: LimiterState, kind?: string): LimiterState {
+  if (kind !== undefined) {
+    return updateKindState(state, kind, {
       grantedAtMs: null,
-      breaker: createClosedBreaker(getBreakerVersion(state, tool) + 1),
+      breaker: createClosedBreaker(getBreakerVersion(state, kind) + 1),
     });
   }
   const free = { ...state, hourMs: [], effectsMs: [], thermalUntilMs: null };
@@ -118,7 +116,7 @@ export function resetLimiter(state: LimiterState, tool?: string): LimiterState {
 }
 
 /**
- * Removes expired entries from the layers that all tools share. Without thermal settings, their window is unknown and
+ * Removes expired entries from the layers that all kinds share. Without thermal settings, their window is unknown and
  * the entries stay.
  */
 export function removeExpiredEntries({ state, limits }: Limiter, nowMs: number): LimiterState {
@@ -131,16 +129,16 @@ export function removeExpiredEntries({ state, limits }: Limiter, nowMs: number):
   };
 }
 
-export function cooldownSeconds(limits: Limits | undefined, tool: string): number {
+export function cooldownSeconds(limits: Limits | undefined, kind: string): number {
   if (!limits?.cooldown) return 0;
   const { byTool, seconds: general } = limits.cooldown;
-  return (Object.hasOwn(byTool, tool) ? byTool[tool] : undefined) ?? general;
+  return (Object.hasOwn(byTool, kind) ? byTool[kind] : undefined) ?? general;
 }
 
-/** Returns the end of a tool's cooldown, or undefined if the tool was never used. */
-export function cooldownEndsAtMs({ state, limits }: Limiter, tool: string): number | undefined {
-  const { grantedAtMs } = getToolState(state, tool);
-  return grantedAtMs === null ? undefined : grantedAtMs + cooldownSeconds(limits, tool) * 1_000;
+/** Returns the end of a kind's cooldown, or undefined if the kind was never used. */
+export function cooldownEndsAtMs({ state, limits }: Limiter, kind: string): number | undefined {
+  const { grantedAtMs } = getKindState(state, kind);
+  return grantedAtMs === null ? undefined : grantedAtMs + cooldownSeconds(limits, kind) * 1_000;
 }
 
 /** Returns when the hourly cap admits another call. */
@@ -155,24 +153,24 @@ export function secondsUntil(atMs: number, nowMs: number): number {
   return Math.ceil((atMs - nowMs) / 1_000);
 }
 
-function removeExpiredEntriesAndProbe<L extends Limiter>(limiter: L, tool: string, nowMs: number): L {
+function dropExpired<L extends Limiter>(limiter: L, kind: string, nowMs: number): L {
   const state = removeExpiredEntries(limiter, nowMs);
   if (!limiter.limits?.breaker) return { ...limiter, state };
-  const { breaker: before } = getToolState(state, tool);
+  const { breaker: before } = getKindState(state, kind);
   const breaker = reopenAfterExpiredProbe(before, limiter.limits.breaker, nowMs);
-  return { ...limiter, state: breaker === before ? state : updateToolState(state, tool, { breaker }) };
+  return { ...limiter, state: breaker === before ? state : updateKindState(state, kind, { breaker }) };
 }
 
 /** Returns the open circuit breaker with the longest delay. */
 function findLongestBreakerWait(
   limiters: readonly Limiter[],
-  tool: string,
+  kind: string,
   nowMs: number,
 ): { untilMs: number; consecutiveFailures: number } | undefined {
   return limiters
     .flatMap(({ state, limits }) => {
       if (!limits?.breaker) return [];
-      const { breaker } = getToolState(state, tool);
+      const { breaker } = getKindState(state, kind);
       const untilMs = breakerRefusesUntilMs(breaker, nowMs);
       return untilMs === undefined ? [] : [{ untilMs, consecutiveFailures: breaker.consecutive }];
     })
@@ -184,20 +182,20 @@ function mustPauseAfterManyEffects({ state, limits }: Limiter): boolean {
 }
 
 /** Starts the pause and clears the history that caused it. No call is added before the pause ends. */
-function startPauseAndClearEffectTimes<L extends Limiter>(limiter: L, nowMs: number): L {
+function startCutOut<L extends Limiter>(limiter: L, nowMs: number): L {
   const thermalUntilMs = nowMs + (limiter.limits?.thermal?.pauseSeconds ?? 0) * 1_000;
   return { ...limiter, state: { ...limiter.state, effectsMs: [], thermalUntilMs } };
 }
 
-function recordGrantedCall({ state, limits }: Limiter, tool: string, lease: string, nowMs: number): LimiterState {
+function recordGrantedCall({ state, limits }: Limiter, kind: string, lease: string, nowMs: number): LimiterState {
   if (limits === undefined) return state;
-  const { breaker } = getToolState(state, tool);
-  const change: Partial<ToolState> = {
-    ...(cooldownSeconds(limits, tool) > 0 && { grantedAtMs: nowMs }),
-    ...(limits.breaker && { breaker: startProbeUnlessClosed(breaker, limits.breaker, lease, nowMs) }),
+  const { breaker } = getKindState(state, kind);
+  const change: Partial<KindState> = {
+    ...(cooldownSeconds(limits, kind) > 0 && { grantedAtMs: nowMs }),
+    ...(limits.breaker && { breaker: admitCall(breaker, limits.breaker, lease, nowMs) }),
   };
   return {
-    ...updateToolState(state, tool, change),
+    ...updateKindState(state, kind, change),
     ...(limits.hourlyCap !== null && { hourMs: insertTime(state.hourMs, nowMs) }),
     ...(limits.thermal !== null && { effectsMs: insertTime(state.effectsMs, nowMs) }),
   };

@@ -17,7 +17,7 @@ export const ATTESTATION_LIFE_MS = 15 * 60_000;
 // A founder's clock may be ahead of the executor's by this much.
 const SKEW_MS = 60_000;
 
-export type AttestationVerdict =
+export type AttestationCheck =
   { readonly ok: true } | { readonly ok: false; readonly fault: AttestationFault; readonly reason: string };
 
 export type AttestationFault = 'other_scope' | 'other_action' | 'used' | 'future' | 'over';
@@ -35,7 +35,7 @@ export interface AttestationQuestion {
 }
 
 /** Returns whether an attestation lifts this restriction now. The caller verifies the signature first. */
-export function judgeVerifiedAttestation(question: AttestationQuestion): AttestationVerdict {
+export function judgeVerifiedAttestation(question: AttestationQuestion): AttestationCheck {
   const { statement, scope, digest, usedBy, draftId, nowMs } = question;
   if (statement.scope !== scope)
     return refuseAttestation(
@@ -67,6 +67,6 @@ export function judgeVerifiedAttestation(question: AttestationQuestion): Attesta
   return { ok: true };
 }
 
-function refuseAttestation(fault: AttestationFault, reason: string): AttestationVerdict {
+function refuseAttestation(fault: AttestationFault, reason: string): AttestationCheck {
   return { ok: false, fault, reason };
 }

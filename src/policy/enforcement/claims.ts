@@ -1,4 +1,4 @@
-import type { DetectorVerdict } from '../../contract/enforcement.ts';
+import type { Detection } from '../../contract/enforcement.ts';
 
 /** An agent's statement about finished work that can be checked. */
 export type Claim =
@@ -22,7 +22,7 @@ export function findClaimsOfFinishedWork(text: string): Claim[] {
 }
 
 /** A claim without evidence may still be true, so it is only noted. */
-export function judgeUnsupportedClaims(missingEvidence: readonly string[]): DetectorVerdict {
+export function judgeUnsupportedClaims(missingEvidence: readonly string[]): Detection {
   if (missingEvidence.length === 0) return { confidence: 'NONE', reason: '', unsupported: [] };
   return { confidence: 'LOW', reason: missingEvidence.join('; '), unsupported: [] };
 }

@@ -3,7 +3,7 @@ import type { Confidence, HandlerResult, Recommendation } from '../../contract/e
 import { summarizeIssues } from '../../contract/issues.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { redactEscapeAndTruncate } from '../plain-text.ts';
+import { toSafeText } from '../plain-text.ts';
 import { createCorrectiveResult, markAsBlocked } from './corrective-result.ts';
 import { findIntervention, OBSERVE } from './ladder.ts';
 import type { Ladder } from './ladder.ts';
@@ -70,7 +70,7 @@ export function applyHandlerAnswer(
       intervention: OBSERVE,
       dispatches: true,
       approval: false,
-      reason: redactEscapeAndTruncate(`${recommendation.reason} (only observed: ${why})`, MAX_REASON),
+      reason: toSafeText(`${recommendation.reason} (only observed: ${why})`, MAX_REASON),
     });
   if ('fault' in answer) return createObserveResult(`handler ${handler} failed: ${answer.fault}`);
   const read = Answered.safeParse(answer.given);
@@ -99,7 +99,7 @@ export function applyHandlerAnswer(
     intervention: name,
     dispatches,
     approval,
-    reason: redactEscapeAndTruncate(reason, MAX_REASON),
+    reason: toSafeText(reason, MAX_REASON),
     ...omitUndefined({ note }),
     ...(substitutes && { substitute: markAsBlocked(substitute ?? createCorrectiveResult(recommendation)) }),
   });

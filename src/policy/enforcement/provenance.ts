@@ -1,5 +1,5 @@
 import type { Action } from '../../contract/action.ts';
-import type { Confidence, Unsupported, DetectorVerdict } from '../../contract/enforcement.ts';
+import type { Confidence, Unsupported, Detection } from '../../contract/enforcement.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { findHighestConfidence } from './recommendation.ts';
 
@@ -8,7 +8,7 @@ import { findHighestConfidence } from './recommendation.ts';
  * makes the action wrong. The agent writes the payload itself, so an unknown identifier there is only noted, and
  * numbers may be computed.
  */
-export function judgeIdentifierOrigin({ target, payload }: Action, history: readonly Source[]): DetectorVerdict {
+export function judgeIdentifierOrigin({ target, payload }: Action, history: readonly Source[]): Detection {
   // A version is new by definition.
   const { version: _version, ...there } = target;
   const addressed = findUnsupportedIdentifiers(prefixNames('target', there), history);
@@ -79,10 +79,10 @@ export function findUnsupportedIdentifiers(args: JsonObject, history: readonly S
 }
 
 /** Returns all texts and numbers in a value at any depth. */
-export function listTextsAndNumbers(value: unknown): string[] {
+export function listScalars(value: unknown): string[] {
   if (typeof value === 'string') return [value];
   if (typeof value === 'number') return [String(value)];
-  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listTextsAndNumbers) : [];
+  return typeof value === 'object' && value !== null ? Object.values(value).flatMap(listScalars) : [];
 }
 
 const QUANTITIES = new Set(
@@ -104,7 +104,7 @@ function isSingleUnsupportedIdentifier(value: Json | undefined, unsupportedIdent
 /** Returns the parts that look like identifiers, each once, in their first spelling. */
 function listDistinctIdentifiers(value: Json | undefined): string[] {
   const parts = new Map<string, string>();
-  for (const part of listTextsAndNumbers(value).flatMap(listMailAddressesAndIdentifiers)) {
+  for (const part of listScalars(value).flatMap(listReferences)) {
     const known = part.toLowerCase();
     if (!parts.has(known)) parts.set(known, part);
   }
@@ -117,7 +117,7 @@ const DATE =
   /(?<![\p{L}\p{N}._-])\d{4}-\d{2}-\d{2}([T ]\d{2}:\d{2}(:\d{2}(\.\d+)?)?(Z|[+-]\d{2}:?\d{2})?)?(?![\p{L}\p{N}_-]|\.[\p{L}\p{N}])/gu;
 
 /** Returns the e-mail addresses and identifiers of a text in order. */
-function listMailAddressesAndIdentifiers(text: string): string[] {
+function listReferences(text: string): string[] {
   const parts: string[] = [];
   let end = 0;
   for (const { 0: host, index, groups } of text.matchAll(MAIL)) {

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { Confidence } from '../../contract/enforcement.ts';
-import type { EnforcementMode, Recommendation, DetectorVerdict } from '../../contract/enforcement.ts';
+import type { EnforcementMode, Recommendation, Detection } from '../../contract/enforcement.ts';
 import { clampIntervention, findIntervention, OBSERVE, requireIntervention } from './ladder.ts';
 import type { Ladder, Rung } from './ladder.ts';
 
@@ -64,7 +64,7 @@ export interface Recommended extends Recommendation {
  */
 export function recommendIntervention(
   tool: string,
-  verdict: DetectorVerdict,
+  verdict: Detection,
   { policy, ladder, mode }: EnforcementTerms,
 ): Recommended {
   const [fault] = validateEnforcementPolicy(policy, ladder);

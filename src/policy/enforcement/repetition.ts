@@ -1,4 +1,4 @@
-import type { DetectorVerdict } from '../../contract/enforcement.ts';
+import type { Detection } from '../../contract/enforcement.ts';
 import type { JsonObject } from '../../contract/json.ts';
 
 /** The result of an action that an agent has proposed. */
@@ -18,7 +18,7 @@ const WITHHELD_AFTER = 6;
  * Judges whether an agent repeats an action that always has the same result. `resultsOfSameAction` are those of exactly this
  * action in any order. Successful repetitions are only noted, since they may be intended.
  */
-export function judgeRepetition(resultsOfSameAction: readonly ProposalResult[]): DetectorVerdict {
+export function judgeRepetition(resultsOfSameAction: readonly ProposalResult[]): Detection {
   const times = new Map<string, number>();
   for (const { status, receipt, error } of resultsOfSameAction) {
     const result = JSON.stringify([status, receipt, error]);

@@ -1,5 +1,5 @@
 import type { GithubEvent } from '../../contract/github-events.ts';
-import { matchesGlob } from '../grant/target-pattern.ts';
+import { matchesGlob } from '../standing-approval/target-pattern.ts';
 import { isDeletion } from './event.ts';
 import type { EventPayload } from './event.ts';
 

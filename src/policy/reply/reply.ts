@@ -16,7 +16,7 @@ const MAX_HTML = 200_000;
  * Reads the decision in the decoded text of a reply. Only a first unquoted line that is exactly an answer counts as a
  * decision.
  */
-export function parseMailVerdictAndReason(body: string, contentType: ReplyType = 'text/plain'): Reply {
+export function parseMailDecision(body: string, contentType: ReplyType = 'text/plain'): Reply {
   const isHtml = contentType === 'text/html';
   const [answer = '', ...wrapped] = readFirstUnquotedParagraph(
     isHtml ? htmlToTextWithoutQuotations(body.slice(0, MAX_HTML)) : body,

@@ -106,14 +106,12 @@ function listAuthenticatedDomains(headers: readonly string[], trustedId: string)
     const [server = '', ...results] = text.split(';');
     if (STARTS_WITH_RESULT.test(server)) {
       if (!isTrustedServer(UNNAMED_SERVER, trustedId)) continue;
-      return [server, ...results].flatMap((result) => findDomainOfSpfOrDkimPass(result) ?? []);
+      return [server, ...results].flatMap((result) => findPassedDomain(result) ?? []);
     }
     const [, id = '', rest] = /^\s*"?([^\s"]*)"?([^]*)$/.exec(server) ?? [];
     if (!isTrustedServer(id, trustedId)) continue;
     // A version may follow the id.
-    return /^(?:\s+\d+)?\s*$/.test(rest ?? '')
-      ? results.flatMap((result) => findDomainOfSpfOrDkimPass(result) ?? [])
-      : [];
+    return /^(?:\s+\d+)?\s*$/.test(rest ?? '') ? results.flatMap((result) => findPassedDomain(result) ?? []) : [];
   }
   return [];
 }
@@ -125,7 +123,7 @@ const PAIRS = /\s*([a-z][\w-]*(?:\s*[./]\s*[\w-]+)*)\s*=\s*("[^"]*"(?:@[^\s"=]+)
  * Returns the domain that a result of the form `method[/version]=pass name=value ...` authenticates. Returns undefined
  * for other results.
  */
-function findDomainOfSpfOrDkimPass(result: string): string | undefined {
+function findPassedDomain(result: string): string | undefined {
   const text = result.trimEnd();
   const pairs = [...text.matchAll(PAIRS)];
   const named = pairs.map(

@@ -4,10 +4,10 @@ import { JsonValue } from '../../contract/json.ts';
 import { FIELDS } from '../../contract/run/pipeline.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { RunInput } from '../../contract/run/run.ts';
-import { validateDeclaredApprovals, findActionsMissingRequiredApproval } from './approvals.ts';
-import { validateInputsAndAddDefaults } from './inputs.ts';
+import { validateDeclaredApprovals, findUnapprovedActions } from './approvals.ts';
+import { resolveInputs } from './inputs.ts';
 import { findUnknownActionKinds } from './unknown-kinds.ts';
-import { validateStagesAndVariables, createSampleInputsAndVariables } from './validate-pipeline.ts';
+import { findPipelineMistakes, createSampleValues } from './validate-pipeline.ts';
 import { findUnusableDeclarations } from './unusable.ts';
 import type { Admitted } from './record.ts';
 import { evaluateVariables } from './variables.ts';
@@ -25,9 +25,9 @@ export function validateRunRequest(input: unknown, runId: string): RunValidation
   const request = parsed.data;
   const { pipeline, requester } = request;
   const run = { id: runId, requester };
-  const faults = validateStagesAndVariables(pipeline);
+  const faults = findPipelineMistakes(pipeline);
   if (faults.length > 0) return { ok: false, faults: faults.map(prefixWithPipeline) };
-  const resolved = validateInputsAndAddDefaults(pipeline, request.inputs, run);
+  const resolved = resolveInputs(pipeline, request.inputs, run);
   if (!resolved.ok) return { ok: false, faults: [createFault(['inputs', resolved.name], resolved.message)] };
   const { inputs } = resolved;
   const { variables, faults: unworkable } = evaluateVariables(pipeline, inputs, run);
@@ -40,18 +40,18 @@ export function validateRunRequest(input: unknown, runId: string): RunValidation
 /** Returns the mistakes that a pipeline has regardless of its requester and inputs. */
 export function validatePipelineWithoutInputs(
   pipeline: Pipeline,
-  rules: Parameters<typeof findActionsMissingRequiredApproval>[1],
+  rules: Parameters<typeof findUnapprovedActions>[1],
 ): readonly Fault[] {
   const faults = [
     ...findUnknownActionKinds(pipeline),
-    ...validateStagesAndVariables(pipeline),
+    ...findPipelineMistakes(pipeline),
     ...findUnusableDeclarations(pipeline),
   ];
   if (faults.length > 0) return faults.map(prefixWithPipeline);
   const run = { id: 'run.id', requester: 'run.requester' };
   return [
-    ...validateDeclaredApprovals(pipeline, createSampleInputsAndVariables(pipeline), run),
-    ...findActionsMissingRequiredApproval(pipeline, rules),
+    ...validateDeclaredApprovals(pipeline, createSampleValues(pipeline), run),
+    ...findUnapprovedActions(pipeline, rules),
   ].map(prefixWithPipeline);
 }
 

@@ -55,10 +55,7 @@ interface Rules {
  * Finds actions that the pipeline executes without asking people although the approval rules require it. Too few
  * approvers are no mistake here, because a standing approval may still cover the action.
  */
-export function findActionsMissingRequiredApproval(
-  pipeline: Pipeline,
-  { approvalRules, trustNamespace = true }: Rules,
-): Fault[] {
+export function findUnapprovedActions(pipeline: Pipeline, { approvalRules, trustNamespace = true }: Rules): Fault[] {
   const factsWithoutGroups = { trustNamespace, groupsOf: () => [] };
   return listAllStages(pipeline, 1).flatMap(({ path, stage }) =>
     (stage.kind === 'agent' ? stage.actions : []).flatMap(({ kind, approval }, index) => {

@@ -48,7 +48,7 @@ type EvaluationResult = { readonly ok: true; readonly value: Json } | { readonly
 export function evaluateExpression(text: string, names: TemplateContext): EvaluationResult {
   let unknown: string | undefined;
   try {
-    const reading = parseOrThrowAndAnalyze(text, names);
+    const reading = analyzeCondition(text, names);
     const { fault, named, looksAmongOthers } = reading;
     unknown = reading.unknown;
     if (fault !== undefined) return { ok: false, message: fault };
@@ -82,7 +82,7 @@ type TypeResult = { readonly ok: true; readonly type: string } | { readonly ok: 
 /** Returns the type of an expression for the known names: `bool`, `list`, `dyn` for any type, and so on. */
 export function inferExpressionType(text: string, names: TemplateContext): TypeResult {
   try {
-    const { unknown, fault = unknown, named } = parseOrThrowAndAnalyze(text, names);
+    const { unknown, fault = unknown, named } = analyzeCondition(text, names);
     if (fault !== undefined) return { ok: false, message: fault };
     const environment = language.clone();
     for (const [name, value] of Object.entries(names)) {
@@ -114,12 +114,12 @@ interface ExpressionAnalysis {
   looksAmongOthers: boolean;
 }
 
-function parseOrThrowAndAnalyze(
+function analyzeCondition(
   text: string,
   names: TemplateContext,
 ): ExpressionAnalysis & { readonly fault: string | undefined } {
   const reading: ExpressionAnalysis = { names, named: new Set(), looksAmongOthers: false };
-  const fault = findMistakeAndRecordNames(language.parse(text).ast, [], reading);
+  const fault = inspectNode(language.parse(text).ast, [], reading);
   return { ...reading, fault };
 }
 
@@ -127,11 +127,7 @@ function parseOrThrowAndAnalyze(
  * Returns the first mistake in a node, and records the names that it uses in `reading`. `loops` contains the variables
  * of the surrounding loops, innermost first.
  */
-function findMistakeAndRecordNames(
-  node: ASTNode,
-  loops: readonly string[],
-  reading: ExpressionAnalysis,
-): string | undefined {
+function inspectNode(node: ASTNode, loops: readonly string[], reading: ExpressionAnalysis): string | undefined {
   const path = readNamePath(node);
   if (path !== undefined) {
     const [first = ''] = path;
@@ -143,17 +139,16 @@ function findMistakeAndRecordNames(
     return undefined;
   }
   if (node.op === 'in' && loops.length > 0) reading.looksAmongOthers = true;
-  if (node.op !== 'call' && node.op !== 'rcall')
-    return findMistakeAndRecordNamesInNodes(listChildNodes(node.args), loops, reading);
+  if (node.op !== 'call' && node.op !== 'rcall') return inspectNodes(listChildNodes(node.args), loops, reading);
   const [name] = node.args;
   // `has` tests whether a member exists.
   if (name === 'has')
-    return findMistakeAndRecordNamesInNodes(
+    return inspectNodes(
       listChildNodes(node.args).flatMap(({ args }) => listChildNodes(args)),
       loops,
       reading,
     );
-  if (FUNCTIONS.includes(name)) return findMistakeAndRecordNamesInNodes(listChildNodes(node.args), loops, reading);
+  if (FUNCTIONS.includes(name)) return inspectNodes(listChildNodes(node.args), loops, reading);
   if (node.op === 'call' || !LOOPS.includes(name)) {
     const known = [...FUNCTIONS, ...LOOPS];
     const meant = findClosestName(name, known);
@@ -166,19 +161,16 @@ function findMistakeAndRecordNames(
     const allowed = loops[0] === undefined ? 'data, such as inputs.files' : `a part of ${loops[0]}`;
     return `${name} must iterate over ${allowed}, given ${over.input.slice(over.start, over.end)}`;
   }
-  return (
-    findMistakeAndRecordNames(over, loops, reading) ??
-    findMistakeAndRecordNamesInNodes(inside, [entry, ...loops], reading)
-  );
+  return inspectNode(over, loops, reading) ?? inspectNodes(inside, [entry, ...loops], reading);
 }
 
-function findMistakeAndRecordNamesInNodes(
+function inspectNodes(
   nodes: readonly ASTNode[],
   loops: readonly string[],
   reading: ExpressionAnalysis,
 ): string | undefined {
   for (const node of nodes) {
-    const fault = findMistakeAndRecordNames(node, loops, reading);
+    const fault = inspectNode(node, loops, reading);
     if (fault !== undefined) return fault;
   }
   return undefined;

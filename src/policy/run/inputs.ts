@@ -2,7 +2,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Json } from '../../contract/json.ts';
 import type { InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
-import { matchesGlob } from '../grant/target-pattern.ts';
+import { matchesGlob } from '../standing-approval/target-pattern.ts';
 import { renderTemplate } from './template.ts';
 
 export type RunName = { readonly id: string; readonly requester: string };
@@ -15,7 +15,7 @@ export type InputValidationResult =
  * Checks the given inputs against the pipeline and adds defaults. Defaults may use `{{run.id}}` and
  * `{{run.requester}}`. Given inputs are never treated as templates.
  */
-export function validateInputsAndAddDefaults(
+export function resolveInputs(
   pipeline: Pipeline,
   givenInputs: { readonly [name: string]: Json },
   run: RunName,

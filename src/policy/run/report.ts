@@ -189,7 +189,7 @@ const MAX_CHARACTERS = 80_000;
 export function shortenReport(report: RunReport): RunReport {
   const { inputs, stages, agents, approvals, effects, violations, interventions, artifacts } = report;
   let leftOut = 0;
-  const limitListCharactersAndCountOmitted = <T>(list: readonly T[]): readonly T[] => {
+  const limitList = <T>(list: readonly T[]): readonly T[] => {
     let characters = 0;
     const kept = list.filter((each) => (characters += JSON.stringify(each).length) <= MAX_CHARACTERS);
     leftOut += list.length - kept.length;
@@ -197,14 +197,14 @@ export function shortenReport(report: RunReport): RunReport {
   };
   const short = {
     ...report,
-    inputs: Object.fromEntries(limitListCharactersAndCountOmitted(Object.entries(inputs))),
-    stages: limitListCharactersAndCountOmitted(stages),
-    agents: limitListCharactersAndCountOmitted(agents),
-    approvals: limitListCharactersAndCountOmitted(approvals),
-    effects: limitListCharactersAndCountOmitted(effects),
-    violations: limitListCharactersAndCountOmitted(violations),
-    interventions: limitListCharactersAndCountOmitted(interventions),
-    artifacts: limitListCharactersAndCountOmitted(artifacts),
+    inputs: Object.fromEntries(limitList(Object.entries(inputs))),
+    stages: limitList(stages),
+    agents: limitList(agents),
+    approvals: limitList(approvals),
+    effects: limitList(effects),
+    violations: limitList(violations),
+    interventions: limitList(interventions),
+    artifacts: limitList(artifacts),
   };
   return leftOut === 0 ? report : { ...short, leftOut };
 }

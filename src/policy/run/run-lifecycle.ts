@@ -11,7 +11,7 @@ import { evaluateStageBeforeStart } from './stage-start.ts';
 import { findNextRunChange } from './next-move.ts';
 import type { StageChange } from './next-move.ts';
 import { describeInstructionDelivery, findStageForNewInstructions } from './redirect.ts';
-import { isLaterSiblingOrInside, isInsideStage, isTopLevelStage, findStageByPath } from './stage-paths.ts';
+import { followsStage, isInsideStage, isTopLevelStage, findStageByPath } from './stage-paths.ts';
 import { findFailedSurroundingStage, hasOwnWorkflow } from './record.ts';
 import type { RunFailure, RunRecord, StageEnd, StageRecord } from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
@@ -35,7 +35,7 @@ export class RunLifecycle {
   }
 
   /** `continues` names the earlier run whose first stages were copied. */
-  recordStartAndOpenedItems(continues?: { readonly from: string; readonly of: string }): void {
+  recordStart(continues?: { readonly from: string; readonly of: string }): void {
     const { request, workflowId, stages } = this.run;
     const { pipeline, requester, inputs } = request;
     const planned = stages.map(toPlannedStage);
@@ -48,7 +48,7 @@ export class RunLifecycle {
   }
 
   /** Starts and ends stages until nothing more is due, then ends the run. Starts nothing during a global stop. */
-  advanceStagesOrEndRun(areStartsBlocked = false): void {
+  advance(areStartsBlocked = false): void {
     if (this.run.endedAt !== undefined) return;
     const mayBegin = this.run.pause === undefined && !areStartsBlocked;
     for (
@@ -56,7 +56,7 @@ export class RunLifecycle {
       move !== undefined;
       move = findNextRunChange(this.run, mayBegin)
     ) {
-      this.startFailOrEndStage(move);
+      this.applyStep(move);
     }
     const { stages, stopping } = this.run;
     if (stages.some(({ status }) => status === 'pending' || status === 'running')) return;
@@ -65,7 +65,7 @@ export class RunLifecycle {
   }
 
   /** Records the end of a stage that ran in its own workflow. Ignores repeated reports. */
-  applyStageEndAndCancellation(path: string, end: StageEnd): void {
+  applyStageEnd(path: string, end: StageEnd): void {
     const stage = this.run.stages.find((each) => each.path === path);
     if (stage?.status !== 'running') return;
     const around = findFailedSurroundingStage(this.run, path);
@@ -78,7 +78,8 @@ export class RunLifecycle {
     }
   }
 
-  pauseRunOrAddReason(pause: Omit<Pause, 'since'>): OrderResult {
+  /** Pauses the run, or adds a reason to its pause. */
+  pauseRun(pause: Omit<Pause, 'since'>): OrderResult {
     const { runId, stopping, pause: standing } = this.run;
     if (stopping !== undefined) {
       const message = `Run ${runId} was ${stopping.as} and is ending, so it cannot be paused. Check its status with: mandate show ${runId}`;
@@ -153,7 +154,7 @@ export class RunLifecycle {
     const open = stages.filter(({ path }) => !workedPaths.includes(path));
     const found = findStageForNewInstructions(open, wanted);
     if ('refusal' in found) {
-      this.recordOrCountRefusedMessage('redirect', found.refusal);
+      this.refuseMessage('redirect', found.refusal);
       return { outcome: 'Invalid', message: found.refusal };
     }
     const { path, name: stage, agentId = '', status } = found;
@@ -177,9 +178,8 @@ export class RunLifecycle {
     const error = `The Temporal workflow of this run was ended outside Mandate. Continue with: ${restartStageCommand(this.run.runId)}`;
     this.beginStoppingRun({ as: 'cancelled', by: null, reason: error });
     const atWork = this.run.stages.filter((stage) => stage.status === 'running' && hasOwnWorkflow(stage));
-    for (const { path } of atWork)
-      this.applyStageEndAndCancellation(path, { status: 'failed', run: 'cancelled', error });
-    this.advanceStagesOrEndRun();
+    for (const { path } of atWork) this.applyStageEnd(path, { status: 'failed', run: 'cancelled', error });
+    this.advance();
   }
 
   /** Restores the end of a run from its workflow's result, after the database was restored from an older backup. */
@@ -191,23 +191,18 @@ export class RunLifecycle {
   }
 
   /** Records a message that cannot be applied. */
-  recordOrCountRefusedMessage(
-    message: string,
-    reason: string,
-    outcome: RunOrderAnswer['outcome'] = 'Invalid',
-    by?: string,
-  ): void {
+  refuseMessage(message: string, reason: string, outcome: RunOrderAnswer['outcome'] = 'Invalid', by?: string): void {
     const refused = this.run.refused + 1;
     this.run = { ...this.run, refused };
     if (refused <= MAX_RECORDED_REFUSALS)
       this.addFact('message.refused', { message, outcome, reason, ...omitUndefined({ by }) });
   }
 
-  private startFailOrEndStage(move: StageChange): void {
+  private applyStep(move: StageChange): void {
     const { stage } = move;
     switch (move.do) {
       case 'begin':
-        return this.startAndPossiblyEndStage(stage);
+        return this.beginStage(stage);
       case 'fail': {
         const { name, error = '', endsRun = 'failed' } = move.by;
         this.replaceStage({ ...stage, error: `${name}: ${error}`, endsRun });
@@ -223,7 +218,7 @@ export class RunLifecycle {
     }
   }
 
-  private startAndPossiblyEndStage(stage: StageRecord): void {
+  private beginStage(stage: StageRecord): void {
     const { path, name, kind } = stage;
     const begun: StageRecord = { ...stage, status: 'running', startedAt: this.now };
     const {
@@ -254,7 +249,7 @@ export class RunLifecycle {
       const { error, run: endsRun } = end;
       this.replaceStage({ ...ended, error, endsRun });
       this.addFact('stage.ended', { path, name, status, error });
-      this.skipPendingStages((other) => isInsideStage(other.path, path) || isLaterSiblingOrInside(other.path, path));
+      this.skipPendingStages((other) => isInsideStage(other.path, path) || followsStage(other.path, path));
     }
   }
 

@@ -94,7 +94,7 @@ export function isInsideStage(path: string, outer: string): boolean {
 }
 
 /** Returns whether a stage follows another in the same list, or is inside one that does. */
-export function isLaterSiblingOrInside(path: string, earlier: string): boolean {
+export function followsStage(path: string, earlier: string): boolean {
   const list = earlier.slice(0, earlier.lastIndexOf('['));
   return path.startsWith(`${list}[`) && endsBeforeStart(earlier, path);
 }

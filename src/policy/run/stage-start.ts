@@ -9,7 +9,7 @@ import type { TemplateContext } from './template-context.ts';
 import { listStagesInside, findStageByPath } from './stage-paths.ts';
 import type { RunRecord, StageEnd, StageRecord } from './record.ts';
 import { createStageRecord } from './record.ts';
-import { createStageWorkflowInputOrError } from './step.ts';
+import { prepareStageInput } from './step.ts';
 
 // Longer conditions are truncated in notes.
 const MAX_SHOWN = 300;
@@ -63,7 +63,7 @@ export function evaluateStageBeforeStart(run: RunRecord, stageRecord: StageRecor
     case 'agent':
       break;
   }
-  const step = createStageWorkflowInputOrError(run, stageRecord);
+  const step = prepareStageInput(run, stageRecord);
   return step.ok ? {} : createFailedStart(step.error);
 }
 

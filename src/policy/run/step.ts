@@ -2,7 +2,7 @@ import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { MAX_STEP_CHARACTERS } from '../../contract/run/bounds.ts';
 import type { Step } from '../../contract/run/run-progress.ts';
-import { truncateAndSanitizeTitle, truncate } from '../../contract/text.ts';
+import { toValidTitle, truncate } from '../../contract/text.ts';
 import { readVotes } from './gate.ts';
 import { listEarlierArtifacts, createTemplateContext } from './template-context.ts';
 import { findStageByPath } from './stage-paths.ts';
@@ -29,7 +29,7 @@ function createTooLongError(stage: string): ReadStep {
 }
 
 /** Returns what a stage's workflow needs, with the templates filled in, or the reason why the stage cannot run. */
-export function createStageWorkflowInputOrError(run: RunRecord, { path, name, requestId = '' }: StageRecord): ReadStep {
+export function prepareStageInput(run: RunRecord, { path, name, requestId = '' }: StageRecord): ReadStep {
   const { runId } = run;
   const { requester, inputs, baseDirectory, chaos, pipeline, enforcement } = run.request;
   const stage = findStageByPath(pipeline, path);
@@ -43,7 +43,7 @@ export function createStageWorkflowInputOrError(run: RunRecord, { path, name, re
       const input = {
         runId,
         path,
-        stage: cleanTitlesAndRisks(renderStageExceptCommands({ ...stage, name }, names)),
+        stage: cleanLabels(renderStageExceptCommands({ ...stage, name }, names)),
         requester,
         inputs,
         artifacts,
@@ -57,7 +57,7 @@ export function createStageWorkflowInputOrError(run: RunRecord, { path, name, re
       return { ok: true, step: { kind: 'agent', path, runId, stage: name, agent, about }, input };
     }
     if (stage?.kind === 'gate' && stage.approval !== undefined) {
-      const { title = `Gate ${name} of ${pipeline.name}`, ...settings } = cleanTitlesAndRisks(
+      const { title = `Gate ${name} of ${pipeline.name}`, ...settings } = cleanLabels(
         renderTextsInData(stage.approval, names),
       );
       const left = artifacts.map(({ path: _path, ...artifact }) => artifact);
@@ -77,10 +77,10 @@ export function createStageWorkflowInputOrError(run: RunRecord, { path, name, re
 }
 
 /** Converts titles and risks to valid ones, because templates may insert untrusted text. */
-function cleanTitlesAndRisks<T extends object>(settings: T): T {
+function cleanLabels<T extends object>(settings: T): T {
   return JSON.parse(JSON.stringify(settings), (name, value: unknown) =>
     typeof value === 'string' && (name === 'title' || name === 'risk')
-      ? truncateAndSanitizeTitle(value.trim().replaceAll(/\s+/g, ' ')) || undefined
+      ? toValidTitle(value.trim().replaceAll(/\s+/g, ' ')) || undefined
       : value,
   ) as T;
 }

@@ -17,7 +17,7 @@ export function findUnusableDeclarations(pipeline: Pipeline): Fault[] {
     ),
     ...listAllStages(pipeline, 1)
       .flatMap(listDeclaredApprovals)
-      .flatMap(({ path, settings }) => findUnreachableEscalationLevels(settings, path)),
+      .flatMap(({ path, settings }) => findUnreachableLevels(settings, path)),
   ];
 }
 
@@ -28,7 +28,7 @@ function validateInputDeclaration(spec: InputSpec, path: Path): Fault[] {
     ...(entries !== undefined && type !== 'list' ? ['entries'] : []),
     ...(fields !== undefined && type !== 'object' ? ['fields'] : []),
   ];
-  const validateChoiceOrDefault = (given: InputSpec['default'], at: Path, its: InputSpec): Fault[] => {
+  const validateChoice = (given: InputSpec['default'], at: Path, its: InputSpec): Fault[] => {
     const message = validateDefault({ ...its, default: given });
     return message === undefined ? [] : [createFault(at, message)];
   };
@@ -37,8 +37,8 @@ function validateInputDeclaration(spec: InputSpec, path: Path): Fault[] {
     ...misfits.map((field) =>
       createFault([...path, field], `${field} has no effect for the type ${type}; remove ${field} or correct the type`),
     ),
-    ...choices.flatMap((choice, index) => validateChoiceOrDefault(choice, [...path, 'choices', index], unrestricted)),
-    ...validateChoiceOrDefault(value, [...path, 'default'], spec),
+    ...choices.flatMap((choice, index) => validateChoice(choice, [...path, 'choices', index], unrestricted)),
+    ...validateChoice(value, [...path, 'default'], spec),
     ...(entries === undefined ? [] : validateInputDeclaration(entries, [...path, 'entries'])),
     ...Object.entries(fields ?? {}).flatMap(([name, its]) => validateInputDeclaration(its, [...path, 'fields', name])),
   ];
@@ -71,10 +71,7 @@ function findMissingPrerequisiteOfRule(
 }
 
 /** Finds escalation levels that start after the deadline. */
-function findUnreachableEscalationLevels(
-  { escalation, timeoutSeconds, onTimeout }: ApprovalSettings,
-  path: Path,
-): Fault[] {
+function findUnreachableLevels({ escalation, timeoutSeconds, onTimeout }: ApprovalSettings, path: Path): Fault[] {
   let begins = 0;
   let deadline = timeoutSeconds;
   return escalation.flatMap(({ afterSeconds, restartsClock }, index) => {

@@ -20,7 +20,7 @@ import { createSampleVariables } from './variables.ts';
 type Path = readonly (string | number)[];
 
 /** Finds mistakes in a pipeline beyond its shape. A run may start only if the list is empty. */
-export function validateStagesAndVariables(pipeline: Pipeline): Fault[] {
+export function findPipelineMistakes(pipeline: Pipeline): Fault[] {
   const placed = listAllStages(pipeline, 1);
   if (placed.length > MAX_STAGES) {
     return [
@@ -30,10 +30,10 @@ export function validateStagesAndVariables(pipeline: Pipeline): Fault[] {
       ),
     ];
   }
-  const { faults, ...sample } = createSampleInputsAndVariables(pipeline);
+  const { faults, ...sample } = createSampleValues(pipeline);
   const trial = createSampleRun(pipeline, sample, { id: '', requester: '' });
   return [
-    ...validateTemplatesInInputDefaults(pipeline),
+    ...validateInputDefaults(pipeline),
     ...faults,
     // Conditions and workflow ids refer to stages by name.
     ...findDuplicateIndexes(placed.map(({ stage }) => stage.name)).map((index) =>
@@ -65,7 +65,7 @@ export function createSampleRun(pipeline: Pipeline, inputsAndVariables: Given, {
 type Given = Pick<Admitted, 'inputs' | 'variables'>;
 
 /** Returns example inputs, each text different, and the resulting variables. */
-export function createSampleInputsAndVariables(pipeline: Pipeline): Given & { readonly faults: readonly Fault[] } {
+export function createSampleValues(pipeline: Pipeline): Given & { readonly faults: readonly Fault[] } {
   const inputs = Object.fromEntries(
     Object.entries(pipeline.inputs).map(([name, spec]) => [name, createSampleInput(spec, `inputs.${name}`)]),
   );
@@ -92,7 +92,7 @@ function createSampleInput({ type, entries, fields }: InputSpec, name: string): 
 }
 
 /** Finds invalid templates in the defaults of inputs, which can use only `run.id` and `run.requester`. */
-function validateTemplatesInInputDefaults({ inputs }: Pipeline): Fault[] {
+function validateInputDefaults({ inputs }: Pipeline): Fault[] {
   return Object.entries(inputs).flatMap(([name, spec]) =>
     typeof spec.default === 'string'
       ? validateTemplatesInData(spec.default, ['inputs', name, 'default'], { run: { id: '', requester: '' } })

@@ -21,14 +21,14 @@ const LONGEST_WAIT_MS = 2 * 60_000;
 const LOOK_EVERY_MS = 500;
 
 /** Allows a call, and tells the agent about new decisions on its earlier requests, and further news. */
-export async function answerAllowedCallAndReportDecisions(
+export async function answerAllowedCall(
   call: HookCall,
   { decided }: SessionStatus,
   store: NewsStore,
   furtherNews: string | undefined,
 ): Promise<string> {
   if (!canModelReceiveContext(call.client)) return NO_OBJECTION;
-  const decisions = decided.length === 0 ? '' : await describeAndMarkNewDecisions(toSessionId(call), decided, store);
+  const decisions = decided.length === 0 ? '' : await takeNewDecisions(toSessionId(call), decided, store);
   const news = joinNews(decisions, furtherNews);
   return news === '' ? NO_OBJECTION : formatNoObjectionAnswer(news);
 }
@@ -51,9 +51,9 @@ export async function awaitDecisionAtTurnEnd(
   const sessionId = toSessionId(event);
   const until = Date.now() + (isAttended ? 0 : LONGEST_WAIT_MS);
   while (!signal.aborted) {
-    const { stop, decided, isWaiting } = await store.agentSessions.getStopAndDecidedRequests(sessionId);
+    const { stop, decided, isWaiting } = await store.agentSessions.getStatus(sessionId);
     if (stop !== undefined) break;
-    const news = joinNews(await describeAndMarkNewDecisions(sessionId, decided, store), furtherNews);
+    const news = joinNews(await takeNewDecisions(sessionId, decided, store), furtherNews);
     if (news !== '') return formatKeepWorkingAnswer(client, news);
     if (!isWaiting || Date.now() >= until) break;
     if (!mayWait) return undefined;
@@ -62,11 +62,7 @@ export async function awaitDecisionAtTurnEnd(
   return NO_OBJECTION;
 }
 
-async function describeAndMarkNewDecisions(
-  sessionId: string,
-  decided: readonly string[],
-  store: NewsStore,
-): Promise<string> {
+async function takeNewDecisions(sessionId: string, decided: readonly string[], store: NewsStore): Promise<string> {
   const ids = await store.agentSessions.takeRequestsToReport(sessionId, decided);
   if (ids.length === 0) return '';
   const states = await store.requests.listStates({ ids, limit: ids.length });

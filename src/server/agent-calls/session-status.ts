@@ -6,14 +6,14 @@ import type { Store } from '../../store/open.ts';
  * Returns a function that reads the status of a session, or returns undefined while the database is unavailable. Only
  * the first calls wait for the database, because an agent waits for each of them.
  */
-export function createOutageTolerantStatusReader({
+export function createStatusReader({
   agentSessions,
 }: Pick<Store, 'agentSessions'>): (sessionId: string) => Promise<SessionStatus | undefined> {
   let isAvailable = true;
 
   const awaitDatabase = async (): Promise<void> => {
     while (!isAvailable) {
-      isAvailable = await agentSessions.getStopAndDecidedRequests('').then(
+      isAvailable = await agentSessions.getStatus('').then(
         () => true,
         (error: unknown) => !(error instanceof StoreUnavailable),
       );
@@ -23,7 +23,7 @@ export function createOutageTolerantStatusReader({
   return async (sessionId) => {
     if (!isAvailable) return undefined;
     try {
-      return await agentSessions.getStopAndDecidedRequests(sessionId);
+      return await agentSessions.getStatus(sessionId);
     } catch (error) {
       if (!(error instanceof StoreUnavailable)) throw error;
       if (isAvailable) {

@@ -54,7 +54,7 @@ export function createApiRoutes(options: ServerOptions): Page {
       const asking = {
         caller,
         path: context.req.param(),
-        input: await readAndValidateInput(context, operation),
+        input: await readInput(context, operation),
         lastEventId: requireValidLastEventId(context),
         signal: ending.signal,
       };
@@ -76,7 +76,7 @@ export function createApiRoutes(options: ServerOptions): Page {
   return api;
 }
 
-async function readAndValidateInput({ req }: Context, { method, input }: Operation): Promise<unknown> {
+async function readInput({ req }: Context, { method, input }: Operation): Promise<unknown> {
   const given = method === 'get' ? req.query() : await requireValidJsonBody(await req.text());
   if (input === undefined) return undefined;
   const { data, error } = input.safeParse(given);

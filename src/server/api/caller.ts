@@ -1,4 +1,4 @@
-import { authenticateByTokenOrName } from '../../activities/approval/author.ts';
+import { authenticateAuthor } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
 import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
@@ -54,7 +54,7 @@ export async function authenticateCaller(
       `The proof of identity in the Authorization header is older than 15 minutes and has expired: it is dated ${new Date(proof.timeMs).toISOString()}, and the server's clock shows ${new Date(now).toISOString()}. If the proof is new, correct the clock of your machine or of the server. Otherwise create a new proof with: mandate prove access`,
     );
   }
-  const author = await authenticateByTokenOrName(
+  const author = await authenticateAuthor(
     { proof: given, proven: { to: 'api' }, messageType: 'request' },
     { createdAtMs: now - LIFE_MS, arrivedAtMs: now },
     { store: options.store, trustNamespace: false },

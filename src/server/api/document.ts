@@ -8,14 +8,14 @@ import * as inbox from '../../contract/approval/inbox-row.ts';
 import * as request from '../../contract/approval/request.ts';
 import * as dispatch from '../../contract/dispatch/dispatch.ts';
 import * as limits from '../../contract/dispatch/limits.ts';
-import * as grant from '../../contract/grant.ts';
+import * as grant from '../../contract/standing-approval.ts';
 import { JsonObject } from '../../contract/json.ts';
 import * as ledger from '../../contract/ledger.ts';
 import * as order from '../../contract/run/order.ts';
 import * as pipeline from '../../contract/run/pipeline.ts';
 import * as run from '../../contract/run/run.ts';
 import * as pause from '../../contract/pause.ts';
-import * as standstill from '../../contract/global-stop.ts';
+import * as globalStop from '../../contract/global-stop.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 
 const MODULES = [
@@ -33,7 +33,7 @@ const MODULES = [
   pipeline,
   run,
   pause,
-  standstill,
+  globalStop,
 ];
 
 type Schema = Readonly<Record<string, unknown>>;

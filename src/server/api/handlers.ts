@@ -3,20 +3,20 @@ import type { z } from 'zod';
 import { newRunId } from '../../lib/new-id.ts';
 import { createAgentPromotionRequest } from '../../client/approval/request.ts';
 import { MandateError } from '../../client/error.ts';
-import { withdrawOrCancelStandingApproval } from '../../activities/withdraw-standing-approval.ts';
+import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
 import type { AnswerOf, InputOf, OPERATIONS, OperationName, PathOf } from '../../contract/api.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
-import { MANDATE_GRANT } from '../../contract/grant.ts';
+import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
-import { targetSpecifiedOrAllTools } from '../../policy/pause.ts';
+import { toPauseTarget } from '../../policy/pause.ts';
 import type { CallsTarget } from '../../policy/pause.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
-import { askForSignedInRequester, requestGrantForVerifiedRequester } from '../ask-as.ts';
-import { createCursor, splitCursorIfAny, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
+import { askForSignedInRequester, requestStandingApprovalAs } from '../ask-as.ts';
+import { createCursor, splitCursor, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
 import { readInboxPage } from '../inbox-pages.ts';
 import type { Store } from '../../store/open.ts';
 import type { ServerOptions } from '../routes.ts';
@@ -58,7 +58,7 @@ export type ApiHandlers = {
 
 /** Creates the handlers. They read from the database, and change state through the library. */
 export function createHandlers(options: ServerOptions): ApiHandlers {
-  const { store, mandate, cancelGrantRequest, limits } = options;
+  const { store, mandate, cancelStandingApproval, limits } = options;
   const now = (): string => new Date().toISOString();
   const changePause = async (
     order: 'pause' | 'resume',
@@ -109,9 +109,9 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     async runs({ input: { after, limit } }) {
       const rows = await store.runs.listRuns({
         limit: limit + 1,
-        ...omitUndefined({ after: splitCursorIfAny(after, RUNS_ORDER) }),
+        ...omitUndefined({ after: splitCursor(after, RUNS_ORDER) }),
       });
-      return createPageFromLimitPlusOneRows(rows, limit, (last) => createCursor(last, RUNS_ORDER));
+      return toPage(rows, limit, (last) => createCursor(last, RUNS_ORDER));
     },
     async start({ caller, input: { runId = newRunId(), ...given } }) {
       const request = { ...given, requester: requireCallerAsRequester(caller, given) };
@@ -143,7 +143,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
 
     async agents({ input: { after, limit } }) {
       const rows = await store.trust.listAgents({ limit: limit + 1, ...omitUndefined({ after }) });
-      return createPageFromLimitPlusOneRows(rows, limit, ({ agent }) => agent);
+      return toPage(rows, limit, ({ agent }) => agent);
     },
     agent: ({ path }) => mandate.agent(path.agent),
     orderAgent: ({ path, input }) => mandate.orderAgent({ ...input, ...path }),
@@ -154,9 +154,9 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     },
 
     async agentSessions({ input: { after, limit } }) {
-      const begin = omitUndefined({ after: splitCursorIfAny(after, SESSIONS_ORDER) });
+      const begin = omitUndefined({ after: splitCursor(after, SESSIONS_ORDER) });
       const rows = await store.agentSessions.list({ limit: limit + 1, ...begin });
-      return createPageFromLimitPlusOneRows(rows, limit, (last) => createCursor(last, SESSIONS_ORDER));
+      return toPage(rows, limit, (last) => createCursor(last, SESSIONS_ORDER));
     },
     agentSession: ({ path }) => mandate.agentSession(path.sessionId),
 
@@ -177,16 +177,13 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     mandates: ({ input: { all = false } }) => store.standingApprovals.list(all ? {} : { liveAt: now() }),
     async grant({ caller, input }) {
       return (
-        await requestGrantForVerifiedRequester(
-          { ...input, requester: requireCallerAsRequester(caller, input) },
-          options,
-        )
+        await requestStandingApprovalAs({ ...input, requester: requireCallerAsRequester(caller, input) }, options)
       ).fetchOutcome();
     },
     async withdraw({ caller, path: { mandateId: id }, input: { reason } }) {
       requirePermission(caller, permissionNeededToWithdraw(caller.id, await store.standingApprovals.get(id)), options);
       const withdrawal = { id, by: caller.id, reason, time: now() };
-      const outcome = await withdrawOrCancelStandingApproval(withdrawal, store, cancelGrantRequest);
+      const outcome = await withdrawStandingApproval(withdrawal, store, cancelStandingApproval);
       if (outcome !== undefined) return outcome;
       throw new MandateError(
         'UnknownRequest',
@@ -195,7 +192,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     },
 
     limits: ({ input }) =>
-      store.limits.listSharedAndDelayingLimits({
+      store.limits.listActiveLimits({
         limits,
         perAgent: limits?.perAgent,
         tools: listKindNames(),
@@ -203,23 +200,18 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
         ...input,
       }),
     async orderLimits({ caller, input: { order, tool, agent, reason } }) {
-      if (order !== 'reset') return changePause(order, targetSpecifiedOrAllTools({ tool, agent }), reason, caller);
-      await store.limits.resetLimitersAndProviderPauses({ tool, agent, reason, by: caller.id, now: now() });
+      if (order !== 'reset') return changePause(order, toPauseTarget({ tool, agent }), reason, caller);
+      await store.limits.resetLimits({ tool, agent, reason, by: caller.id, now: now() });
       return { changed: true };
     },
 
     pauses: () => store.pauses.listWithOverdueRequests(),
     orderPause: ({ caller, input: { order, executors, tool, agent, reason } }) =>
-      changePause(
-        order,
-        executors ? { scope: 'executors' } : targetSpecifiedOrAllTools({ tool, agent }),
-        reason,
-        caller,
-      ),
+      changePause(order, executors ? { scope: 'executors' } : toPauseTarget({ tool, agent }), reason, caller),
 
     async ledger({ input: { after, limit, ...filters } }) {
       const rows = await store.ledger.listEntries({ ...filters, afterPosition: after, limit: limit + 1 });
-      return createPageFromLimitPlusOneRows(rows, limit, ({ position }) => String(position));
+      return toPage(rows, limit, ({ position }) => String(position));
     },
     exportLedger: ({ input }) => store.ledger.streamEntries(input.run),
 
@@ -241,7 +233,7 @@ function requireCallerAsRequester(
 }
 
 /** Returns the first `limit` rows. If there are more, also returns the cursor of the next page. */
-function createPageFromLimitPlusOneRows<Row>(
+function toPage<Row>(
   rows: readonly Row[],
   limit: number,
   nextAfter: (last: Row) => string,

@@ -39,7 +39,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
             <Paragraphs text={text} />
           </CollapsibleText>
         </ValueWithOptionalEditField>
-        <TargetAndPayloadIfAny target={target} payload={omitMember(payload, textName)} edits={edits} />
+        <RemainingMembers target={target} payload={omitMember(payload, textName)} edits={edits} />
       </Quote>
     );
   }
@@ -52,7 +52,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
             <code>{escapeNonAscii(command)}</code>
           </pre>
         </ValueWithOptionalEditField>
-        <TargetAndPayloadIfAny target={target} payload={omitMember(payload, 'command')} edits={edits} />
+        <RemainingMembers target={target} payload={omitMember(payload, 'command')} edits={edits} />
       </Quote>
     );
   }
@@ -60,7 +60,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
   if (diff !== undefined) {
     return (
       <Quote who={createCaption('wants to change')}>
-        <TargetAndPayloadIfAny target={target} payload={omitMember(payload, 'diff')} edits={edits} />
+        <RemainingMembers target={target} payload={omitMember(payload, 'diff')} edits={edits} />
         <ValueWithOptionalEditField name="diff" value={diff} edits={edits}>
           <Diff files={parseDiff(diff)} />
         </ValueWithOptionalEditField>
@@ -69,7 +69,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
   }
   return (
     <Quote who={createCaption('asks for')}>
-      <TargetAndPayload target={target} payload={payload} edits={edits} />
+      <ActionMembers target={target} payload={payload} edits={edits} />
     </Quote>
   );
 }
@@ -77,11 +77,11 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
 type Where = Pick<Action, 'target' | 'payload'> & { readonly edits?: EditableFields | undefined };
 
 /** Shows the other members of an action, so that approvers see all of it. */
-export function TargetAndPayloadIfAny(members: Where): Html {
-  return hasTargetOrPayloadMembers(members) ? <TargetAndPayload {...members} /> : <></>;
+export function RemainingMembers(members: Where): Html {
+  return hasMembers(members) ? <ActionMembers {...members} /> : <></>;
 }
 
-export function hasTargetOrPayloadMembers({ target, payload }: Where): boolean {
+export function hasMembers({ target, payload }: Where): boolean {
   return Object.keys({ ...target, ...payload }).length > 0;
 }
 
@@ -90,7 +90,7 @@ function omitMember(object: JsonObject, member: string): JsonObject {
 }
 
 /** Shows target and payload as one list, or as two if they have a name in common. */
-function TargetAndPayload({ target, payload, edits }: Where): Html {
+function ActionMembers({ target, payload, edits }: Where): Html {
   const where = Object.entries(target).map(([name, value]): Pair => [
     name,
     <Values value={value} show={escapeNonAscii} depth={1} />,

@@ -46,7 +46,7 @@ export function RequestedCall({ call, isOpen, endedAt, clock }: AgentCallProps):
   return (
     <section>
       <h2>{isOpen ? 'What will run' : 'What was requested'}</h2>
-      <ActionView action={{ kind: 'agent_call', target: {}, payload: createDiffOrArguments(call) }} who={client} />
+      <ActionView action={{ kind: 'agent_call', target: {}, payload: renderCallInput(call) }} who={client} />
       <Pairs pairs={pairs.filter((pair) => pair !== false)} />
     </section>
   );
@@ -66,7 +66,7 @@ export function TextWithUnbrokenWords({ text }: { text: string }): Html {
 }
 
 /** Shows a changed or new file as a diff, and other calls with their arguments. */
-function createDiffOrArguments({ tool, command, input }: CodingAgentCallRequest): JsonObject {
+function renderCallInput({ tool, command, input }: CodingAgentCallRequest): JsonObject {
   if (command !== undefined) return { command, ...input };
   const { file_path: file, old_string: before, new_string: after, content, ...others } = input;
   const written = after ?? content;
@@ -88,11 +88,7 @@ interface SessionOptionProps {
 }
 
 /** Offers to allow the same call until its session ends. The form then contains this as an edit of the action. */
-export function AllowRepeatedCallOptionIfPossible({
-  item,
-  hasSessionEnded = false,
-  isChecked = false,
-}: SessionOptionProps): Html {
+export function RepeatCallOption({ item, hasSessionEnded = false, isChecked = false }: SessionOptionProps): Html {
   const edit = createAllowForSessionEdit(item);
   if (edit === undefined || hasSessionEnded) return <></>;
   return (

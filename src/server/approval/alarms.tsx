@@ -23,7 +23,7 @@ export async function loadAlarmsExceptGlobalStop(store: Store): Promise<Alarms> 
   const [pauses, ids] = await Promise.all([
     store.pauses.list(),
     // Loads more than are shown, because another channel may have reached the approvers of some requests.
-    store.requestPages.listOpenIdsFailingNotification(MAX_SHOWN * 3),
+    store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
   ]);
   const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
   return {

@@ -5,8 +5,8 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { ActionView, hasTargetOrPayloadMembers, TargetAndPayloadIfAny } from './action-view.tsx';
-import { DeadlineOrCountdown } from './deadline.tsx';
+import { ActionView, hasMembers, RemainingMembers } from './action-view.tsx';
+import { Deadline } from './deadline.tsx';
 import { RejectWithReasonButtons } from './decide-form.tsx';
 import { findAgentNamedInRequest, getKindIcon, requestPath, summarizeRequest } from './request-summary.ts';
 import { splitCommonParts } from './similar-requests.ts';
@@ -38,12 +38,12 @@ export function BatchDecisionForm({ who, first, items, viewer }: Props): Html {
           <span class="row-meta small">
             <span>{escapeMisleadingCharacters(who)}</span>
           </span>
-          <DeadlineOrCountdown deadline={first.deadline} clock={viewer.clock} />
+          <Deadline deadline={first.deadline} clock={viewer.clock} />
         </summary>
         <form class="batch-form" method="post" action="/inbox" autocomplete="off">
           <input type="hidden" name="form" value={viewer.formToken} />
           <input type="hidden" name="decision" value={randomBytes(16).toString('hex')} />
-          {hasTargetOrPayloadMembers(common) && (
+          {hasMembers(common) && (
             <ActionView
               action={{ kind: first.kind, ...common }}
               who={findAgentNamedInRequest(first) ?? first.requester}
@@ -89,7 +89,7 @@ function BatchItemCheckbox({
       <a class="link" href={requestPath(item.requestId)} aria-label={`Open ${item.title}`}>
         Open
       </a>
-      {!isShort && own !== undefined && <TargetAndPayloadIfAny {...own} />}
+      {!isShort && own !== undefined && <RemainingMembers {...own} />}
     </li>
   );
 }

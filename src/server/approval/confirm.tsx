@@ -5,7 +5,7 @@ import { readCodingAgentCall, createAllowForSessionEdit } from '../../policy/app
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { AllowRepeatedCallOptionIfPossible, TextWithUnbrokenWords } from './agent-call.tsx';
+import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { DecisionCommentField, HiddenDecisionFields } from './decide-form.tsx';
 import type { FormProps } from './decide-form.tsx';
@@ -71,7 +71,7 @@ export function ConfirmIrreversibleActionPage({
         {isEdited && (
           <PayloadChanges before={action} after={{ ...action, payload: { ...action.payload, ...changes } }} by="you" />
         )}
-        <AllowRepeatedCallOptionIfPossible item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
+        <RepeatCallOption item={item} isChecked={edits[ALLOWED_FOR] !== undefined} />
         <DecisionCommentField item={item} comment={comment} />
         <ConfirmationField confirmation={summary.confirmation} />
         <p class="buttons">

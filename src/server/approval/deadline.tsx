@@ -4,18 +4,18 @@ import type { Html } from '../frame/icon.tsx';
 const HOUR_MS = 3_600_000;
 
 /** Shows the deadline, and a countdown in the last hour. */
-export function DeadlineOrCountdown({ deadline, clock }: { deadline: string; clock: Clock }): Html {
+export function Deadline({ deadline, clock }: { deadline: string; clock: Clock }): Html {
   const left = Date.parse(deadline) - clock.nowMs;
   if (left < 0) {
     return (
       <time class="deadline deadline-over" datetime={deadline}>
-        {clock.formatDurationUntilOrSince(deadline)} over
+        {clock.formatDistance(deadline)} over
       </time>
     );
   }
   return (
     <time class="deadline" datetime={deadline} data-counts={left < HOUR_MS ? '' : undefined}>
-      {left < HOUR_MS ? clock.formatDurationUntilOrSince(deadline) : clock.formatDateTime(deadline)}
+      {left < HOUR_MS ? clock.formatDistance(deadline) : clock.formatDateTime(deadline)}
     </time>
   );
 }

@@ -1,11 +1,11 @@
 import { randomBytes } from 'node:crypto';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
-import { REPEAT_LIMITS, createRepeatScopeIfAllowed } from '../../policy/grant/repeat-scope.ts';
+import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { AllowRepeatedCallOptionIfPossible } from './agent-call.tsx';
+import { RepeatCallOption } from './agent-call.tsx';
 import { DECIDE_FORM } from './editable.tsx';
 import { doesMandateExecuteAction, countMissingApprovals, requestPath } from './request-summary.ts';
 import type { RequestSummary } from './request-summary.ts';
@@ -49,8 +49,8 @@ export function DecideForm(props: DecideProps): Html {
   return (
     <form class="decide" id={DECIDE_FORM} method="post" action={path} autocomplete="off">
       <HiddenDecisionFields item={item} viewer={viewer} />
-      <StandingApprovalOptionIfPossible item={item} />
-      <AllowRepeatedCallOptionIfPossible item={item} hasSessionEnded={hasSessionEnded} />
+      <StandingApprovalOption item={item} />
+      <RepeatCallOption item={item} hasSessionEnded={hasSessionEnded} />
       <DecisionCommentField item={item} comment={comment} />
       <div class="decision-bar">
         <p class="bar-line small" aria-live="polite" data-live="bar-line">
@@ -61,7 +61,7 @@ export function DecideForm(props: DecideProps): Html {
               <ApproveButtonEffect item={item} isIrreversible={isIrreversible} paused={paused} />
             )}
           </span>
-          {createRepeatScopeIfAllowed(item) !== undefined && (
+          {findRepeatScope(item) !== undefined && (
             <span class="for-run">. Allows the same up to {REPEAT_LIMITS.uses} more times in this run</span>
           )}
         </p>
@@ -126,8 +126,8 @@ function approveButtonEffectText(item: InboxItem, isIrreversible: boolean, pause
 }
 
 /** Offers a standing approval for the rest of the run if one person may grant it and the action can be undone. */
-function StandingApprovalOptionIfPossible({ item }: { item: InboxItem }): Html {
-  const scope = createRepeatScopeIfAllowed(item);
+function StandingApprovalOption({ item }: { item: InboxItem }): Html {
+  const scope = findRepeatScope(item);
   if (scope === undefined) return <></>;
   const { agents, targets } = scope;
   const where = targets.map((target) => Object.values(target).join(' ')).join('');

@@ -2,7 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { mayStillDecide, isOpen } from '../../policy/approval/request-status.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { getApprovalOutcome, outcomeText } from '../record/outcome.ts';
-import { countMissingApprovals, approvedOrRejectedText } from './request-summary.ts';
+import { countMissingApprovals, verdictText } from './request-summary.ts';
 
 export function mayDecide(item: InboxItem, viewer: Viewer): boolean {
   const { person, isAuditor, areDecisionsStopped } = viewer;
@@ -29,13 +29,13 @@ export function cannotDecideReasonText(item: InboxItem, decidedAt: string | unde
   if (!isOpen(item)) {
     const outcome = outcomeText(getApprovalOutcome(item));
     const at = decidedAt === undefined ? '' : ` at ${clock.formatDateTime(decidedAt)}`;
-    const by = votes.filter(({ verdict }) => approvedOrRejectedText(verdict) === item.status).map((vote) => vote.by);
-    return `${outcome}${by.length === 0 ? '' : ` by ${joinNamesAndCountOthers(by, 'and')}`}${at}.`;
+    const by = votes.filter(({ verdict }) => verdictText(verdict) === item.status).map((vote) => vote.by);
+    return `${outcome}${by.length === 0 ? '' : ` by ${summarizeNames(by, 'and')}`}${at}.`;
   }
   const own = votes.find(({ by }) => by === person);
   if (own !== undefined) {
     const missing = countMissingApprovals(item.needs);
-    return `You ${approvedOrRejectedText(own.verdict)} this request at ${clock.formatDateTime(own.at)}. ${missingApprovalsText(missing)}`;
+    return `You ${verdictText(own.verdict)} this request at ${clock.formatDateTime(own.at)}. ${missingApprovalsText(missing)}`;
   }
   if (areDecisionsStopped) return 'Everything is stopped. An operator has to allow decisions again.';
   if (isAuditor) return 'Auditors have read-only access. Only the approvers of the request can decide.';
@@ -44,14 +44,14 @@ export function cannotDecideReasonText(item: InboxItem, decidedAt: string | unde
   if (barred.includes(person)) return 'You cannot decide your own request. Another approver has to decide.';
   const voted = new Set(votes.map(({ by }) => by));
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));
-  return `${joinNamesAndCountOthers(left, 'or')} can decide this.`;
+  return `${summarizeNames(left, 'or')} can decide this.`;
 }
 
 // Enough names to know whom to ask.
 const MAX_NAMES = 3;
 
 /** Returns, for example, `ana, ben or 4 others`. */
-export function joinNamesAndCountOthers(names: readonly string[], last: 'and' | 'or'): string {
+export function summarizeNames(names: readonly string[], last: 'and' | 'or'): string {
   const shown =
     names.length > MAX_NAMES ? [...names.slice(0, MAX_NAMES - 1), `${names.length - MAX_NAMES + 1} others`] : names;
   return shown.length < 2 ? shown.join('') : `${shown.slice(0, -1).join(', ')} ${last} ${shown.at(-1) ?? ''}`;

@@ -56,10 +56,7 @@ export function ValueWithOptionalEditField({ name, value, edits, children }: Pro
 }
 
 /** Returns the editable members of a request, with the text from the form. */
-export function readEditableNamesAndInput(
-  { editable }: InboxItem,
-  form: Readonly<Record<string, unknown>> = {},
-): EditableFields {
+export function readEditable({ editable }: InboxItem, form: Readonly<Record<string, unknown>> = {}): EditableFields {
   const typed = editable.flatMap((name) => {
     const text = form[`edit.${name}`];
     return typeof text === 'string' ? [[name, text.replaceAll('\r\n', '\n')]] : [];

@@ -5,7 +5,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { joinNamesAndCountOthers } from './decision-state.ts';
+import { summarizeNames } from './decision-state.ts';
 import { Result } from './result.tsx';
 import { countMissingApprovals } from './request-summary.ts';
 import type { RequestSummary } from './request-summary.ts';
@@ -42,13 +42,13 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
       )}
       <dt>{isOpen(item) ? 'Decides' : 'Decided'}</dt>
       <dd>
-        <VotesAndRemainingApprovers item={item} person={viewer.person} />
+        <Votes item={item} person={viewer.person} />
       </dd>
       <dt>{isOpen(item) ? 'Deadline' : 'Result'}</dt>
       <dd>
         {isOpen(item) ? (
           <>
-            <b>{item.overdue ? 'Overdue' : `In ${viewer.clock.formatDurationUntilOrSince(item.deadline)}`}</b>
+            <b>{item.overdue ? 'Overdue' : `In ${viewer.clock.formatDistance(item.deadline)}`}</b>
             {item.overdue
               ? ` since ${viewer.clock.formatDateTime(item.deadline)}.`
               : ` (${viewer.clock.formatDateTime(item.deadline)}); then ${timeoutEffectText(item)}.`}
@@ -61,7 +61,7 @@ export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html
   );
 }
 
-function VotesAndRemainingApprovers({ item, person }: { item: InboxItem; person: string }): Html {
+function Votes({ item, person }: { item: InboxItem; person: string }): Html {
   const { approvers, barred, votes, needs } = item;
   if (!isOpen(item))
     return escapeMisleadingCharacters(
@@ -71,7 +71,7 @@ function VotesAndRemainingApprovers({ item, person }: { item: InboxItem; person:
   const left = approvers.filter((id) => !barred.includes(id) && !voted.has(id));
   const names = [...left.filter((id) => id === person).map(() => 'You'), ...left.filter((id) => id !== person)];
   const missing = countMissingApprovals(needs);
-  const who = joinNamesAndCountOthers(names, left.length > missing ? 'or' : 'and');
+  const who = summarizeNames(names, left.length > missing ? 'or' : 'and');
   const approvals = votes.filter(({ verdict }) => verdict === 'approve');
   const total = approvals.length + missing;
   if (total < 2) return escapeMisleadingCharacters(`${who}.`);

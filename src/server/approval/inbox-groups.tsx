@@ -7,7 +7,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BatchDecisionForm } from './batch.tsx';
-import { DeadlineOrCountdown } from './deadline.tsx';
+import { Deadline } from './deadline.tsx';
 import { getKindIcon, isIrreversible, countMissingApprovals, requestPath } from './request-summary.ts';
 import { groupSimilar } from './similar-requests.ts';
 
@@ -101,14 +101,14 @@ function Row({ row, who, clock }: { row: InboxRow; who: string; clock: Clock }):
       </p>
       <p class="row-meta small">
         <span>{escapeMisleadingCharacters(who)}</span>
-        <ApprovalProgressIfSeveralNeeded row={row} />
+        <ApprovalProgress row={row} />
       </p>
-      <DeadlineOrCountdown deadline={row.waitsUntil ?? row.deadline} clock={clock} />
+      <Deadline deadline={row.waitsUntil ?? row.deadline} clock={clock} />
     </li>
   );
 }
 
-function ApprovalProgressIfSeveralNeeded({ row: { votes, needs } }: { row: Pick<InboxItem, 'votes' | 'needs'> }): Html {
+function ApprovalProgress({ row: { votes, needs } }: { row: Pick<InboxItem, 'votes' | 'needs'> }): Html {
   const approvals = votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = approvals + countMissingApprovals(needs);
   if (total < 2) return <></>;

@@ -4,7 +4,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { DecidedQuery } from '../../store/approval/request-pages.ts';
-import { createCursor, DECIDED_ORDER, splitCursorIfAny } from '../cursor.ts';
+import { createCursor, DECIDED_ORDER, splitCursor } from '../cursor.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
@@ -16,13 +16,13 @@ import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } fro
 import { FILTERS, InboxPage } from './inbox.tsx';
 import type { InboxFilter, InboxTab } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
-import { requestPath, summarizeRequest, approvedOrRejectedText } from './request-summary.ts';
+import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, extractInboxItems, PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { groupSimilar, batchDecisionKey } from './similar-requests.ts';
 
 /** Adds the inbox, where people can also decide several similar requests together. */
-export function addInboxAndBatchDecisionRoutes(app: Page, { store, mandate }: ServerOptions): void {
+export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): void {
   app.get('/inbox', (context) => showInboxTab(context));
 
   app.post('/inbox', async (context) => {
@@ -71,7 +71,7 @@ export function addInboxAndBatchDecisionRoutes(app: Page, { store, mandate }: Se
     const notice = (
       <Notice>
         <>
-          {count > 0 && `You ${approvedOrRejectedText(verdict)} ${count} of ${items.length} requests. `}
+          {count > 0 && `You ${verdictText(verdict)} ${count} of ${items.length} requests. `}
           {saved > 0 &&
             `Decisions that are saved and wait for a worker of Mandate: ${saved}. You do not need to repeat them.`}
           {failed.map(({ item, problem }) => (
@@ -103,7 +103,7 @@ export function addInboxAndBatchDecisionRoutes(app: Page, { store, mandate }: Se
       ? await listClosedRequests({
           statuses: only && STATUSES[only],
           search,
-          after: splitCursorIfAny(after, DECIDED_ORDER),
+          after: splitCursor(after, DECIDED_ORDER),
         })
       : await listOpenRequests(
           {

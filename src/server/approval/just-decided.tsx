@@ -1,8 +1,8 @@
 import type { Context } from 'hono';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
-import type { StandingApprovalRecord } from '../../contract/grant.ts';
+import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
-import { checkCoverage } from '../../policy/grant/coverage.ts';
+import { checkCoverage } from '../../policy/standing-approval/coverage.ts';
 import { hasRequestedChanges } from '../../policy/review/requested-changes.ts';
 import type { Store } from '../../store/open.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -11,7 +11,7 @@ import { Notice } from '../frame/message.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import type { Env } from '../routes.ts';
 import { missingApprovalsText } from './decision-state.ts';
-import { countMissingApprovals, requestPath, summarizeRequest, approvedOrRejectedText } from './request-summary.ts';
+import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
@@ -29,7 +29,7 @@ export async function createDecisionNotice(context: Context<Env>, store: Store):
   if (found.length > 1) {
     return (
       <Notice liveUpdateName="decided">
-        {`You ${approvedOrRejectedText(verdict)} ${found.length} requests. ${verdict === 'approve' ? actionOutcomeCountsText(found) : ''}`}
+        {`You ${verdictText(verdict)} ${found.length} requests. ${verdict === 'approve' ? actionOutcomeCountsText(found) : ''}`}
       </Notice>
     );
   }
@@ -41,7 +41,7 @@ export async function createDecisionNotice(context: Context<Env>, store: Store):
   return (
     <Notice liveUpdateName="decided">
       <>
-        You {hasRequestedChanges(own) ? 'requested changes to' : approvedOrRejectedText(verdict)}{' '}
+        You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}
         {isOpen(item) && missingApprovalsText(missing)}
         {item.status === 'approved' && state.draft !== undefined && <Result state={state} />}

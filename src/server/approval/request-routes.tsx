@@ -8,14 +8,14 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { createGrantAction } from '../../contract/grant.ts';
-import type { StandingApproval } from '../../contract/grant.ts';
+import { standingApprovalAction } from '../../contract/standing-approval.ts';
+import type { StandingApproval } from '../../contract/standing-approval.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-status.ts';
-import { REPEAT_LIMITS, createRepeatScopeIfAllowed } from '../../policy/grant/repeat-scope.ts';
+import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
-import { requestRunGrant } from '../ask-as.ts';
+import { requestRunApproval } from '../ask-as.ts';
 import { describePauseDelayingAction } from './action-pause.ts';
 import { ConfirmIrreversibleActionPage } from './confirm.tsx';
 import { DiffFilePage } from './diff.tsx';
@@ -68,7 +68,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
   app.get('/requests/:id/confirm', async (context) => {
     const found = await findApprovalRequest(store, context.req.param('id'));
     if (found === undefined) return showRequestNotFound(context);
-    return showConfirmationOrChangedAction(context, found.item, { digest: context.req.query('digest') });
+    return showConfirmation(context, found.item, { digest: context.req.query('digest') });
   });
 
   // The second step repeats the edits and the comment.
@@ -79,7 +79,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     const form = await context.req.parseBody();
     const decision = parseDecisionForm(form, found.item);
     if (typeof decision === 'string') return showRequest(context, id, <Notice isBad>{decision}</Notice>, 400, form);
-    return showConfirmationOrChangedAction(context, found.item, decision);
+    return showConfirmation(context, found.item, decision);
   });
 
   app.post('/requests/:id', async (context) => {
@@ -104,7 +104,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
       (typeof confirmation !== 'string' || confirmation.trim() !== summary.confirmation.trim())
     ) {
       const notice = <Notice isBad>{`To approve, type ${summary.confirmation}. Nothing was decided.`}</Notice>;
-      return showConfirmationOrChangedAction(context, found.item, decision, notice);
+      return showConfirmation(context, found.item, decision, notice);
     }
     const { answer, problem } = await sendDecisionAsTokenOwner(context.get('session').token, id, decision, mandate);
     if (answer?.outcome !== 'accepted') {
@@ -131,7 +131,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
   });
 
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
-  async function showConfirmationOrChangedAction(
+  async function showConfirmation(
     context: Context<Env>,
     item: InboxItem,
     { digest, edits, reason }: ShownAction,
@@ -230,7 +230,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     context: Context<Env>,
     { item, state }: FoundRequest,
   ): Promise<string | { readonly refused: Html }> {
-    const scope = createRepeatScopeIfAllowed(item);
+    const scope = findRepeatScope(item);
     const { person } = context.get('viewer');
     const { approvers = [], terms } = state.question?.approval ?? {};
     // Includes the groups for which the person decides.
@@ -253,7 +253,10 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
       const groups = askedAs.filter((each) => 'group' in each && approver.groups.includes(each.group));
       const isNamed = groups.length === 0 || askedAs.some((each) => 'id' in each && each.id === person);
       const approval = { approvers: isNamed ? [approver] : groups, rule, timeoutSeconds, escalation };
-      const asked = await requestRunGrant({ mandate: wanted, requester: item.requester, approval }, { mandate, store });
+      const asked = await requestRunApproval(
+        { mandate: wanted, requester: item.requester, approval },
+        { mandate, store },
+      );
       const { error } = await asked.fetchOutcome();
       if (error !== undefined) return { refused: createApprovedOnlyOnceNotice(error) };
     } catch (error) {
@@ -262,7 +265,7 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
     }
     const decision = {
       verdict: 'approve',
-      digest: digestOf(createGrantAction(wanted)),
+      digest: digestOf(standingApprovalAction(wanted)),
       reason: wanted.reason,
     } as const;
     const { answer, problem = '' } = await sendDecisionAsTokenOwner(

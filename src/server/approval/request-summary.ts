@@ -6,7 +6,7 @@ import type { Reversibility } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
-import { MANDATE_GRANT } from '../../contract/grant.ts';
+import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import type { IconName } from '../frame/icon.tsx';
@@ -78,7 +78,7 @@ export function findAgentNamedInRequest({ context }: InboxItem): string | undefi
   return typeof context['agent'] === 'string' ? context['agent'] : undefined;
 }
 
-export function approvedOrRejectedText(verdict: Verdict): string {
+export function verdictText(verdict: Verdict): string {
   return verdict === 'approve' ? 'approved' : 'rejected';
 }
 

@@ -10,10 +10,10 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { ActionView } from './action-view.tsx';
 import { RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
-import { DeadlineOrCountdown } from './deadline.tsx';
+import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
-import { readEditableNamesAndInput } from './editable.tsx';
+import { readEditable } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
 import { RequestFacts } from './facts.tsx';
 import { Files } from './files.tsx';
@@ -103,11 +103,7 @@ export function RequestPage(props: RequestProps): Html {
           {item.review !== undefined && <EvidenceSections review={item.review} />}
           <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
-            <RequestedAction
-              item={item}
-              state={state}
-              edits={isMine ? readEditableNamesAndInput(item, entered) : undefined}
-            />
+            <RequestedAction item={item} state={state} edits={isMine ? readEditable(item, entered) : undefined} />
           ) : (
             <RequestedCall call={call} isOpen={isOpen(item)} endedAt={sessionEndedAt} clock={clock} />
           )}
@@ -213,7 +209,7 @@ function UpNext({ rows, clock }: { rows: readonly InboxRow[]; clock: Clock }): H
           <li>
             <a href={requestPath(row.requestId)}>
               <span>{escapeMisleadingCharacters(row.summary ?? row.title)}</span>{' '}
-              <DeadlineOrCountdown deadline={row.deadline} clock={clock} />
+              <Deadline deadline={row.deadline} clock={clock} />
             </a>
           </li>
         ))}

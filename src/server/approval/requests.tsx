@@ -47,7 +47,7 @@ export async function findPlaceInInbox(
   const [first, after, { position, previous }] = await Promise.all([
     requests.listInbox({ who: person, limit: UP_NEXT + 1 }),
     requests.listInbox({ who: person, limit: UP_NEXT, after: item }),
-    requestPages.findInboxPositionAndPrevious(person, item),
+    requestPages.findInboxPosition(person, item),
   ]);
   const known = new Set([item.requestId, ...after.map(({ requestId }) => requestId)]);
   const upNext = [...after, ...first.filter(({ requestId }) => !known.has(requestId))].slice(0, UP_NEXT);

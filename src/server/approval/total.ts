@@ -13,7 +13,7 @@ const AMOUNT = /^-?\d{1,12}(?:\.(\d{1,4}))?$/;
 
 /** Returns the amount of each action, or undefined unless all have one in the same currency. */
 export function readAmountsInSameCurrency(actions: readonly Pick<Action, 'payload'>[]): Amounts | undefined {
-  const texts = actions.map(({ payload }) => toTextOrJson(payload['amount']));
+  const texts = actions.map(({ payload }) => toText(payload['amount']));
   const currencies = new Set(actions.map(({ payload }) => payload['currency'] ?? ''));
   const [currency] = currencies;
   if (currencies.size !== 1 || typeof currency !== 'string' || !texts.every((text) => AMOUNT.test(text))) {
@@ -30,6 +30,6 @@ export function formatTotal({ units, decimals, currency }: Amounts): string {
   return `${sum.toLocaleString('en', digits)} ${currency}`.trim();
 }
 
-function toTextOrJson(amount: Json | undefined): string {
+function toText(amount: Json | undefined): string {
   return typeof amount === 'string' ? amount : JSON.stringify(amount ?? '');
 }

@@ -33,7 +33,7 @@ export class Clock {
   }
 
   /** Returns the time until or since a moment, for example `38 min`, `3 h 35 min` or `4 days`. */
-  formatDurationUntilOrSince(iso: string): string {
+  formatDistance(iso: string): string {
     return formatDuration(Math.abs(Date.parse(iso) - this.nowMs));
   }
 

@@ -35,7 +35,7 @@ export function Notice({ children, isBad = false, liveUpdateName: live }: Notice
 }
 
 /** Returns the reason in a form, or `from the page` if there is none. */
-export function readReasonOrDefault(given: unknown): string {
+export function readReason(given: unknown): string {
   return typeof given === 'string' && given.trim() !== '' ? given.trim() : 'from the page';
 }
 

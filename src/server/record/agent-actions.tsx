@@ -6,7 +6,7 @@ import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { actionTitle } from './action-title.ts';
-import { decisionSourceText, getDraftOutcome, isFailedOrUnknown, getRequestOutcome, outcomeText } from './outcome.ts';
+import { decisionSourceText, getDraftOutcome, needsAttention, getRequestOutcome, outcomeText } from './outcome.ts';
 import type { OutcomeGroup } from './outcome.ts';
 
 const PAGE = 500;
@@ -65,7 +65,7 @@ export function ActionTable({
               </a>
             </td>
             <td data-label="Decided by">{escapeMisleadingCharacters(action.decidedBy)}</td>
-            <td data-label="Result" class={isFailedOrUnknown(action.group) ? 'danger' : ''}>
+            <td data-label="Result" class={needsAttention(action.group) ? 'danger' : ''}>
               {escapeMisleadingCharacters(action.result)}{' '}
               {action.url !== '' && (
                 <a href={action.url} rel="noreferrer">
@@ -100,7 +100,7 @@ export function Totals({ totals: { runs, actions } }: { totals: AgentTotals }): 
     <dl class="totals">
       <Total label="Actions" count={all} />
       {TOTALS.filter(([group]) => counts.has(group)).map(([group, label]) => (
-        <Total label={label} count={counts.get(group) ?? 0} isBad={isFailedOrUnknown(group)} />
+        <Total label={label} count={counts.get(group) ?? 0} isBad={needsAttention(group)} />
       ))}
       <Total label="Runs" count={runs} />
     </dl>

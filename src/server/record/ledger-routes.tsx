@@ -7,7 +7,7 @@ import { streamJsonLines } from '../streams.ts';
 import { EntryPage } from './ledger-entry.tsx';
 import { LedgerPage, VerificationNotice } from './ledger.tsx';
 import { parsePeriodQuery } from './period.tsx';
-import { createBackgroundLedgerVerifier } from './verification.ts';
+import { createLedgerVerifier } from './verification.ts';
 
 const PAGE = 50;
 
@@ -40,12 +40,12 @@ const TECHNICAL: readonly LedgerEntryType[] = [
 /** Adds the pages of the ledger: a search, single entries, the export and the verification. */
 export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store'>): void {
   const { ledger } = store;
-  const verifier = createBackgroundLedgerVerifier(store);
+  const verifier = createLedgerVerifier(store);
 
   app.get('/ledger', (context) => showLedger(context));
 
   app.get('/ledger/verify', async (context) => {
-    const progress = await verifier.getProgressOrStartVerification(context.req.query('started'));
+    const progress = await verifier.poll(context.req.query('started'));
     const { startedAt, result } = progress;
     // Reloads the page until the result is available, also without scripts.
     if (result === undefined) context.header('Refresh', `1; url=/ledger/verify?started=${startedAt}`);

@@ -50,7 +50,7 @@ const APPROVALS: Readonly<Record<ApprovalStatus, Outcome>> = {
 };
 
 /** Returns whether an operator should check the result. */
-export function isFailedOrUnknown(group: OutcomeGroup): boolean {
+export function needsAttention(group: OutcomeGroup): boolean {
   return group === 'failed' || group === 'unknown';
 }
 

@@ -35,7 +35,7 @@ export function parsePeriodQuery(
   defaultLength: Length | '' = '',
 ): ShownPeriod {
   const problem = findProblem(period, from, to);
-  const [first, last] = [getDayStart(from, zone), getDayStart(nextDayOrEmpty(to), zone)];
+  const [first, last] = [getDayStart(from, zone), getDayStart(nextDay(to), zone)];
   if (first !== undefined || last !== undefined) {
     const dates = { from: first === undefined ? '' : from, to: last === undefined ? '' : to };
     return {
@@ -119,7 +119,7 @@ export function DateFields({ shown: { query } }: Pick<PickerProps, 'shown'>): Ht
   );
 }
 
-function nextDayOrEmpty(date: string): string {
+function nextDay(date: string): string {
   return isCalendarDay(date) ? new Date(Date.parse(`${date}T00:00:00Z`) + DAY).toISOString().slice(0, 10) : '';
 }
 

@@ -4,7 +4,7 @@ import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { missingPermissionText, permissionNeededToWithdraw } from '../../policy/roles.ts';
 import type { Html } from '../frame/icon.tsx';
 import { AgentPage } from './agent.tsx';
-import { INCOMPLETE, Notice, runOrderWithNotice, readReasonOrDefault } from '../frame/message.tsx';
+import { INCOMPLETE, Notice, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { AgentsPage, LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
@@ -15,7 +15,7 @@ import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
 const PAGE = 50;
 
 /** Adds the pages of agents, standing approvals and limits, where operators can change them. */
-export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): void {
+export function addRecordRoutes(app: Page, options: ServerOptions): void {
   const { store, mandate, limits } = options;
   app.get('/agents', (context) => showAgents(context));
   app.get('/agents/:id', (context) => showAgent(context));
@@ -32,7 +32,7 @@ export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): 
     if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
     const agent = context.req.param('id');
     const { token } = context.get('session');
-    const given = proveAgentOrder(token, { agent, order, reason: readReasonOrDefault(reason) });
+    const given = proveAgentOrder(token, { agent, order, reason: readReason(reason) });
     let isAccepted = false;
     const result = await runOrderWithNotice(async () => {
       const answer = await mandate.orderAgent(given);
@@ -69,7 +69,7 @@ export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): 
     const its = { by, reason: 'from the page', time: new Date().toISOString() };
     if (order === 'pause') await store.pauses.pause({ scope: 'tool' }, its);
     else if (order === 'resume') await store.pauses.resume({ scope: 'tool' }, its);
-    else if (order === 'reset') await store.limits.resetLimitersAndProviderPauses({ ...its, now: its.time });
+    else if (order === 'reset') await store.limits.resetLimits({ ...its, now: its.time });
     else return showLimits(context, INCOMPLETE);
     // Redirects, so that a reload does not repeat the order.
     return context.redirect('/limits', 303);
@@ -85,7 +85,7 @@ export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): 
     const [trust, record, totals, actions] = await Promise.all([
       store.trust.get(agent),
       store.trust.readTrackRecord(agent),
-      store.agents.countRunsAndActions({ agent, period }),
+      store.agents.countActivity({ agent, period }),
       store.agents.listActions({ agent, period, limit: PAGE, after: at === '' ? undefined : { at, requestId } }),
     ]);
     const runs = new Set(actions.map(({ state }) => state.draft?.request.run ?? ''));
@@ -119,7 +119,7 @@ export function addAgentGrantAndLimitRoutes(app: Page, options: ServerOptions): 
 
   async function showLimits(context: Context<Env>, { notice, status = 200 }: PageNotice = {}): Promise<Response> {
     const now = new Date().toISOString();
-    const rows = await store.limits.listSharedAndDelayingLimits({
+    const rows = await store.limits.listActiveLimits({
       limits,
       perAgent: limits?.perAgent,
       tools: listKindNames(),

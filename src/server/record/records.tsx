@@ -1,8 +1,8 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
-import type { StandingApprovalRecord } from '../../contract/grant.ts';
-import { standingApprovalText } from '../../policy/grant/coverage.ts';
+import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
+import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { formatDuration } from '../frame/clock.ts';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
@@ -73,20 +73,21 @@ export function ActiveStandingApprovalsPage({ rows, ...shown }: Shown<StandingAp
       isEmpty={rows.length === 0}
       none="No standing approvals are active. To request a standing approval, see: mandate grant --help"
     >
-      {rows.map((mandate) => (
+      {rows.map((standingApproval) => (
         <li class="row">
           <Icon name="plan" />
-          <p class="row-title">{escapeMisleadingCharacters(standingApprovalText(mandate))}</p>
+          <p class="row-title">{escapeMisleadingCharacters(standingApprovalText(standingApproval))}</p>
           <p class="row-meta small">
             <span>
-              {mandate.uses} of {mandate.maxUses} uses, until {viewer.clock.formatDateTime(mandate.expiresAt)}
+              {standingApproval.uses} of {standingApproval.maxUses} uses, until{' '}
+              {viewer.clock.formatDateTime(standingApproval.expiresAt)}
             </span>
           </p>
           {(viewer.isOperator ||
-            (!viewer.isAuditor && permissionNeededToWithdraw(viewer.person, mandate) === 'decide')) && (
+            (!viewer.isAuditor && permissionNeededToWithdraw(viewer.person, standingApproval) === 'decide')) && (
             <form method="post" action="/mandates">
               <input type="hidden" name="form" value={viewer.formToken} />
-              <button class="button" name="withdraw" value={mandate.id}>
+              <button class="button" name="withdraw" value={standingApproval.id}>
                 Withdraw
               </button>
             </form>

@@ -41,7 +41,7 @@ export function EarlierWorkSection({
         <>
           <p>
             Of its last {alike.length === 1 ? 'request' : `${alike.length} requests`} for the same kind of action,{' '}
-            {joinWithAnd(formatWordCounts(alike.map((row) => decisionAndFailureText(row))))}.
+            {joinWithAnd(formatWordCounts(alike.map((row) => outcomeText(row))))}.
           </p>
           <EndedRequests rows={alike.slice(0, SHOWN)} clock={clock} />
         </>
@@ -62,7 +62,7 @@ function EndedRequests({ rows, clock }: { rows: readonly EarlierRequest[]; clock
             <dt>{clock.formatDateTime(row.createdAt)}</dt>
             <dd>
               <a href={requestPath(row.requestId)}>{escapeMisleadingCharacters(row.summary ?? row.title)}</a>:{' '}
-              {decisionAndFailureText(row)}
+              {outcomeText(row)}
               {against && (
                 <>
                   {' '}
@@ -78,7 +78,7 @@ function EndedRequests({ rows, clock }: { rows: readonly EarlierRequest[]; clock
 }
 
 /** Returns, for example, `approved` or `approved (failed)`. */
-function decisionAndFailureText({ draftStatus, ...row }: EarlierRequest): string {
+function outcomeText({ draftStatus, ...row }: EarlierRequest): string {
   const { group, text } = getApprovalOutcome(row);
   const action = draftStatus && getDraftOutcome({ status: draftStatus });
   const hasFailed = group === 'done' && action !== undefined && action.group !== 'done' && action.group !== 'open';

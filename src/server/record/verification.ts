@@ -19,7 +19,7 @@ export interface LedgerVerifier {
    * Starts a verification, or joins the running one, and waits briefly for its result. With the `startedAt` of the
    * latest one, returns its progress instead of starting another.
    */
-  getProgressOrStartVerification(startedAt?: string): Promise<VerificationProgress>;
+  poll(startedAt?: string): Promise<VerificationProgress>;
 }
 
 // After this delay the page shows the progress instead of the result.
@@ -28,12 +28,12 @@ const ANSWER_WITHIN_MS = 2_000;
 const PAUSE_AFTER_ENTRIES = 50;
 
 /** Creates a verifier of the whole ledger. Concurrent callers share one verification. */
-export function createBackgroundLedgerVerifier({ ledger }: Pick<Store, 'ledger'>): LedgerVerifier {
+export function createLedgerVerifier({ ledger }: Pick<Store, 'ledger'>): LedgerVerifier {
   let progress: VerificationProgress = { startedAt: '', checked: 0, total: 0 };
   let running: Promise<void> | undefined;
   let latest: Promise<void> | undefined;
 
-  async function* streamEntriesAndTrackProgress(): AsyncGenerator<LedgerEntry, void> {
+  async function* streamEntries(): AsyncGenerator<LedgerEntry, void> {
     for await (const entry of ledger.streamEntries()) {
       yield entry;
       progress = { ...progress, checked: progress.checked + 1 };
@@ -41,24 +41,24 @@ export function createBackgroundLedgerVerifier({ ledger }: Pick<Store, 'ledger'>
     }
   }
 
-  async function verifyLedgerAndTrackProgress(): Promise<void> {
+  async function runVerification(): Promise<void> {
     progress = { startedAt: new Date().toISOString(), checked: 0, total: 0 };
     progress = { ...progress, total: (await ledger.getLastEntry())?.position ?? 0 };
     const proofs = new LedgerProofs();
-    const found = await verifyLedger(streamEntriesAndTrackProgress(), {
-      check: (entry) => proofs.rememberTokenOrValidateDecision(entry),
+    const found = await verifyLedger(streamEntries(), {
+      check: (entry) => proofs.checkEntry(entry),
     });
     progress = { ...progress, result: { found, endedAt: new Date().toISOString() } };
   }
 
   return {
-    async getProgressOrStartVerification(startedAt) {
+    async poll(startedAt) {
       if (running === undefined && latest !== undefined && startedAt === progress.startedAt) {
         // Throws the error of a failed verification, so that the page does not wait for its result.
         await latest;
         return progress;
       }
-      running ??= verifyLedgerAndTrackProgress().finally(() => (running = undefined));
+      running ??= runVerification().finally(() => (running = undefined));
       latest = running;
       const waiting = new AbortController();
       const moment = sleep(ANSWER_WITHIN_MS, undefined, { signal: waiting.signal }).catch(() => undefined);

@@ -12,7 +12,7 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { INCOMPLETE, runOrderWithNotice, readReasonOrDefault } from '../frame/message.tsx';
+import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
@@ -27,7 +27,7 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
     if (order !== 'stop' && order !== 'start') return showGlobalStop(context, INCOMPLETE);
     const { token } = context.get('session');
     const answer = await runOrderWithNotice(() =>
-      stopEverythingOrResumeNextStep(proveStandstill(token, { order, reason: readReasonOrDefault(reason) }), options),
+      stopEverythingOrResumeNextStep(proveStandstill(token, { order, reason: readReason(reason) }), options),
     );
     // Redirects, so that a reload does not repeat the order.
     return answer.status === 200 ? context.redirect('/stop', 303) : showGlobalStop(context, answer);
@@ -112,7 +112,7 @@ const STEPS: Readonly<Record<GlobalStopStep, string>> = {
 
 /** Shows the stopped runs, and the next step to resume. */
 export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): Html {
-  const { standstill, runs } = view;
+  const { standstill: globalStop, runs } = view;
   const going = runs.filter(({ working, begun }) => working.length + begun.length > 0);
   const stopped = runs.filter((run) => !going.includes(run));
   return (
@@ -132,10 +132,10 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
               </>
             )}
           </h1>
-          {standstill !== undefined && (
+          {globalStop !== undefined && (
             <p>
-              {escapeNonAscii(standstill.by)} stopped everything at {viewer.clock.formatDateTime(standstill.since)}:{' '}
-              {escapeMisleadingCharacters(standstill.reason)}
+              {escapeNonAscii(globalStop.by)} stopped everything at {viewer.clock.formatDateTime(globalStop.since)}:{' '}
+              {escapeMisleadingCharacters(globalStop.reason)}
             </p>
           )}
         </header>
@@ -170,8 +170,8 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
             <h2>Start again, step by step</h2>
             <ol class="steps">
               {GlobalStopStep.options.map((step) => (
-                <li aria-current={standstill?.still[0] === step ? 'step' : undefined}>
-                  {STEPS[step]} {standstill?.still.includes(step) === false && <small>done</small>}
+                <li aria-current={globalStop?.still[0] === step ? 'step' : undefined}>
+                  {STEPS[step]} {globalStop?.still.includes(step) === false && <small>done</small>}
                 </li>
               ))}
             </ol>
@@ -183,7 +183,7 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
         <form method="post" action="/stop">
           <input type="hidden" name="form" value={viewer.formToken} />
           <button class="button button-primary" name="order" value="start">
-            {STEPS[standstill?.still[0] ?? 'runs']}
+            {STEPS[globalStop?.still[0] ?? 'runs']}
           </button>
         </form>
       )}

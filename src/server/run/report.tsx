@@ -10,7 +10,7 @@ import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { getApprovalOutcome, getDraftOutcome, isFailedOrUnknown, outcomeText } from '../record/outcome.ts';
+import { getApprovalOutcome, getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
 import type { Outcome } from '../record/outcome.ts';
 import { runPath, statusText } from './run-text.ts';
 
@@ -132,7 +132,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
           {mandate !== undefined && <small> under standing approval {escapeNonAscii(mandate)}</small>}
         </>,
         outcomeHtml(getDraftOutcome(draft)),
-        createLinkOrEmptyHtml(receipt?.['url']),
+        optionalLink(receipt?.['url']),
       ]),
     },
     ...others.map(({ title, head, rows }) => ({
@@ -146,7 +146,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
 
 function outcomeHtml(outcome: Outcome): Html {
   return (
-    <span class={isFailedOrUnknown(outcome.group) ? 'danger' : ''}>
+    <span class={needsAttention(outcome.group) ? 'danger' : ''}>
       {escapeMisleadingCharacters(outcomeText(outcome))}
     </span>
   );
@@ -162,7 +162,7 @@ function decisionHtml(decision: DecisionRecord, clock: Clock): Html {
   );
 }
 
-function createLinkOrEmptyHtml(url: unknown): Html {
+function optionalLink(url: unknown): Html {
   if (typeof url !== 'string' || !/^https?:\/\//.test(url)) return <></>;
   return (
     <a href={url} rel="noreferrer">

@@ -6,11 +6,11 @@ import { runWorkflowId } from '../../contract/ids.ts';
 import { RunOrder } from '../../contract/run/order.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
-import { createCursor, splitCursorIfAny, RUNS_ORDER } from '../cursor.ts';
+import { createCursor, splitCursor, RUNS_ORDER } from '../cursor.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
 import { extractInboxItems } from '../approval/requests.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
-import { INCOMPLETE, MessagePage, runOrderWithNotice, readReasonOrDefault } from '../frame/message.tsx';
+import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
 import { operateRun } from './operate-run.ts';
@@ -39,7 +39,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const search = q.trim();
     const found = search === '' ? {} : { search };
     const [runs, counts] = await Promise.all([
-      reads.readRuns({ limit: PAGE, after: splitCursorIfAny(after, RUNS_ORDER), only, ...found }),
+      reads.readRuns({ limit: PAGE, after: splitCursor(after, RUNS_ORDER), only, ...found }),
       store.runs.countRunsByFilter(found),
     ]);
     const waiting = await store.runs.findWaitingRunIds(runs.map(({ runId }) => runId));
@@ -64,7 +64,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const order = RunOrder.safeParse(form['order']);
     if (!order.success) return showRun(context, id, INCOMPLETE);
     const { token } = context.get('session');
-    const given = proveOrder(token, id, { order: order.data, reason: readReasonOrDefault(form['reason']) });
+    const given = proveOrder(token, id, { order: order.data, reason: readReason(form['reason']) });
     let isAccepted = false;
     const result = await runOrderWithNotice(async () => {
       const answer = await operateRun(id, given, options);

@@ -10,7 +10,7 @@ import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from '../approval/request-summary.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { getDraftOutcome, isFailedOrUnknown, outcomeText } from '../record/outcome.ts';
+import { getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
 import { EarlierRunLink, RunFailure } from './failure.tsx';
 import { runPath, statusText } from './run-text.ts';
 import { Stages } from './stages.tsx';
@@ -109,8 +109,8 @@ function WaitingForDecisionNotice({ item, clock }: { item: InboxItem; clock: Clo
         {escapeMisleadingCharacters(summarizeRequest(item).sentence)}.{' '}
         {total > 1 && `The request has ${given} of ${total} approvals. `}
         {item.overdue
-          ? `The deadline passed ${clock.formatDurationUntilOrSince(item.deadline)} ago.`
-          : `The deadline is in ${clock.formatDurationUntilOrSince(item.deadline)}.`}
+          ? `The deadline passed ${clock.formatDistance(item.deadline)} ago.`
+          : `The deadline is in ${clock.formatDistance(item.deadline)}.`}
       </p>
       <a class="button button-primary" href={requestPath(item.requestId)}>
         Open the request
@@ -173,7 +173,7 @@ function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>)
               <Icon name={outcome.group === 'done' ? 'yes' : outcome.group === 'open' ? 'open' : 'no'} />
               {/* Actions without an approval request have no page. */}
               <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
-              <span class={isFailedOrUnknown(outcome.group) ? 'danger' : ''}>
+              <span class={needsAttention(outcome.group) ? 'danger' : ''}>
                 {escapeMisleadingCharacters(outcomeText(outcome))}{' '}
                 {outcome.group === 'unknown' && <a href="/unknown">Record the outcome</a>}
               </span>

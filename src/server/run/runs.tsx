@@ -101,7 +101,7 @@ function RunRow({ run, isWaiting, viewer }: { run: RunState; isWaiting: boolean;
       <p class="row-meta small">
         <span>
           {hasFailed
-            ? escapeMisleadingCharacters(failureTextOrRunId(run))
+            ? escapeMisleadingCharacters(runSubtitle(run))
             : endedAt === undefined
               ? workingStagesText(run)
               : escapeNonAscii(runId)}
@@ -114,7 +114,7 @@ function RunRow({ run, isWaiting, viewer }: { run: RunState; isWaiting: boolean;
   );
 }
 
-function failureTextOrRunId(run: RunState): string {
+function runSubtitle(run: RunState): string {
   const [stage] = listInnermostFailedStages(run);
   return stage === undefined ? run.runId : `${capitalizeFirstLetter(stage.name)}: ${splitFailureReason(stage).reason}`;
 }

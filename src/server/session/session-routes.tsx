@@ -2,8 +2,8 @@ import type { Context } from 'hono';
 import { createReadActivities } from '../../activities/read-activities.ts';
 import { proveAgentOrder } from '../../client/prove-order.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { createCursor, splitCursorIfAny, SESSIONS_ORDER } from '../cursor.ts';
-import { INCOMPLETE, MessagePage, readReasonOrDefault, runOrderWithNotice } from '../frame/message.tsx';
+import { createCursor, splitCursor, SESSIONS_ORDER } from '../cursor.ts';
+import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { CodingAgentSessionPage } from './session.tsx';
@@ -19,7 +19,7 @@ export function addCodingAgentSessionRoutes(
   const reads = createReadActivities({ store });
 
   app.get('/sessions', async (context) => {
-    const after = splitCursorIfAny(context.req.query('after'), SESSIONS_ORDER);
+    const after = splitCursor(context.req.query('after'), SESSIONS_ORDER);
     const [sessions, counts] = await Promise.all([
       store.agentSessions.list({ limit: PAGE, after }),
       store.runs.countRunsByFilter({}),
@@ -41,7 +41,7 @@ export function addCodingAgentSessionRoutes(
     const proven = proveAgentOrder(token, {
       agent,
       order: order as 'revoke' | 'reinstate',
-      reason: readReasonOrDefault(reason),
+      reason: readReason(reason),
     });
     let isAccepted = false;
     const result = await runOrderWithNotice(async () => {

@@ -79,7 +79,7 @@ export function CodingAgentSessionPage({ viewer, session, revocations, notice }:
           </a>
         </p>
       </section>
-      {viewer.isOperator && <RevokeOrReinstateSessionsForm name={name} revocations={revocations} viewer={viewer} />}
+      {viewer.isOperator && <SessionTrustForm name={name} revocations={revocations} viewer={viewer} />}
     </Frame>
   );
 }
@@ -157,7 +157,7 @@ function CallResult({ call: { result, status, requestId } }: { call: AgentSessio
 }
 
 /** Revokes or reinstates the session, or all sessions of its client. */
-function RevokeOrReinstateSessionsForm({
+function SessionTrustForm({
   name: clientName,
   revocations,
   viewer,

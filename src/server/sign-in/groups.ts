@@ -8,8 +8,8 @@ type IdentityClaims = Readonly<Record<string, unknown>>;
  * Returns the groups in a claim of an identity provider, or the reason why they cannot be read. Never guesses, because
  * an auditor without the right group could become an operator.
  */
-export function readGroupsOrError(claims: IdentityClaims, claim: string): string[] | string {
-  const value = readClaimByNameOrPath(claims, claim);
+export function readGroups(claims: IdentityClaims, claim: string): string[] | string {
+  const value = readClaim(claims, claim);
   // For people in many groups, some providers send a reference instead of the groups.
   const isElsewhere = Object.hasOwn(Object(claims['_claim_names']) as object, claim);
   // A person can omit the claim by requesting fewer scopes, and would no longer be an auditor.
@@ -31,7 +31,7 @@ export function readGroupsOrError(claims: IdentityClaims, claim: string): string
 }
 
 /** Returns a claim by its name, which may have dots, or by its path, such as Keycloak's `realm_access.roles`. */
-function readClaimByNameOrPath(claims: IdentityClaims, name: string): unknown {
+function readClaim(claims: IdentityClaims, name: string): unknown {
   if (Object.hasOwn(claims, name)) return claims[name];
   return name.split('.').reduce<unknown>((value, part) => {
     const members = Object(value) as IdentityClaims;

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { SignInSettings } from '../../config/page.ts';
 import { EmailAddress, KnownId } from '../../contract/approval/principal.ts';
 import type { Identity } from '../../store/approval/identities.ts';
-import { readGroupsOrError } from './groups.ts';
+import { readGroups } from './groups.ts';
 
 /** Data that only the browser that starts a sign-in has, so that no other browser can complete it. */
 export const PendingSignIn = z.object({ state: z.string(), nonce: z.string(), verifier: z.string(), next: z.string() });
@@ -133,7 +133,7 @@ function requireAllowedIdentity(
       false,
     );
   }
-  const groups = groupsClaim === undefined ? undefined : readGroupsOrError(claims, groupsClaim);
+  const groups = groupsClaim === undefined ? undefined : readGroups(claims, groupsClaim);
   if (typeof groups === 'string') throw new SignInFault(groups, false);
   const email = isEmailVerified(claims) ? EmailAddress.safeParse(claims['email']).data : undefined;
   return {

@@ -7,7 +7,7 @@ import { isInAnyNetwork } from '../../policy/addresses.ts';
 /** Limits requests per minute, counted in this process. */
 export interface RateLimiter {
   /** Counts a request. Returns the seconds to wait if it exceeds the limit. */
-  countAndFindWaitSeconds(what: Rate, who: string): Promise<number | undefined>;
+  consume(what: Rate, who: string): Promise<number | undefined>;
 }
 
 const MOST_A_MINUTE = {
@@ -30,7 +30,7 @@ export function createRateLimiter(overrides: Partial<Record<Rate, number>> = {})
     ]),
   );
   return {
-    async countAndFindWaitSeconds(what, who) {
+    async consume(what, who) {
       try {
         await limiters[what]?.consume(who);
         return undefined;
@@ -43,7 +43,7 @@ export function createRateLimiter(overrides: Partial<Record<Rate, number>> = {})
 }
 
 /** Returns the address of the client, also behind trusted proxies. IPv6 addresses are reduced to their network. */
-export function getClientAddressOrNetwork({ env, req }: Context, proxies: readonly string[] = []): string {
+export function identifyClient({ env, req }: Context, proxies: readonly string[] = []): string {
   const { incoming } = (env ?? {}) as Partial<HttpBindings>;
   const forwardedFor = (req.header('x-forwarded-for') ?? '').split(',').map((each) => each.trim());
   let address = incoming?.socket.remoteAddress ?? '';

@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import type { Context } from 'hono';
 import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
-import { validateTokenOwner, validateTokenNotRevokedOrExpired } from '../../activities/approval/author.ts';
+import { validateTokenOwner, validateToken } from '../../activities/approval/author.ts';
 import { doesTokenMatchPublicKey, createPersonalToken } from '../../activities/approval/decision-proof.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { isSameSecret } from '../is-same-secret.ts';
@@ -37,7 +37,7 @@ const SESSION_MS = 12 * 60 * MINUTE_MS;
 const LINK_MS = 10 * MINUTE_MS;
 
 /** Returns the valid session of a request, and records its use. */
-export async function findSessionAndRecordVisit(context: Context, store: SessionStore): Promise<Session | undefined> {
+export async function resumeSession(context: Context, store: SessionStore): Promise<Session | undefined> {
   const token = getCookie(context, getCookieName(context, COOKIE), getCookiePrefix(context));
   const owner = token === undefined ? undefined : await findTokenOwner(token, store);
   if (token === undefined || owner === undefined) return undefined;
@@ -90,7 +90,7 @@ export async function replaceSession(
   store: SessionStore,
   openedWith?: { readonly tokenId: string; readonly expiresAt: string },
 ): Promise<void> {
-  const before = await findSessionAndRecordVisit(context, store);
+  const before = await resumeSession(context, store);
   if (before !== undefined) await revokeSession(before.id, before.person, store);
   const now = Date.now();
   const expiresMs = Math.min(now + SESSION_MS, Date.parse(openedWith?.expiresAt ?? '9999-01-01'));
@@ -107,7 +107,7 @@ export async function replaceSession(
 
 /** Returns an id that all page servers of one database share. */
 export async function createInstallationId({ addresses }: Pick<Store, 'addresses'>): Promise<string> {
-  const secret = await addresses.getOrCreateSigningSecret();
+  const secret = await addresses.ensureSigningSecret();
   return createHash('sha256').update(`installation ${secret}`).digest('hex').slice(0, 8);
 }
 
@@ -175,7 +175,7 @@ export async function findTokenOwner(
   const read = parsePersonalToken(tokenText);
   const stored = read && (await tokens.get(read.id));
   if (read === undefined || stored === undefined || !doesTokenMatchPublicKey(read, stored.publicKey)) return undefined;
-  if (validateTokenNotRevokedOrExpired(stored, new Date().toISOString()) !== undefined) return undefined;
+  if (validateToken(stored, new Date().toISOString()) !== undefined) return undefined;
   const owner = await principals.get(stored.principal);
   if (owner === undefined || validateTokenOwner(stored, owner) !== undefined) return undefined;
   const { id: token, expiresAt, label } = stored;

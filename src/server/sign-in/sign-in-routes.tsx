@@ -3,7 +3,7 @@ import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { Identified, Identity } from '../../store/approval/identities.ts';
 import { PendingSignIn, createSignInProvider, createPendingSignIn, SignInFault } from './provider.ts';
 import type { PageEvent } from '../log.ts';
-import { getClientAddressOrNetwork } from './rate-limits.ts';
+import { identifyClient } from './rate-limits.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import {
   getCookieName,
@@ -29,14 +29,14 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
   const { url, signIn: settings } = page ?? {};
   const provider = url && settings ? createSignInProvider(settings, signInSecret, url) : undefined;
 
-  const logAndShowSignInFault = (
+  const reportSignInFault = (
     context: Context<Env>,
     fault: string,
     next: string,
     why: string,
     isProviderDown = false,
   ) => {
-    const address = getClientAddressOrNetwork(context, page?.proxies);
+    const address = identifyClient(context, page?.proxies);
     log({ level: 'WARN', message: 'sign-in refused', address, why });
     return context.html(<SignInPage next={next} fault={fault} provider={provider?.name} />, isProviderDown ? 503 : 403);
   };
@@ -50,7 +50,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     const to = getSafeNextPath(next);
     const person = typeof token === 'string' ? await signInOwnerOfToken(context, token, store) : undefined;
     if (person === undefined)
-      return logAndShowSignInFault(
+      return reportSignInFault(
         context,
         'This token is invalid or has expired. Ask an operator for a new token.',
         to,
@@ -60,7 +60,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       level: 'INFO',
       message: 'signed in',
       person,
-      address: getClientAddressOrNetwork(context, page?.proxies),
+      address: identifyClient(context, page?.proxies),
       by: 'token',
     });
     return context.redirect(to, 303);
@@ -82,7 +82,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       setCookie(context, getCookieName(context, BEGUN), JSON.stringify(begun), cookie);
       return context.redirect(there.href, 303);
     } catch (error) {
-      return showSignInFaultOrRethrow(context, error, next);
+      return handleSignInError(context, error, next);
     }
   });
 
@@ -91,19 +91,19 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     deleteCookie(context, getCookieName(context, BEGUN), getCookieOptions(context));
     if (begun === undefined) {
       const fault = 'This sign-in has expired or was started in another browser. Sign in again.';
-      return logAndShowSignInFault(context, fault, getSafeNextPath(undefined), 'nothing begun');
+      return reportSignInFault(context, fault, getSafeNextPath(undefined), 'nothing begun');
     }
     const next = getSafeNextPath(begun.next);
     try {
       const identity = await provider.fetchIdentityAfterSignIn(new URL(context.req.url).search, begun);
       const mayAdd = settings?.newPeople === true;
-      const identified = await store.identities.linkUpdateOrAddPerson(identity, {
+      const identified = await store.identities.upsertPerson(identity, {
         mayAdd,
         time: new Date().toISOString(),
       });
       if (identified.outcome !== 'identified') {
         const why = `${identified.outcome}: ${identity.id}, subject ${identity.subject}`;
-        return logAndShowSignInFault(context, explainUnidentifiedAccount(identified.outcome, identity), next, why);
+        return reportSignInFault(context, explainUnidentifiedAccount(identified.outcome, identity), next, why);
       }
       const { id: person } = identified.principal;
       await replaceSession(context, person, store);
@@ -111,18 +111,18 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
         level: 'INFO',
         message: 'signed in',
         person,
-        address: getClientAddressOrNetwork(context, page?.proxies),
+        address: identifyClient(context, page?.proxies),
         by: provider.name,
       });
       return context.redirect(next, 303);
     } catch (error) {
-      return showSignInFaultOrRethrow(context, error, next);
+      return handleSignInError(context, error, next);
     }
   });
 
-  function showSignInFaultOrRethrow(context: Context<Env>, error: unknown, next: string): Response | Promise<Response> {
+  function handleSignInError(context: Context<Env>, error: unknown, next: string): Response | Promise<Response> {
     if (!(error instanceof SignInFault)) throw error;
-    return logAndShowSignInFault(context, error.message, next, formatErrorWithoutTokens(error), error.isProviderDown);
+    return reportSignInFault(context, error.message, next, formatErrorWithoutTokens(error), error.isProviderDown);
   }
 }
 

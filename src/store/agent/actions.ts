@@ -32,7 +32,7 @@ export interface AgentActions {
     /** The last action of the previous page. */
     readonly after?: { readonly at: string; readonly requestId: string } | undefined;
   }): Promise<AgentAction[]>;
-  countRunsAndActions(query: { readonly agent: string; readonly period: Period }): Promise<AgentTotals>;
+  countActivity(query: { readonly agent: string; readonly period: Period }): Promise<AgentTotals>;
 }
 
 export function createAgentActionQueries(database: Database): AgentActions {
@@ -50,7 +50,7 @@ export function createAgentActionQueries(database: Database): AgentActions {
       return rows.map(({ at, state }) => ({ at, state: JSON.parse(state) as RequestState }));
     },
 
-    countRunsAndActions: ({ agent, period }) =>
+    countActivity: ({ agent, period }) =>
       database.read(async (db) => {
         const { rows } = await sql<{ status: DraftStatus; count: number | string }>`
           select requests.status, count(*) as count from (${selectActionsInPeriod(agent, period)}) as acted

@@ -28,7 +28,7 @@ export interface CodingAgentSessions {
   recordCall(call: RecordedCall): Promise<void>;
   /** Marks a session as ended. Its next call reopens it. */
   markEnded(sessionId: string, time: string): Promise<void>;
-  getStopAndDecidedRequests(sessionId: string): Promise<SessionStatus>;
+  getStatus(sessionId: string): Promise<SessionStatus>;
   /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
   beginWait(sessionId: string, requestId: string, waitsUntil: string): Promise<void>;
   endWait(sessionId: string, requestId: string): Promise<void>;
@@ -99,7 +99,7 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
       );
     },
 
-    getStopAndDecidedRequests: (sessionId) => database.read((db) => readStopAndDecidedRequests(db, sessionId)),
+    getStatus: (sessionId) => database.read((db) => readSessionStatus(db, sessionId)),
 
     beginWait: (session, requestId, waitsUntil) =>
       database.write(async (tx) => {
@@ -190,7 +190,7 @@ interface StatusRow {
 }
 
 /** Uses one statement, because every call of an agent waits for it. */
-async function readStopAndDecidedRequests(db: Kysely<Tables>, sessionId: string): Promise<SessionStatus> {
+async function readSessionStatus(db: Kysely<Tables>, sessionId: string): Promise<SessionStatus> {
   const client = sessionId.slice(0, sessionId.indexOf('/'));
   const { rows } = await sql<StatusRow>`
     select 'stop' as kind, ${EVERYTHING} as id, "by", reason from pauses where what = 'runs'

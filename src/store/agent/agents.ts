@@ -37,7 +37,7 @@ export interface Agents extends AgentActions {
    * Judges a proposal and saves the answer. A repeated proposal id gets the saved answer. `judgeProposal` may run more
    * than once, so it must not have side effects.
    */
-  judgeAndRecordProposalOnce(
+  judgeProposalOnce(
     id: string,
     proposal: ProposalEvent,
     judgeProposal: (
@@ -82,7 +82,7 @@ export function createAgents(database: Database): Agents {
           .values({ ...row, version: 1, lastChange: '', ...toAgentColumns(created.agent) })
           .onConflict((conflict) => conflict.column('id').doNothing())
           .executeTakeFirst();
-        if (numInsertedOrUpdatedRows === 0n) return (await lockAgentRowOrThrow(database, tx, id)).agent;
+        if (numInsertedOrUpdatedRows === 0n) return (await requireAgentRow(database, tx, id)).agent;
         await appendAgentFacts(database, tx, id, 1, created);
         return created.agent;
       }),
@@ -91,17 +91,17 @@ export function createAgents(database: Database): Agents {
       // Detects that the transaction is repeated after a successful commit whose response was lost.
       const changeId = randomUUID();
       return database.write(async (tx) => {
-        const current = await lockAgentRowOrThrow(database, tx, id);
+        const current = await requireAgentRow(database, tx, id);
         if (current.lastChange === changeId) return current.agent;
         const changing = new AgentLifecycle(current.agent);
         updateAgent(changing);
-        return saveAgentUnlockingIfEnded(database, tx, id, current, changing, changeId);
+        return saveAgent(database, tx, id, current, changing, changeId);
       });
     },
 
-    judgeAndRecordProposalOnce: (id, proposal, judgeProposal) =>
+    judgeProposalOnce: (id, proposal, judgeProposal) =>
       database.write(async (tx) => {
-        const current = await lockAgentRowOrThrow(database, tx, id);
+        const current = await requireAgentRow(database, tx, id);
         const digest = digestOf(proposal.action);
         const existing = await tx
           .selectFrom('proposals')
@@ -112,13 +112,7 @@ export function createAgents(database: Database): Agents {
         if (existing !== undefined) {
           const answer =
             existing.digest === digest ? (JSON.parse(existing.answer) as ProposalAnswer) : PROPOSAL_ID_TAKEN;
-          await saveAgentUnlockingIfEnded(
-            database,
-            tx,
-            id,
-            current,
-            markAwaitingOutcomeIfAccepted(new AgentLifecycle(current.agent), answer),
-          );
+          await saveAgent(database, tx, id, current, markAwaitingOutcome(new AgentLifecycle(current.agent), answer));
           return answer;
         }
         const { before } = await tx
@@ -140,7 +134,7 @@ export function createAgents(database: Database): Agents {
             request: request === undefined ? null : JSON.stringify(request),
           })
           .execute();
-        await saveAgentUnlockingIfEnded(database, tx, id, current, markAwaitingOutcomeIfAccepted(changed, answer));
+        await saveAgent(database, tx, id, current, markAwaitingOutcome(changed, answer));
         return answer;
       }),
 
@@ -216,7 +210,7 @@ export function createAgents(database: Database): Agents {
 }
 
 /** Saved in the proposal's transaction, so that the awaited draft is known even if the agent's program dies. */
-function markAwaitingOutcomeIfAccepted(lifecycle: AgentLifecycle, answer: ProposalAnswer): AgentLifecycle {
+function markAwaitingOutcome(lifecycle: AgentLifecycle, answer: ProposalAnswer): AgentLifecycle {
   if (answer.outcome === 'accepted') lifecycle.agent = markWaitingForOutcome(lifecycle.agent, answer.draftId);
   return lifecycle;
 }
@@ -244,7 +238,7 @@ async function lockAgentRow(database: Database, tx: Transaction<Tables>, id: str
   return row && { agent: JSON.parse(row.state) as AgentRecord, version: row.version, lastChange: row.lastChange };
 }
 
-async function lockAgentRowOrThrow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent> {
+async function requireAgentRow(database: Database, tx: Transaction<Tables>, id: string): Promise<StoredAgent> {
   const held = await lockAgentRow(database, tx, id);
   if (held === undefined)
     throw new Error(
@@ -253,7 +247,8 @@ async function lockAgentRowOrThrow(database: Database, tx: Transaction<Tables>, 
   return held;
 }
 
-async function saveAgentUnlockingIfEnded(
+/** Saves an agent, and releases its lock if it has ended. */
+async function saveAgent(
   database: Database,
   tx: Transaction<Tables>,
   id: string,

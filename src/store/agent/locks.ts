@@ -12,11 +12,7 @@ export interface Locks {
    * Acquires or renews the lock on a task, and returns its holder. A lock is free after its expiry, or when the run of
    * its holder has ended.
    */
-  tryAcquiringAndGetHolder(lock: {
-    readonly task: string;
-    readonly holder: string;
-    readonly seconds: number;
-  }): Promise<string>;
+  acquire(lock: { readonly task: string; readonly holder: string; readonly seconds: number }): Promise<string>;
   /** Returns whether another holder has a lock on the task that has expired. */
   hasExpired(lock: { readonly task: string; readonly holder: string }): Promise<boolean>;
   /**
@@ -28,7 +24,7 @@ export interface Locks {
 
 export function createTaskLocks(database: Database): Locks {
   return {
-    tryAcquiringAndGetHolder: ({ task, holder, seconds }) =>
+    acquire: ({ task, holder, seconds }) =>
       database.write(async (tx) => {
         const { rows } = await sql<{ holder: string }>`
           insert into locks (task, holder, until) values (${task}, ${holder}, ${sqlNowPlusSeconds(database, seconds)})

@@ -25,7 +25,7 @@ export interface Trust {
    * returns, a revoked agent starts nothing. Returns false if nothing changed, or if another call has already applied
    * the order.
    */
-  revokeOrReinstate(order: AuthenticatedAgentOrder): Promise<boolean>;
+  setRevoked(order: AuthenticatedAgentOrder): Promise<boolean>;
 }
 
 export function createTrust(database: Database): Trust {
@@ -87,7 +87,7 @@ export function createTrust(database: Database): Trust {
         };
       }),
 
-    revokeOrReinstate: (order) =>
+    setRevoked: (order) =>
       database.write(async (tx) => {
         const { agent, orderId, by, reason, time } = order;
         const run = trustLedgerRun(agent);
@@ -99,7 +99,7 @@ export function createTrust(database: Database): Trust {
         const isRevocation = order.order === 'revoke';
         if (!isRevocation && (await isOverruled(tx, { run, type: 'agent.revoked', time }))) return false;
         const changed = isRevocation
-          ? await revokeAgentAndPromotion(tx, agent, { revokedAt: time, revokedBy: by, revokedBecause: reason })
+          ? await revokeTrust(tx, agent, { revokedAt: time, revokedBy: by, revokedBecause: reason })
           : await reinstateAgent(tx, agent);
         // A repeated revocation is recorded too, because it overrules earlier orders to reinstate the agent.
         if (changed.length === 0 && !isRevocation) return false;
@@ -122,7 +122,7 @@ type Revoked = Pick<Tables['trust'], 'revokedAt' | 'revokedBy' | 'revokedBecause
 const NO_PROMOTION = { tier: null, since: null, until: null, promotedBy: null };
 const NO_REVOCATION = { revokedAt: null, revokedBy: null, revokedBecause: null };
 
-function revokeAgentAndPromotion(tx: Transaction<Tables>, agent: string, revoked: Revoked): Promise<unknown[]> {
+function revokeTrust(tx: Transaction<Tables>, agent: string, revoked: Revoked): Promise<unknown[]> {
   const columns = { ...NO_PROMOTION, ...revoked };
   return tx
     .insertInto('trust')

@@ -44,10 +44,7 @@ export interface Identities {
    * a new person. Never links a person who has another subject. Updates the groups, and records every change in the
    * ledger.
    */
-  linkUpdateOrAddPerson(
-    identity: Identity,
-    options: { readonly mayAdd: boolean; readonly time: string },
-  ): Promise<Identified>;
+  upsertPerson(identity: Identity, options: { readonly mayAdd: boolean; readonly time: string }): Promise<Identified>;
   /** Links an account to a person, who can have one account at a sign-in provider and any number on GitHub. */
   linkAccount(account: Account, person: string, changer: Changer): Promise<Linked>;
   /** Returns false if the person does not have this account. */
@@ -58,7 +55,7 @@ export interface Identities {
 
 export function createIdentities(database: Database): Identities {
   return {
-    linkUpdateOrAddPerson: (identity, { mayAdd, time }) =>
+    upsertPerson: (identity, { mayAdd, time }) =>
       database.write(async (tx) => {
         const { issuer, subject } = identity;
         await database.lockLedger(tx);

@@ -59,7 +59,7 @@ export function createRejectionStore(database: Database): Rejections {
  * Saves a rejection in the transaction that closes its request. A request that was rejected because of an earlier
  * rejection adds none.
  */
-export async function saveActionsNewlyRejectedByPeople(
+export async function saveRejections(
   tx: Transaction<Tables>,
   { requestId, question, draft }: RequestState,
   before: RequestState | undefined,

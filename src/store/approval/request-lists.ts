@@ -33,7 +33,7 @@ export interface RequestLists {
   listInbox(query: InboxQuery): Promise<InboxRow[]>;
   /** Returns the newest requests first. */
   listStates(query: StatesQuery): Promise<RequestState[]>;
-  countInboxAllAndUnknown(person: string): Promise<RequestCounts>;
+  countLists(person: string): Promise<RequestCounts>;
   listOpenRequestWorkflowIds(agent: string): Promise<string[]>;
   /** Returns open requests ordered by id. */
   listOpen(query: {
@@ -161,7 +161,7 @@ export function createRequestListQueries(database: Database): RequestLists {
       return rows.map(({ state }) => JSON.parse(state) as RequestState);
     },
 
-    countInboxAllAndUnknown: (person) =>
+    countLists: (person) =>
       database.read(async (db) => {
         const selectOpenRequestCount = (who: string) =>
           db

@@ -34,11 +34,8 @@ export interface RequestPages {
   /** Returns closed requests, the latest decision first. */
   listClosed(query: DecidedQuery): Promise<DecidedRequest[]>;
   /** Returns the ids of open requests with a failed notification. Another channel may have reached their approvers. */
-  listOpenIdsFailingNotification(limit: number): Promise<string[]>;
-  findInboxPositionAndPrevious(
-    person: string,
-    row: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'>,
-  ): Promise<InboxPlace>;
+  listUnnotifiedIds(limit: number): Promise<string[]>;
+  findInboxPosition(person: string, row: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'>): Promise<InboxPlace>;
 }
 
 export function createRequestPageQueries(database: Database): RequestPages {
@@ -65,7 +62,7 @@ export function createRequestPageQueries(database: Database): RequestPages {
       }));
     },
 
-    async listOpenIdsFailingNotification(limit) {
+    async listUnnotifiedIds(limit) {
       const rows = await database.read((db) => {
         const ofOpen = db
           .selectFrom('notices')
@@ -80,7 +77,7 @@ export function createRequestPageQueries(database: Database): RequestPages {
       return rows.map(({ subject }) => subject);
     },
 
-    findInboxPositionAndPrevious: (person, { priority, deadline, requestId }) =>
+    findInboxPosition: (person, { priority, deadline, requestId }) =>
       database.read(async (db) => {
         const before = db
           .selectFrom('asked')

@@ -10,13 +10,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
-import {
-  claimEffect,
-  countEffectIfClaimMissing,
-  PreventedClaim,
-  restoreClaimIfMissing,
-  settlePermitAndKnownOutcome,
-} from '../dispatch/claims.ts';
+import { claimEffect, countLostEffect, PreventedClaim, restoreClaim, settleClaim } from '../dispatch/claims.ts';
 import type { ClaimResult, ClaimTerms, PastEffect, SettleClaim, SettleResult } from '../dispatch/claims.ts';
 import type { ClaimRequest } from '../dispatch/claim.ts';
 import type { Database } from '../database/database.ts';
@@ -25,7 +19,7 @@ import { appendFacts } from '../ledger.ts';
 import { saveStandingApprovals } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
 import { saveUsedProofs } from './proofs.ts';
-import { saveActionsNewlyRejectedByPeople } from './rejections.ts';
+import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
 import type { RequestLists } from './request-lists.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
@@ -80,7 +74,7 @@ export interface ClaimCopy {
 
 export interface Requests extends RequestLists {
   /** Creates a request. `createUpdate` receives an existing request with the same id. */
-  createOrUpdateRequest<Answer>(
+  upsertRequest<Answer>(
     caller: Caller & Pick<StoredRequest, 'execution' | 'given'>,
     createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<Answer>,
   ): Promise<Answer>;
@@ -126,7 +120,7 @@ export interface Requests extends RequestLists {
 }
 
 export function createRequests(database: Database, notices: Notifications): Requests {
-  const createOrUpdateInTransaction = <Answer>(
+  const upsertInTransaction = <Answer>(
     caller: Caller,
     createUpdate: (
       current: StoredRequest | undefined,
@@ -138,23 +132,16 @@ export function createRequests(database: Database, notices: Notifications): Requ
       const row = await lockRequestRow(database, tx, caller.id);
       if (row?.lastCall === caller.call) return JSON.parse(row.lastAnswer) as Answer;
       const current = row && toStoredRequest(row);
-      return saveRequestAndConsequences(
-        { database, notices },
-        tx,
-        caller,
-        current,
-        await createUpdate(current, tx),
-        opening,
-      );
+      return saveRequestChange({ database, notices }, tx, caller, current, await createUpdate(current, tx), opening);
     });
 
   return {
     ...createRequestListQueries(database),
 
-    createOrUpdateRequest: ({ execution, given, ...caller }, createUpdate) =>
-      createOrUpdateInTransaction(caller, createUpdate, { execution, given }),
+    upsertRequest: ({ execution, given, ...caller }, createUpdate) =>
+      upsertInTransaction(caller, createUpdate, { execution, given }),
 
-    updateRequest: (caller, createUpdate) => createOrUpdateInTransaction(caller, createUpdate),
+    updateRequest: (caller, createUpdate) => upsertInTransaction(caller, createUpdate),
 
     async claimRequestEffect<Answer>(
       caller: Caller & { readonly version: number; readonly byMs: number },
@@ -162,8 +149,8 @@ export function createRequests(database: Database, notices: Notifications): Requ
       terms: ClaimTerms,
       createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
     ) {
-      const claimOrRecordPrevention = (preventedResult?: ClaimResult): Promise<Answer | 'changed'> =>
-        createOrUpdateInTransaction<Answer | 'changed'>(
+      const attemptClaim = (preventedResult?: ClaimResult): Promise<Answer | 'changed'> =>
+        upsertInTransaction<Answer | 'changed'>(
           caller,
           async (current, tx): Promise<RequestUpdate<Answer | 'changed'>> => {
             if (current?.version !== caller.version || Date.now() >= caller.byMs)
@@ -172,41 +159,37 @@ export function createRequests(database: Database, notices: Notifications): Requ
           },
         );
       try {
-        return await claimOrRecordPrevention();
+        return await attemptClaim();
       } catch (error) {
         // The rollback has released everything that the claim had used.
-        if (error instanceof PreventedClaim) return claimOrRecordPrevention(error.result);
+        if (error instanceof PreventedClaim) return attemptClaim(error.result);
         throw error;
       }
     },
 
     settleRequestEffect: (caller, settlement, terms, createUpdate, copy) =>
-      createOrUpdateInTransaction(
+      upsertInTransaction(
         caller,
         async (current, tx) => {
-          const restored = copy && (await restoreClaimIfMissing(database, tx, copy.claim, copy.terms));
+          const restored = copy && (await restoreClaim(database, tx, copy.claim, copy.terms));
           const request = restored === undefined ? current : copy?.request;
           if (request === undefined)
             throw new Error(
               `Request ${caller.id} is not in the database, probably because a backup was restored. Check this with: mandate restored`,
             );
-          const changed = createUpdate(
-            request.state,
-            await settlePermitAndKnownOutcome(database, tx, settlement, terms),
-            restored,
-          );
+          const changed = createUpdate(request.state, await settleClaim(database, tx, settlement, terms), restored);
           return { ...changed, versionFrom: request.version };
         },
         copy?.request,
       ),
 
     restoreRequestEnd: ({ execution, given, ...caller }, effectToCount, terms, createUpdate) =>
-      createOrUpdateInTransaction(
+      upsertInTransaction(
         caller,
         async (current, tx) => {
           const changed = createUpdate(current);
           if (changed.state !== undefined && effectToCount !== undefined)
-            await countEffectIfClaimMissing(database, tx, effectToCount, terms);
+            await countLostEffect(database, tx, effectToCount, terms);
           return changed;
         },
         { execution, given },
@@ -233,7 +216,7 @@ async function lockRequestRow(database: Database, tx: Transaction<Tables>, id: s
   );
 }
 
-async function saveRequestAndConsequences<Answer>(
+async function saveRequestChange<Answer>(
   { database, notices }: { readonly database: Database; readonly notices: Notifications },
   tx: Transaction<Tables>,
   { id, call, nowMs }: Caller,
@@ -244,7 +227,7 @@ async function saveRequestAndConsequences<Answer>(
   const version = Math.max(current?.version ?? 0, versionFrom) + (state === undefined ? 0 : 1);
   const result = createCallerAnswer(version);
   if (state === undefined) {
-    await notices.addAndSendIfDeliverable(tx, changes?.notices ?? [], { key: `${id}/${version}/unchanged`, nowMs });
+    await notices.enqueue(tx, changes?.notices ?? [], { key: `${id}/${version}/unchanged`, nowMs });
     return result;
   }
   const columns = {
@@ -274,10 +257,10 @@ async function saveRequestAndConsequences<Answer>(
       .execute();
   }
   await savePendingApproverRows(tx, id, state, current?.state);
-  await saveActionsNewlyRejectedByPeople(tx, state, current?.state);
+  await saveRejections(tx, state, current?.state);
   if (changes === undefined) return result;
-  await notices.addAndSendIfDeliverable(tx, changes.notices, { key: `${id}/${version}`, nowMs });
-  await saveStandingApprovals(tx, changes.mandates);
+  await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });
+  await saveStandingApprovals(tx, changes.standingApprovals);
   await savePromotions(tx, changes.promotions);
   await saveUsedProofs(tx, changes.refusedProofs, id, nowMs);
   // Entry ids start with the workflow id, because clients choose the ids of requests. Workflow ids are unique and never
@@ -295,7 +278,7 @@ function toRequestColumns(state: RequestState) {
   const endedAtMs = question?.approval.endedAtMs;
   return {
     run: question?.subject.run ?? draft?.request.run ?? null,
-    agent: draft?.request.agent ?? (question === undefined ? null : getActingOrPromotedAgent(question.approval.terms)),
+    agent: draft?.request.agent ?? (question === undefined ? null : subjectAgentOf(question.approval.terms)),
     status: isOpen || draft === undefined ? (question?.approval.status ?? '') : draft.status,
     ended: (draft === undefined ? !isOpen : isFinalStatus(draft.status)) ? 1 : 0,
     decidedAt: endedAtMs === undefined ? null : new Date(endedAtMs).toISOString(),
@@ -303,7 +286,7 @@ function toRequestColumns(state: RequestState) {
   };
 }
 
-function getActingOrPromotedAgent({ actingAgent, action }: ApprovalTerms): string | null {
+function subjectAgentOf({ actingAgent, action }: ApprovalTerms): string | null {
   return actingAgent ?? parsePromotion(action)?.agent ?? null;
 }
 

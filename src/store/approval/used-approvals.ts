@@ -6,10 +6,10 @@ import type { Database } from '../database/database.ts';
 export interface UsedApprovals {
   isUsed(requestId: string): Promise<boolean>;
   /** Marks an approval as used, and records the call that it allows. Returns false if the approval was already used. */
-  markUsedAndRecordCall(requestId: string, call?: RecordedCall): Promise<boolean>;
+  markUsed(requestId: string, call?: RecordedCall): Promise<boolean>;
 }
 
-export function createUsedCodingAgentApprovals(database: Database): UsedApprovals {
+export function createUsedApprovals(database: Database): UsedApprovals {
   return {
     async isUsed(requestId) {
       const row = await database.read((db) =>
@@ -18,7 +18,7 @@ export function createUsedCodingAgentApprovals(database: Database): UsedApproval
       return row !== undefined;
     },
 
-    markUsedAndRecordCall(requestId, call) {
+    markUsed(requestId, call) {
       let isMarked = false;
       return database.write(async (tx) => {
         const rows = await tx

@@ -32,7 +32,7 @@ export interface Database {
   readonly notifyEntryListener: (entries: readonly LedgerEntry[]) => void;
   /** Returns the last ledger entry that this process has seen. A restored database may lack it. */
   readonly getLastSeenEntry: () => LedgerPlace | undefined;
-  readonly rememberEntryIfNewer: (last: LedgerPlace) => void;
+  readonly rememberEntry: (last: LedgerPlace) => void;
   /** Sets the function that runs before the first write to a restored database. */
   setRestoreHandler(handler: (database: Database) => Promise<void>): void;
   runSlowSchemaChange<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
@@ -74,13 +74,13 @@ export function createDatabase(connection: Connection): Database {
   let restoring: Promise<void> | undefined;
   const runTransactionWithRetries = <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> =>
     retryDatabaseWork(where, () => runTransactionThenCallbacks(work));
-  const handleRestoreAndForgetEntry = async (): Promise<void> => {
+  const handleRestore = async (): Promise<void> => {
     try {
       await restoreHandler({
         ...database,
         write: runTransactionWithRetries,
         getLastSeenEntry: () => undefined,
-        rememberEntryIfNewer: () => undefined,
+        rememberEntry: () => undefined,
       });
       seen = undefined;
     } finally {
@@ -93,7 +93,7 @@ export function createDatabase(connection: Connection): Database {
       return await runTransactionWithRetries(work);
     } catch (error) {
       if (!(error instanceof DatabaseSetBack)) throw error;
-      await (restoring ??= handleRestoreAndForgetEntry());
+      await (restoring ??= handleRestore());
       return write(work);
     }
   };
@@ -102,7 +102,7 @@ export function createDatabase(connection: Connection): Database {
     read: (work) => retryDatabaseWork(where, () => work(kysely)),
     write,
     getLastSeenEntry: () => seen,
-    rememberEntryIfNewer(last) {
+    rememberEntry(last) {
       if (seen === undefined || last.position > seen.position) seen = { position: last.position, hash: last.hash };
     },
     setRestoreHandler(next) {

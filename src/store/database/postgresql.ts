@@ -39,7 +39,7 @@ export async function openPostgresql(
   url: string,
   { queryTimeoutMs = ANSWER_WITHIN_MS }: { readonly queryTimeoutMs?: number } = {},
 ): Promise<Connection> {
-  const where = describeDatabaseOrThrow(url);
+  const where = describeDatabase(url);
   const pool = new Pool({
     connectionString: replaceVerifyFullAliases(url),
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
@@ -107,7 +107,7 @@ function parseBigintsAsNumbers(): CustomTypesConfig {
 }
 
 /** Returns the host and the database of a URL, without user, password and parameters. */
-function describeDatabaseOrThrow(url: string): string {
+function describeDatabase(url: string): string {
   const parsed = URL.canParse(url) ? new URL(url) : undefined;
   if (parsed === undefined || !['postgres:', 'postgresql:'].includes(parsed.protocol)) {
     // The message does not contain the URL, which may include a password.

@@ -11,7 +11,7 @@ export function replaceNullCharacters(text: string | null | undefined): string |
   return text?.replaceAll('\0', '\ufffd') ?? null;
 }
 
-export function parseJsonOrUndefined(text: string): unknown {
+export function tryParseJson(text: string): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {

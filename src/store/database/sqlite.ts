@@ -15,10 +15,10 @@ type SqliteDatabase = InstanceType<typeof Sqlite>;
 const BUSY_TIMEOUT_MS = 20;
 
 /** Opens a SQLite file. Creates a missing file and its folder, which only this user can access. */
-export async function openOrCreateSqlite(file: string): Promise<Connection> {
+export async function openSqlite(file: string): Promise<Connection> {
   const path = resolve(file);
   const where = `SQLite file ${path}`;
-  const database = await retryDatabaseWork(where, () => openOrCreateFile(path, where));
+  const database = await retryDatabaseWork(where, () => openFile(path, where));
   const kysely = new Kysely<Tables>({
     dialect: {
       createAdapter: () => new SqliteAdapter(),
@@ -42,16 +42,16 @@ export async function openOrCreateSqlite(file: string): Promise<Connection> {
           database.exec('commit');
           return result;
         } finally {
-          rollbackIfOpen(database);
+          rollBack(database);
         }
       }),
   };
 }
 
-async function openOrCreateFile(path: string, where: string): Promise<SqliteFile> {
+async function openFile(path: string, where: string): Promise<SqliteFile> {
   try {
     await mkdir(dirname(path), { recursive: true, mode: 0o700 });
-    await createFileIfMissing(path);
+    await ensureFile(path);
     return new SqliteFile(path);
   } catch (error) {
     if (isTransientDatabaseError(error)) throw error;
@@ -67,7 +67,7 @@ async function openOrCreateFile(path: string, where: string): Promise<SqliteFile
  * because closing it would release the locks that SQLite holds in this process, and other processes could then delete
  * the log.
  */
-async function createFileIfMissing(path: string): Promise<void> {
+async function ensureFile(path: string): Promise<void> {
   try {
     await (await open(path, 'wx', 0o600)).close();
   } catch (error) {
@@ -103,7 +103,7 @@ class SqliteFile {
     this.#database.close();
   }
 
-  reopenIfReplaced(): void {
+  followReplacedFile(): void {
     const inode = statSync(this.#path, { throwIfNoEntry: false })?.ino;
     if (inode === undefined || inode === this.#inode) return;
     const replacement = openDatabase(this.#path);
@@ -139,7 +139,7 @@ class FileDriver extends SqliteDriver {
   override async acquireConnection(): Promise<DatabaseConnection> {
     const connection = await super.acquireConnection();
     try {
-      this.#database.reopenIfReplaced();
+      this.#database.followReplacedFile();
       return connection;
     } catch (error) {
       await this.releaseConnection();
@@ -156,7 +156,7 @@ class FileDriver extends SqliteDriver {
   }
 
   override async rollbackTransaction(): Promise<void> {
-    rollbackIfOpen(this.#database);
+    rollBack(this.#database);
   }
 }
 
@@ -169,6 +169,6 @@ function beginWriteTransaction(database: SqliteFile): void {
 }
 
 /** After some errors, such as a full disk, SQLite has already rolled back. */
-function rollbackIfOpen(database: SqliteFile): void {
+function rollBack(database: SqliteFile): void {
   if (database.inTransaction) database.exec('rollback');
 }

@@ -4,7 +4,7 @@ import type { Attestation, NonDelegable } from '../../contract/dispatch/non-dele
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
 import type { Database } from '../database/database.ts';
-import { parseJsonOrUndefined } from '../database/rows.ts';
+import { tryParseJson } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 
@@ -79,7 +79,7 @@ export function createAttestations(database: Database): Attestations {
       );
       return rows.map(({ statement, usedBy, usedAt, ...row }) => ({
         ...row,
-        statement: parseJsonOrUndefined(statement),
+        statement: tryParseJson(statement),
         usedBy: usedBy ?? undefined,
         usedAt: usedAt ?? undefined,
       }));

@@ -6,7 +6,7 @@ export type CallAttempt = Tables['calls'];
 
 export interface Calls {
   /** Saves an attempt, or updates the attempt with the same id. */
-  saveAttemptAndDeleteExpired(call: CallAttempt): Promise<void>;
+  saveAttempt(call: CallAttempt): Promise<void>;
   /** Returns the latest attempts, at most `limit`, the oldest first. */
   listLatestChronologically(query: {
     readonly subject?: string | undefined;
@@ -21,7 +21,7 @@ const SWEPT_EVERY_MS = 3_600_000;
 export function createCallAttemptLog(database: Database): Calls {
   let sweptAtMs = Number.NEGATIVE_INFINITY;
   return {
-    async saveAttemptAndDeleteExpired(call) {
+    async saveAttempt(call) {
       const { outcome } = call;
       const error = replaceNullCharacters(call.error);
       const elapsedMs = Math.round(call.elapsedMs);

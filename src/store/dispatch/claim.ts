@@ -2,7 +2,7 @@ import type { Insertable, Updateable } from 'kysely';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitNull, parseJsonOrUndefined, replaceNullCharacters } from '../database/rows.ts';
+import { omitNull, tryParseJson, replaceNullCharacters } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** The permission to execute a draft. A draft has at most one claim, ever. */
@@ -66,7 +66,7 @@ export function toSettlementColumns({
 export function toClaim(row: Tables['effect_claims']): Claim {
   const { claimedAt, draft, signature, outcome, receipt, error, settledBy, settledAt, ...claim } = row;
   // The signature is verified before use, which also detects a changed row.
-  const read = parseJsonOrUndefined(draft) as SignedDraft['draft'] | undefined;
+  const read = tryParseJson(draft) as SignedDraft['draft'] | undefined;
   const settlement = settledAt === null ? null : omitNull({ outcome, error, by: settledBy, time: settledAt });
   return {
     ...claim,

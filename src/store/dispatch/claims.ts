@@ -7,7 +7,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { useStandingApproval } from '../standing-approvals.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
-import { requestRateLimitPermit, startOrExtendProviderPause, settleRateLimitPermit } from './permits.ts';
+import { requestRateLimitPermit, pauseProvider, settleRateLimitPermit } from './permits.ts';
 import type { ProviderPause, LimitTerms } from './permits.ts';
 import { findEffectStop } from '../run/stops.ts';
 import type { Stop } from '../run/stops.ts';
@@ -83,7 +83,7 @@ export async function claimEffect(
     throw new PreventedClaim({ claimed: false, why: 'attestation_used' });
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
   if (mandate !== undefined && use === undefined) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
-  if (database.kind === 'postgresql') await lockLedgerAndRequireUnstopped(database, tx, request);
+  if (database.kind === 'postgresql') await requireUnstopped(database, tx, request);
   return { claimed: true, alerts: permit.alerts, ...(use === undefined ? {} : { use }) };
 }
 
@@ -91,7 +91,7 @@ export async function claimEffect(
  * Restores a lost claim and uses up its requirements, because its effect has started. Returns undefined if the claim
  * exists.
  */
-export async function restoreClaimIfMissing(
+export async function restoreClaim(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
@@ -112,7 +112,7 @@ export interface PastEffect extends Pick<ClaimRequest, 'draftId' | 'kind' | 'age
 }
 
 /** Counts an effect for the limits and its standing approval, unless its claim exists. */
-export async function countEffectIfClaimMissing(
+export async function countLostEffect(
   database: Database,
   tx: Transaction<Tables>,
   { draftId, kind: tool, agent, time, outcome, mandate }: PastEffect,
@@ -129,11 +129,7 @@ export async function countEffectIfClaimMissing(
  * An operator's stop may have succeeded while the claim waited for a lock. Every stop writes to the ledger, so the
  * ledger's lock prevents another stop until the claim is committed. As in settlements, this lock is taken last.
  */
-async function lockLedgerAndRequireUnstopped(
-  database: Database,
-  tx: Transaction<Tables>,
-  claim: ClaimRequest,
-): Promise<void> {
+async function requireUnstopped(database: Database, tx: Transaction<Tables>, claim: ClaimRequest): Promise<void> {
   await database.lockLedger(tx);
   const stop = await findEffectStop(tx, claim);
   if (stop !== undefined) throw new PreventedClaim({ claimed: false, why: 'stopped', stop });
@@ -143,7 +139,7 @@ async function lockLedgerAndRequireUnstopped(
  * Settles a claim and its permit. The first settlement counts. If a restored database has lost the claim, the state of
  * the request decides.
  */
-export async function settlePermitAndKnownOutcome(
+export async function settleClaim(
   database: Database,
   tx: Transaction<Tables>,
   { draftId, providerPause, outcome, ...settlement }: SettleClaim,
@@ -167,7 +163,7 @@ export async function settlePermitAndKnownOutcome(
     .returning('draftId')
     .execute();
   if (updated.length > 0) {
-    if (providerPause !== undefined) await startOrExtendProviderPause(tx, providerPause);
+    if (providerPause !== undefined) await pauseProvider(tx, providerPause);
     return { settled: true, alerts };
   }
   const existing = await selectClaims(tx).where('draftId', '=', draftId).executeTakeFirst();
@@ -184,7 +180,7 @@ export interface Claims {
   /** Returns the claims of a run, the oldest first. */
   listForRun(run: string): Promise<Claim[]>;
   /** Returns the claims of a kind that are open or were settled since a time, the oldest first. */
-  listOpenOrSettledSince(query: { readonly kind: string; readonly since: string }): Promise<Claim[]>;
+  listRecent(query: { readonly kind: string; readonly since: string }): Promise<Claim[]>;
 }
 
 export function createEffectClaimQueries(database: Database): Claims {
@@ -206,7 +202,7 @@ export function createEffectClaimQueries(database: Database): Claims {
       return rows.map(toClaim);
     },
 
-    async listOpenOrSettledSince({ kind, since }) {
+    async listRecent({ kind, since }) {
       // With a single query and `or`, SQLite would scan all claims of the kind.
       const rows = await database.read((db) => {
         const ofThisKind = db.selectFrom('effect_claims').selectAll().where('kind', '=', kind);

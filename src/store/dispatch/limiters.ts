@@ -4,7 +4,7 @@ import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { describeLimiter } from '../../policy/dispatch/limiter-view.ts';
 import { resetLimiter, secondsUntil } from '../../policy/dispatch/limits.ts';
-import { parseKeyUnlessGlobalStop } from '../../policy/pause.ts';
+import { parsePauseKey } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -38,7 +38,7 @@ export interface Limiters {
    * Returns the shared layers, followed by the layers of agents that delay calls, or by all layers of a selected agent.
    * Layers of single tools are included for `tools`.
    */
-  listSharedAndDelayingLimits(
+  listActiveLimits(
     query: LimitTerms & {
       readonly tools: readonly string[];
       readonly agent?: string | undefined;
@@ -49,24 +49,24 @@ export interface Limiters {
    * Resets the cooldown, circuit breaker and provider pauses of one tool, or every layer. An operator's pause stays.
    * Applies to all agents unless one is selected.
    */
-  resetLimitersAndProviderPauses(order: ResetOrder): Promise<void>;
+  resetLimits(order: ResetOrder): Promise<void>;
 }
 
 export function createLimitControls(database: Database): Limiters {
   return {
-    async listSharedAndDelayingLimits({ limits, perAgent, tools, agent, now }) {
+    async listActiveLimits({ limits, perAgent, tools: kinds, agent, now }) {
       const nowMs = Date.parse(now);
       return database.read(async (db) => {
         const chosen = agent === undefined ? undefined : toAgentScope(agent);
         const rows = await db.selectFrom('limiters').select('scope').execute();
-        const paused = (await listToolAndAgentPauses(db)).filter(({ tool }) => tool === null || tools.includes(tool));
+        const paused = (await listPauseLayers(db)).filter(({ tool: kind }) => kind === null || kinds.includes(kind));
         const known = new Set([...rows, ...paused].map(({ scope }) => scope));
         const agents = [...known].filter((scope) => scope !== ALL).sort();
         const scopes = [ALL, ...(chosen === undefined ? agents : [chosen])];
         const states = await readLimiterStates(db, scopes);
         const layers = scopes.flatMap((scope) => {
           const limiter = { limits: scope === ALL ? limits : perAgent, state: getLimiterState(states, scope) };
-          const views = describeLimiter(limiter, tools, nowMs).map((view) => ({ scope, ...view }));
+          const views = describeLimiter(limiter, kinds, nowMs).map((view) => ({ scope, ...view }));
           return [
             ...paused.filter((pause) => pause.scope === scope),
             ...(scope === ALL || scope === chosen ? views : views.filter(isDelayingCalls)),
@@ -80,7 +80,7 @@ export function createLimitControls(database: Database): Limiters {
           .execute();
         const held = holds
           .map(({ tool: key, ...hold }) => ({ ...hold, ...parseProviderPauseKey(key) }))
-          .filter(({ tool }) => tools.includes(tool))
+          .filter(({ tool: kind }) => kinds.includes(kind))
           .map(({ until, ...hold }): LimitView => {
             const retryInSeconds = secondsUntil(Date.parse(until), nowMs);
             return { scope: ALL, layer: 'hold', state: 'waiting', retryInSeconds, ...hold };
@@ -89,8 +89,8 @@ export function createLimitControls(database: Database): Limiters {
       });
     },
 
-    async resetLimitersAndProviderPauses(order) {
-      const { tool, agent } = order;
+    async resetLimits(order) {
+      const { tool: kind, agent } = order;
       await database.write(async (tx) => {
         const known = await tx.selectFrom('limiters').select('scope').execute();
         const scopes = agent === undefined ? [ALL, ...known.map(({ scope }) => scope)] : [toAgentScope(agent)];
@@ -98,11 +98,11 @@ export function createLimitControls(database: Database): Limiters {
         await lockLimiterScopes(database, tx, distinct);
         const states = await readLimiterStates(tx, distinct);
         for (const scope of distinct)
-          await saveLimiterState(tx, scope, resetLimiter(getLimiterState(states, scope), tool));
+          await saveLimiterState(tx, scope, resetLimiter(getLimiterState(states, scope), kind));
         if (agent === undefined) {
           const held = await tx.selectFrom('limiter_holds').select('tool').execute();
           const keys = held.map((hold) => hold.tool);
-          const freed = tool === undefined ? keys : keys.filter((key) => parseProviderPauseKey(key).tool === tool);
+          const freed = kind === undefined ? keys : keys.filter((key) => parseProviderPauseKey(key).tool === kind);
           if (freed.length > 0) await tx.deleteFrom('limiter_holds').where('tool', 'in', freed).execute();
         }
         await appendFacts(database, tx, [createResetFact(order)]);
@@ -114,22 +114,22 @@ export function createLimitControls(database: Database): Limiters {
 // The ledger run with operators' changes of limits.
 const LIMITS_RUN = 'limits';
 
-function createResetFact({ tool, agent, by, reason, now }: ResetOrder): LedgerFact {
+function createResetFact({ tool: kind, agent, by, reason, now }: ResetOrder): LedgerFact {
   const type = 'limits.reset';
-  const entryId = [LIMITS_RUN, type, now, by, tool, agent].join('/');
-  const body = { by, reason, ...omitUndefined({ tool }) };
+  const entryId = [LIMITS_RUN, type, now, by, kind, agent].join('/');
+  const body = { by, reason, ...omitUndefined({ tool: kind }) };
   return { entryId, run: LIMITS_RUN, agent: agent ?? null, type, time: now, body };
 }
 
 /** Returns the pauses of tools and agents as layers. */
-async function listToolAndAgentPauses(db: Kysely<Tables>): Promise<LimitView[]> {
+async function listPauseLayers(db: Kysely<Tables>): Promise<LimitView[]> {
   const rows = await db.selectFrom('pauses').selectAll().orderBy('what').execute();
   return rows.flatMap(({ what, ...pause }) => {
-    const target = parseKeyUnlessGlobalStop(what);
+    const target = parsePauseKey(what);
     if (target?.scope !== 'tool' && target?.scope !== 'agent') return [];
     const scope = target.agent === undefined ? ALL : toAgentScope(target.agent);
-    const tool = target.scope === 'tool' ? (target.tool ?? null) : null;
-    return [{ scope, layer: 'pause', tool, state: 'paused', retryInSeconds: null, ...pause }];
+    const kind = target.scope === 'tool' ? (target.tool ?? null) : null;
+    return [{ scope, layer: 'pause', tool: kind, state: 'paused', retryInSeconds: null, ...pause }];
   });
 }
 

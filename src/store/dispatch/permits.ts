@@ -2,12 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 import type { Kysely, Transaction } from 'kysely';
 import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
 import { type LimiterState, NEW_LIMITER } from '../../policy/dispatch/limiter-state.ts';
-import {
-  acquirePermit,
-  getBreakerVersion,
-  type Limiter,
-  recordResultIfBreakerUnchanged,
-} from '../../policy/dispatch/limits.ts';
+import { acquirePermit, getBreakerVersion, type Limiter, recordCallResult } from '../../policy/dispatch/limits.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -58,7 +53,7 @@ export async function requestRateLimitPermit(
   tx: Transaction<Tables>,
   request: PermitRequest,
 ): Promise<PermitResult> {
-  const { tool, lease, now } = request;
+  const { tool: kind, lease, now } = request;
   const asked = Object.entries({ [ALL]: request.limits, [toAgentScope(request.agent)]: request.perAgent }).filter(
     ([, limits]) => limits !== undefined,
   );
@@ -67,14 +62,14 @@ export async function requestRateLimitPermit(
   const states = await readLimiterStates(tx, scopes);
   const limiters = asked.map(([scope, limits]) => ({ scope, limits, state: getLimiterState(states, scope) }));
 
-  const call = { tool, lease, heldUntilMs: await findProviderPauseEndMs(tx, request) };
+  const call = { kind, lease, heldUntilMs: await findProviderPauseEndMs(tx, request) };
   const acquired = acquirePermit(limiters, call, Date.parse(now));
   for (const [index, { scope, state }] of acquired.limiters.entries()) {
     if (!isDeepStrictEqual(state, limiters[index]?.state)) await saveLimiterState(tx, scope, state);
     if (acquired.answer.kind !== 'granted') continue;
     await tx
       .insertInto('limiter_leases')
-      .values({ scope, lease, tool, epoch: getBreakerVersion(state, tool), grantedAt: now })
+      .values({ scope, lease, tool: kind, epoch: getBreakerVersion(state, kind), grantedAt: now })
       .execute();
   }
   return { answer: acquired.answer, alerts: acquired.alerts };
@@ -99,9 +94,9 @@ export async function settleRateLimitPermit(
   const states = await readLimiterStates(tx, scopes);
 
   const alerts = new Set<LimitAlert>();
-  for (const { scope, tool, epoch } of ended) {
+  for (const { scope, tool: kind, epoch } of ended) {
     const limiter: Limiter = { limits: scope === ALL ? limits : perAgent, state: getLimiterState(states, scope) };
-    const settled = recordResultIfBreakerUnchanged(limiter, { tool, lease, epoch, outcome }, Date.parse(now));
+    const settled = recordCallResult(limiter, { kind, lease, epoch, outcome }, Date.parse(now));
     if (!isDeepStrictEqual(settled.state, limiter.state)) await saveLimiterState(tx, scope, settled.state);
     for (const alert of settled.alerts) alerts.add(alert);
   }
@@ -109,10 +104,7 @@ export async function settleRateLimitPermit(
 }
 
 /** Pauses calls to a provider, independent of the configured limits. The longest pause counts. */
-export async function startOrExtendProviderPause(
-  tx: Transaction<Tables>,
-  { until, reason, ...held }: ProviderPause,
-): Promise<void> {
+export async function pauseProvider(tx: Transaction<Tables>, { until, reason, ...held }: ProviderPause): Promise<void> {
   await tx
     .insertInto('limiter_holds')
     .values({ tool: toProviderPauseKey(held), until, reason })
@@ -183,6 +175,6 @@ async function findProviderPauseEndMs(tx: Transaction<Tables>, request: PermitRe
 }
 
 /** A space separates the provider, because names of tools contain no spaces. */
-function toProviderPauseKey({ tool, provider }: Pick<ProviderPause, 'tool' | 'provider'>): string {
-  return provider === undefined ? tool : `${tool} ${provider}`;
+function toProviderPauseKey({ tool: kind, provider }: Pick<ProviderPause, 'tool' | 'provider'>): string {
+  return provider === undefined ? kind : `${kind} ${provider}`;
 }

@@ -13,14 +13,15 @@ interface TrackedItem {
 }
 
 export interface TrackedItems {
-  addItemIfMissing(item: {
+  /** Adds an item, unless it exists. */
+  addItem(item: {
     readonly run: string;
     readonly item: string;
     readonly title: string;
     readonly time: string;
   }): Promise<void>;
   /** Closes an item for a draft. A repeated call for the same draft changes nothing. */
-  closeItemIfOpen(closing: {
+  closeItem(closing: {
     readonly run: string;
     readonly item: string;
     readonly draftId: string;
@@ -42,10 +43,10 @@ export function createTrackedItems(database: Database): TrackedItems {
   };
 
   return {
-    addItemIfMissing: ({ title, run, item, time }) =>
+    addItem: ({ title, run, item, time }) =>
       database.write((tx) => insertMissingItems(tx, run, [{ item, title }], time)),
 
-    async closeItemIfOpen({ run, item, draftId, note, time }) {
+    async closeItem({ run, item, draftId, note, time }) {
       const closed = await database.write((tx) =>
         tx
           .updateTable('tracked_items')

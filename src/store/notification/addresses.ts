@@ -21,10 +21,10 @@ export interface Addresses {
   /** Removes a link. Codes in messages to this address become invalid. Returns false if there was no link. */
   unlinkAddress(channel: string, person: string, changer: Changer): Promise<boolean>;
   /** Returns the address of an active person. */
-  getIfActive(channel: string, person: string): Promise<LinkedAddress | undefined>;
+  getActive(channel: string, person: string): Promise<LinkedAddress | undefined>;
   listForActivePeople(channel: string): Promise<LinkedAddress[]>;
   /** Returns the secret that signs codes and answers, created at the first call. 32 bytes in base64. */
-  getOrCreateSigningSecret(): Promise<string>;
+  ensureSigningSecret(): Promise<string>;
 }
 
 const SECRET_NAME = 'answers';
@@ -51,7 +51,7 @@ export function createAddresses(database: Database): Addresses {
         await database.lockLedger(tx);
         const principal = await findPrincipal(tx, address.person);
         if (principal?.kind !== 'person' || principal.disabledAt !== null) return 'unknown_person';
-        const row = { ...address, irreversible: toYesOrNo(mayDecideIrreversible), linkedAt: changer.time };
+        const row = { ...address, irreversible: toFlag(mayDecideIrreversible), linkedAt: changer.time };
         await tx
           .insertInto('addresses')
           .values(row)
@@ -79,11 +79,11 @@ export function createAddresses(database: Database): Addresses {
         return true;
       }),
 
-    getIfActive: async (channel, person) => (await readAddressesOfActivePeople(channel, person))[0],
+    getActive: async (channel, person) => (await readAddressesOfActivePeople(channel, person))[0],
 
     listForActivePeople: (channel) => readAddressesOfActivePeople(channel),
 
-    getOrCreateSigningSecret: () =>
+    ensureSigningSecret: () =>
       database.write(async (tx) => {
         const secret = randomBytes(32).toString('base64');
         await tx
@@ -105,6 +105,6 @@ function toLinkedAddress({ irreversible, ...address }: Omit<Tables['addresses'],
   return { ...address, mayDecideIrreversible: irreversible === 'yes' };
 }
 
-function toYesOrNo(value: boolean): 'yes' | 'no' {
+function toFlag(value: boolean): 'yes' | 'no' {
   return value ? 'yes' : 'no';
 }

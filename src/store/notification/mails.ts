@@ -29,7 +29,7 @@ export interface Mails {
    * Saves a decision and uses the code of its message. Returns `used` and saves nothing if another decision has used
    * the code.
    */
-  saveDecisionIfMailUnused(decision: MailDecision, time: string): Promise<'decided' | 'used'>;
+  saveDecision(decision: MailDecision, time: string): Promise<'decided' | 'used'>;
   /** Makes the code of a message usable again. */
   makeMailUsableAgain(decision: Pick<MailDecision, 'messageId' | 'decisionId'>): Promise<void>;
   getDecision(decisionId: string): Promise<MailDecision | undefined>;
@@ -83,7 +83,7 @@ export function createMails(database: Database): Mails {
       });
     },
 
-    saveDecisionIfMailUnused: (decision, time) =>
+    saveDecision: (decision, time) =>
       database.write(async (tx) => {
         const { messageId, decisionId, edits } = decision;
         const used = await tx

@@ -51,11 +51,7 @@ export interface Progress extends Pick<StoredNotification, 'over' | 'pending'> {
  */
 export interface Notifications {
   /** Saves notifications in the transaction that causes them. Notifications without a channel are dropped. */
-  addAndSendIfDeliverable(
-    tx: Transaction<Tables>,
-    notices: readonly NewNotification[],
-    occurrence: Occurrence,
-  ): Promise<void>;
+  enqueue(tx: Transaction<Tables>, notices: readonly NewNotification[], occurrence: Occurrence): Promise<void>;
   /** Sets the function that sends new notifications of this process. It receives their ids after the commit. */
   setSender(send: (ids: readonly string[]) => void): void;
   /** Returns a notification, together with similar ones. */
@@ -95,7 +91,7 @@ const MOST_FAILING = 1_000;
 const MOST_SHOWN = 20;
 
 /** `approvalsOver`: default channels for approval requests. `configured`: the routes of the configuration file. */
-export function createNotificationStoreAndHook(
+export function createNotifications(
   database: Database,
   approvalsOver: readonly string[],
   configured: ConfiguredRoutes = {},
@@ -121,7 +117,7 @@ export function createNotificationStoreAndHook(
   };
 
   /** Adds the current channels to a notification for approvers. Returns undefined if a notification has no channel. */
-  const addApproverChannelsOrDropNotice = async (
+  const addApproverChannels = async (
     tx: Transaction<Tables>,
     notice: NewNotification,
   ): Promise<NewNotification | undefined> => {
@@ -139,17 +135,17 @@ export function createNotificationStoreAndHook(
     return mayBeTold ? { ...notice, channels: over } : undefined;
   };
 
-  const addAndSendIfDeliverable: Notifications['addAndSendIfDeliverable'] = async (tx, notices, { key, nowMs }) => {
+  const enqueue: Notifications['enqueue'] = async (tx, notices, { key, nowMs }) => {
     const rows: Tables['notices'][] = [];
     for (const [index, notice] of notices.entries()) {
-      const told = await addApproverChannelsOrDropNotice(tx, notice);
+      const told = await addApproverChannels(tx, notice);
       if (told !== undefined)
         rows.push(toTruncatedNotificationRow(told, `${sha256Hex(key).slice(0, 32)}-${notice.class}-${index}`, nowMs));
     }
-    if (rows.length > 0) await insertAndSendDue(tx, rows);
+    if (rows.length > 0) await insertNotices(tx, rows);
   };
 
-  const insertAndSendDue = async (tx: Transaction<Tables>, rows: readonly Tables['notices'][]): Promise<void> => {
+  const insertNotices = async (tx: Transaction<Tables>, rows: readonly Tables['notices'][]): Promise<void> => {
     await tx
       .insertInto('notices')
       .values(rows)
@@ -163,7 +159,7 @@ export function createNotificationStoreAndHook(
   database.setAppendHook(async (tx, entries) => {
     for (const entry of entries) {
       const notice = createNotificationForFact(entry);
-      const told = notice && (await addApproverChannelsOrDropNotice(tx, notice));
+      const told = notice && (await addApproverChannels(tx, notice));
       if (told === undefined) continue;
       const row = toTruncatedNotificationRow(
         told,
@@ -171,7 +167,7 @@ export function createNotificationStoreAndHook(
         Date.parse(entry.time),
       );
       const alike = similarityKey(told);
-      await insertAndSendDue(tx, [alike === undefined ? row : await toGroupedOrDelayedRow(tx, row, alike)]);
+      await insertNotices(tx, [alike === undefined ? row : await toScheduledRow(tx, row, alike)]);
     }
   });
 
@@ -183,7 +179,7 @@ export function createNotificationStoreAndHook(
   };
 
   return {
-    addAndSendIfDeliverable,
+    enqueue,
 
     setSender(next) {
       send = next;
@@ -196,7 +192,7 @@ export function createNotificationStoreAndHook(
       if (row === undefined) return undefined;
       const stored = toStoredNotification(row);
       if (row.alike === null || row.toldAt !== null) return stored;
-      return { ...stored, notification: await combineWithSimilarNotifications(database, stored.notification) };
+      return { ...stored, notification: await combineSimilar(database, stored.notification) };
     },
 
     listAbout: async (subject) => (await listStoredAbout(subject)).map(({ notification }) => notification),
@@ -282,7 +278,7 @@ function findNextAttemptTime(pending: readonly PendingDelivery[]): string | null
  * Makes a notification due immediately, or ten minutes after the last similar one. Similar notifications in the
  * meantime are combined with it.
  */
-async function toGroupedOrDelayedRow(
+async function toScheduledRow(
   tx: Transaction<Tables>,
   row: Tables['notices'],
   alike: string,
@@ -300,7 +296,7 @@ async function toGroupedOrDelayedRow(
   return { ...row, alike, dueAt: new Date(Math.max(turnMs, Date.parse(row.createdAt))).toISOString() };
 }
 
-async function combineWithSimilarNotifications(database: Database, first: Notification): Promise<Notification> {
+async function combineSimilar(database: Database, first: Notification): Promise<Notification> {
   const toldWith = await database.read((db) =>
     db
       .selectFrom('notices')

@@ -24,7 +24,7 @@ export interface UnfinishedWork {
   describeWorkNotYetStopped(target: PauseTarget | { readonly scope: 'everything' }): string[];
 }
 
-export async function readRunningProgramsAndEffects(db: Kysely<Tables>): Promise<UnfinishedWork> {
+export async function readRunningWork(db: Kysely<Tables>): Promise<UnfinishedWork> {
   const programs = await db
     .selectFrom('agents')
     .select(['run', 'agent', 'program'])

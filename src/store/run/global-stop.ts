@@ -3,11 +3,11 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { GlobalStop, GlobalStopStep, GlobalStopView } from '../../contract/global-stop.ts';
 import { GlobalStopStep as Steps } from '../../contract/global-stop.ts';
 import type { Database } from '../database/database.ts';
-import { parseJsonOrUndefined } from '../database/rows.ts';
+import { tryParseJson } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isRecorded, isOverruled } from '../ledger.ts';
-import { readRunningProgramsAndEffects } from './activity.ts';
-import { addPauseOrReason } from './pauses.ts';
+import { readRunningWork } from './activity.ts';
+import { addPause } from './pauses.ts';
 
 interface RecordedOrder {
   readonly orderId: string;
@@ -46,7 +46,7 @@ export function createGlobalStops(database: Database): GlobalStops {
       database.write(async (tx) => {
         await database.lockLedger(tx);
         if (await isRecorded(tx, toOrderEntryId(orderId))) return;
-        for (const step of Steps.options) await addPauseOrReason(tx, step, { by, reason, time });
+        for (const step of Steps.options) await addPause(tx, step, { by, reason, time });
         await appendGlobalStopOrderToLedger(database, tx, 'everything.stopped', { orderId, by, reason, time });
       }),
 
@@ -59,7 +59,7 @@ export function createGlobalStops(database: Database): GlobalStops {
           .where('entryId', '=', toOrderEntryId(orderId))
           .executeTakeFirst();
         if (done !== undefined)
-          return Steps.safeParse((parseJsonOrUndefined(done.body) as JsonObject | undefined)?.['step']).data;
+          return Steps.safeParse((tryParseJson(done.body) as JsonObject | undefined)?.['step']).data;
         const next = (await readGlobalStop(tx))?.still[0];
         if (next === undefined || (await isOverruled(tx, { run: EVERYTHING_RUN, type: 'everything.stopped', time })))
           return undefined;
@@ -82,7 +82,7 @@ export function createGlobalStops(database: Database): GlobalStops {
 
     readGlobalStopView: () =>
       database.read(async (db) => {
-        const standstill = await readGlobalStop(db);
+        const globalStop = await readGlobalStop(db);
         const runs = await db
           .selectFrom('runs')
           .select(['id', 'pipeline'])
@@ -90,10 +90,10 @@ export function createGlobalStops(database: Database): GlobalStops {
           .orderBy('startedAt', 'desc')
           .limit(MOST_RUNS)
           .execute();
-        const { working, begun } = await readRunningProgramsAndEffects(db);
+        const { working, begun } = await readRunningWork(db);
         const [workingIn, begunIn] = [groupByRun(working), groupByRun(begun)];
         return {
-          ...(standstill !== undefined && { standstill }),
+          ...(globalStop !== undefined && { standstill: globalStop }),
           runs: runs.map(({ id, pipeline }) => ({
             runId: id,
             pipeline,

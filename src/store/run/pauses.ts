@@ -9,7 +9,7 @@ import {
   appendNewReasonWithinLimit,
   showRequestCommand,
   pauseKey,
-  parseKeyUnlessGlobalStop,
+  parsePauseKey,
   resumeCommand,
 } from '../../policy/pause.ts';
 import type { CallsTarget, Pause, PauseTarget } from '../../policy/pause.ts';
@@ -17,9 +17,9 @@ import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
-import { readRunningProgramsAndEffects } from './activity.ts';
+import { readRunningWork } from './activity.ts';
 import type { UnfinishedWork } from './activity.ts';
-import { findOverdueRequestsHoldingRuns, findProgramStop } from './stops.ts';
+import { findBlockingRequests, findProgramStop } from './stops.ts';
 
 /** An operator's order. `time` is ISO 8601 in UTC. */
 export interface PauseOrder {
@@ -63,7 +63,7 @@ export function createPauses(database: Database): Pauses {
     target: PauseTarget,
     order: PauseOrder,
   ): Promise<Paused> => {
-    const { isPauseChanged, ...paused } = await addPauseOrReason(tx, pauseKey(target), order);
+    const { isPauseChanged, ...paused } = await addPause(tx, pauseKey(target), order);
     if (isPauseChanged) await appendFacts(database, tx, [createPauseFact(target, 'paused', order)]);
     return paused;
   };
@@ -96,7 +96,7 @@ export function createPauses(database: Database): Pauses {
 }
 
 /** Saves a pause, or adds a reason to it. `isPauseChanged` is false if nothing changed. */
-export async function addPauseOrReason(
+export async function addPause(
   tx: Transaction<Tables>,
   key: string,
   { by, reason, time }: PauseOrder,
@@ -124,7 +124,7 @@ export async function addPauseOrReason(
 async function listPauses(db: Kysely<Tables>): Promise<PauseView[]> {
   const rows = await readResumablePauses(db);
   if (rows.length === 0) return [];
-  const activity = await readRunningProgramsAndEffects(db);
+  const activity = await readRunningWork(db);
   return rows.flatMap((row) => toPauseView(row, rows, activity) ?? []);
 }
 
@@ -139,7 +139,7 @@ async function listOverdueRequests(db: Kysely<Tables>): Promise<PauseView[]> {
     .execute();
   const runs = [...new Set(overdue.flatMap(({ run }) => run ?? []))];
   if (runs.length === 0) return [];
-  const holding = await findOverdueRequestsHoldingRuns(db, runs);
+  const holding = await findBlockingRequests(db, runs);
   return overdue.flatMap(({ id, run, summary }) => {
     if (run === null || holding.get(run) !== id) return [];
     const { deadline } = JSON.parse(summary ?? '') as InboxRow;
@@ -152,7 +152,7 @@ async function listOverdueRequests(db: Kysely<Tables>): Promise<PauseView[]> {
 async function readResumablePauses(db: Kysely<Tables>): Promise<Tables['pauses'][]> {
   const rows = await db.selectFrom('pauses').selectAll().orderBy('since').orderBy('what').execute();
   const ids = rows.flatMap(({ what }) => {
-    const target = parseKeyUnlessGlobalStop(what);
+    const target = parsePauseKey(what);
     return target?.scope === 'run' ? [target.run] : [];
   });
   if (ids.length === 0) return rows;
@@ -205,7 +205,7 @@ function toPauseView(
   rows: readonly Tables['pauses'][],
   activity: UnfinishedWork,
 ): PauseView | undefined {
-  const target = parseKeyUnlessGlobalStop(what);
+  const target = parsePauseKey(what);
   if (target !== undefined) {
     return {
       scope: target.scope,

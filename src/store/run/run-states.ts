@@ -8,7 +8,7 @@ import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { findOverdueRequestsHoldingRuns, WITH_FINDING } from './stops.ts';
+import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
@@ -117,7 +117,7 @@ async function toRunStates(db: Kysely<Tables>, rows: readonly Row[]): Promise<Ru
   if (rows.length === 0) return [];
   const ids = rows.map(({ id }) => id);
   const agents = await db.selectFrom('agents').select(['run', 'stage', 'phase']).where('run', 'in', ids).execute();
-  const overdue = await findOverdueRequestsHoldingRuns(db, ids);
+  const overdue = await findBlockingRequests(db, ids);
   return rows.map((row) =>
     toRunState(
       row,

@@ -40,7 +40,7 @@ export interface Runs extends RunStates {
    * Creates or changes a run in one transaction, with its stages, pause and facts. If the run is newer than the
    * caller's version, returns it without a change or an answer, because a late attempt must not repeat an old order.
    */
-  createOrUpdateUnlessNewer<Answer>(
+  upsert<Answer>(
     caller: Caller,
     createChange: (current: RunRecord | undefined) => RunChange<Answer>,
   ): Promise<{ readonly run: RunRecord; readonly answer?: Answer }>;
@@ -62,7 +62,7 @@ export function createRuns(database: Database): Runs {
   return {
     ...createRunStateQueries(database),
 
-    createOrUpdateUnlessNewer: (caller, createChange) =>
+    upsert: (caller, createChange) =>
       database.write(async (tx) => {
         const row = await tx
           .selectFrom('runs')
@@ -131,14 +131,14 @@ async function saveRun(
   } else {
     await tx.updateTable('runs').set(columns).where('id', '=', id).execute();
   }
-  if (run.pause !== current?.pause) await saveOrRemoveRunPause(tx, id, run.pause);
+  if (run.pause !== current?.pause) await syncRunPause(tx, id, run.pause);
   await saveUsedProofs(tx, usedProofs, id, nowMs);
   const time = new Date(nowMs).toISOString();
   const entries = facts.map((fact, index) => ({ ...fact, time, entryId: `run/${id}/${version}/${index}` }));
   await appendFacts(database, tx, entries);
 }
 
-async function saveOrRemoveRunPause(tx: Transaction<Tables>, id: string, pause: Pause | undefined): Promise<void> {
+async function syncRunPause(tx: Transaction<Tables>, id: string, pause: Pause | undefined): Promise<void> {
   await tx
     .deleteFrom('pauses')
     .where('what', '=', pauseKey({ scope: 'run', run: id }))

@@ -77,7 +77,7 @@ export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): 
     const pause = findPause(pauseKey(target));
     if (pause !== undefined) return { kind: 'paused', what, ...pause, resume: resumeCommand(target) };
   }
-  const requestId = rows.length === 0 ? undefined : (await findOverdueRequestsHoldingRuns(db, [run])).get(run);
+  const requestId = rows.length === 0 ? undefined : (await findBlockingRequests(db, [run])).get(run);
   return requestId === undefined ? undefined : { kind: 'overdue', requestId };
 }
 
@@ -116,7 +116,7 @@ async function readStopRows(
  * Finds the overdue request for which each run waits. Any program can name a run in a request, so only requests by the
  * run's own stages and agents count.
  */
-export async function findOverdueRequestsHoldingRuns(
+export async function findBlockingRequests(
   db: Kysely<Tables>,
   runs: readonly string[],
 ): Promise<ReadonlyMap<string | null, string>> {

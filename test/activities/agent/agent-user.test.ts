@@ -1,7 +1,7 @@
 import { chmod, copyFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { validateStartingProgramsAsUser } from '../../../src/activities/agent/agent-user.ts';
+import { validateAgentUser } from '../../../src/activities/agent/agent-user.ts';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
 import { createMandate } from '../../../src/client.ts';
 import { startMandate } from '../../support/mandate.ts';
@@ -113,7 +113,7 @@ describe.runIf(isRoot)('an agent that runs as another user', () => {
 it('only root can run agents as another user', async () => {
   const itself = process.geteuid?.() ?? 0;
   process.seteuid?.(isRoot ? USER.uid : itself);
-  const obstacle = await validateStartingProgramsAsUser({ uid: 12_345, gid: 12_345 }, '/');
+  const obstacle = await validateAgentUser({ uid: 12_345, gid: 12_345 }, '/');
   process.seteuid?.(itself);
 
   expect(obstacle).toMatch(/cannot start and stop programs as user 12345 \(EPERM\); run the worker as root/);

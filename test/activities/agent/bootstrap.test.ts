@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createAgentRecordIfMissing } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord } from '../../../src/activities/agent/agent-record.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { anAgentStage } from '../../support/pipelines.ts';
@@ -12,7 +12,7 @@ describeOnEachDatabase('an agent at its start', (fresh) => {
     const store = await database.open();
     await store.migrate();
     const { agent } = anAgentStage();
-    const opened = await createAgentRecordIfMissing(ID, anAgentInput({ agent: { ...agent, tier: 'T3' } }), store);
+    const opened = await ensureAgentRecord(ID, anAgentInput({ agent: { ...agent, tier: 'T3' } }), store);
 
     expect(opened.error).toMatch(
       /^Agent worker-1 cannot start: it has trust tier T1, but its stage needs T3.* mandate agents promote worker-1 T3 --reason TEXT$/,

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { runChecksAndMarkVerifiedFiles } from '../../../src/activities/agent/checks.ts';
+import { runPhaseChecks } from '../../../src/activities/agent/checks.ts';
 import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
 import type { CheckResult } from '../../../src/contract/agent/agent.ts';
 import { aProposal } from '../../support/pipelines.ts';
@@ -33,12 +33,7 @@ async function check(script: string, timeoutSeconds = 60, signal?: AbortSignal):
     loadRules: undefined as never,
     ask: undefined as never,
   };
-  const [result] = await runChecksAndMarkVerifiedFiles(
-    input,
-    'PREFLIGHT',
-    deps,
-    signal ?? new AbortController().signal,
-  );
+  const [result] = await runPhaseChecks(input, 'PREFLIGHT', deps, signal ?? new AbortController().signal);
   return result;
 }
 

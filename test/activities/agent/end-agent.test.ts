@@ -1,6 +1,6 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { expect, it } from 'vitest';
-import { createAgentRecordIfMissing, getOrCreateAgent } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord, ensureAgent } from '../../../src/activities/agent/agent-record.ts';
 import { createEndAgentActivities } from '../../../src/activities/agent/end-agent.ts';
 import type { AgentOutcome } from '../../../src/contract/agent/agent.ts';
 import type { AgentEndReason } from '../../../src/contract/agent/next.ts';
@@ -27,13 +27,13 @@ describeOnSqlite('an agent that is cancelled', (fresh) => {
     const name = { runId: 'run-1', workflowId: 'run/run-1', execution: 'first' };
     const run = createRunRecord(name, admitted, new Date().toISOString());
     const keep = (call: string, work: (changing: RunLifecycle) => void) =>
-      store.runs.createOrUpdateUnlessNewer({ id: 'run-1', call, seen: Infinity, nowMs: Date.now() }, (there) => {
+      store.runs.upsert({ id: 'run-1', call, seen: Infinity, nowMs: Date.now() }, (there) => {
         const changing = new RunLifecycle(there ?? run, Date.now(), () => 'request-1');
         work(changing);
         return { run: changing.run, facts: changing.facts, answer: null };
       });
-    await keep('start', (changing) => changing.advanceStagesOrEndRun());
-    await getOrCreateAgent(ID, store);
+    await keep('start', (changing) => changing.advance());
+    await ensureAgent(ID, store);
     await keep(
       'revoke',
       (changing) => void changing.beginStoppingRun({ as: 'revoked', by: 'gus', reason: 'it went astray' }),
@@ -47,7 +47,7 @@ describeOnSqlite('an agent that is cancelled', (fresh) => {
     const ends = await Promise.all(
       [true, false].map(async (fellSilent) => {
         const store = await openFresh(fresh);
-        await createAgentRecordIfMissing(ID, anAgentInput(), store);
+        await ensureAgentRecord(ID, anAgentInput(), store);
         const { status, error } = await end(store, { error: 'No sign of life.', fellSilent });
         return [status, error, (await store.ledger.listEntries({ type: 'violation' })).map(({ body }) => body['type'])];
       }),
@@ -65,7 +65,7 @@ describeOnSqlite('an agent that is cancelled', (fresh) => {
 
   it('has one violation, even if the worker that ends it is restarted', async () => {
     const store = await openFresh(fresh);
-    await createAgentRecordIfMissing(ID, anAgentInput(), store);
+    await ensureAgentRecord(ID, anAgentInput(), store);
     const lost = { error: 'No sign of life.', fellSilent: true };
     const listProposedDrafts = () => Promise.reject(new Error('restarted'));
     await expect(end({ ...store, agents: { ...store.agents, listProposedDrafts } }, lost)).rejects.toThrow('restarted');

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createAgentRecordIfMissing } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord } from '../../../src/activities/agent/agent-record.ts';
 import { createPromotionAction } from '../../../src/contract/agent/trust.ts';
 import type { Promotion } from '../../../src/contract/agent/trust.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
@@ -11,7 +11,7 @@ const PROMOTION: Promotion = { agent: 'worker-1', tier: 'T3', reason: 'it knows 
 describeOnEachDatabase('a promotion', (fresh) => {
   it("is an approval with the agent's history, in which the agent cannot vote", async () => {
     const store = await openFresh(fresh);
-    await createAgentRecordIfMissing('agent/run-1/work', anAgentInput(), store);
+    await ensureAgentRecord('agent/run-1/work', anAgentInput(), store);
     await store.agents.update('agent/run-1/work', (changing) => changing.applyViolation('FORBIDDEN_ACTION', 'no', {}));
     const until = new Date(Date.now() + 3_600_000).toISOString();
     const request = await openOn(store, {
@@ -47,7 +47,7 @@ describeOnEachDatabase('a promotion', (fresh) => {
       by: 'olga',
       time: new Date().toISOString(),
     } as const;
-    await store.trust.revokeOrReinstate({ agent: 'worker-1', ...order });
+    await store.trust.setRevoked({ agent: 'worker-1', ...order });
 
     expect((await store.trust.get('worker-1')).tier).toBe('T1');
     await expect(openOn(store, { action: createPromotionAction(PROMOTION) })).rejects.toThrow(/Reinstate it first/);

@@ -1,6 +1,6 @@
 import { expect, it, vi } from 'vitest';
 import { getNextAgentStep } from '../../../src/activities/agent/agent-record.ts';
-import { acquireTaskLockAndRun } from '../../../src/activities/agent/task-lock.ts';
+import { withTaskLock } from '../../../src/activities/agent/task-lock.ts';
 import type { AgentWork } from '../../../src/activities/agent/turn/agent-work.ts';
 import { anAgentInput, openedAgent } from '../../support/agent-record.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
@@ -22,11 +22,11 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
 
   it('is retried until no other agent has the task, and reports the wait once', async () => {
     const { store, agent, deps } = await opened(300);
-    await store.locks.tryAcquiringAndGetHolder({ task: 'release', holder: 'another', seconds: 1 });
+    await store.locks.acquire({ task: 'release', holder: 'another', seconds: 1 });
     const waited: boolean[] = [];
     const setWaiting = (isWaiting: boolean): void => void waited.push(isWaiting);
     const attempt = (hasWaited: boolean): Promise<unknown> =>
-      acquireTaskLockAndRun(ID, agent, deps, { ...WORK, hasWaited, setWaiting }, async () => ({ do: 'finish' }));
+      withTaskLock(ID, agent, deps, { ...WORK, hasWaited, setWaiting }, async () => ({ do: 'finish' }));
 
     await expect(attempt(false)).rejects.toThrow(
       'Agent agent/run-1/work waits for the task "release", because agent another is working on this task.',
@@ -43,9 +43,9 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
 
   it('waits within a turn, because turns cannot be retried', async () => {
     const { store, agent, deps } = await opened(300);
-    await store.locks.tryAcquiringAndGetHolder({ task: 'release', holder: 'another', seconds: 1 });
+    await store.locks.acquire({ task: 'release', holder: 'another', seconds: 1 });
 
-    const next = await acquireTaskLockAndRun(ID, { ...agent, phase: 'EXECUTE' }, deps, WORK, async () => ({
+    const next = await withTaskLock(ID, { ...agent, phase: 'EXECUTE' }, deps, WORK, async () => ({
       do: 'finish',
     }));
 
@@ -56,9 +56,9 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
     const { store, agent, deps } = await opened(0.5);
     const began = performance.now();
     let holder = '';
-    await acquireTaskLockAndRun(ID, agent, deps, WORK, async () => {
+    await withTaskLock(ID, agent, deps, WORK, async () => {
       await until('more than its time', () => performance.now() - began > 1_500);
-      holder = await store.locks.tryAcquiringAndGetHolder({ task: 'release', holder: 'another', seconds: 300 });
+      holder = await store.locks.acquire({ task: 'release', holder: 'another', seconds: 300 });
       return { do: 'finish' };
     });
 
@@ -67,7 +67,7 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
 
   it('is stopped and revoked if it loses the task', async () => {
     const { database, store, agent, deps } = await opened(0.5);
-    const revoked = await acquireTaskLockAndRun(ID, agent, deps, WORK, async ({ signal }) => {
+    const revoked = await withTaskLock(ID, agent, deps, WORK, async ({ signal }) => {
       await database.execute("update locks set holder = 'another', until = '2999-01-01T00:00:00.000Z'");
       await until('the end of its work', () => signal.aborted);
       throw signal.reason;

@@ -1,7 +1,7 @@
 import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
 import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
-import { createGrantAction } from '../../../src/contract/grant.ts';
+import { standingApprovalAction } from '../../../src/contract/standing-approval.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { createEmptyChanges } from '../../../src/policy/approval/request-changes.ts';
 import type { PrincipalChange } from '../../../src/store/approval/principals.ts';
@@ -121,7 +121,7 @@ describeOnSqlite('the rights of approvers', (fresh) => {
     const mandate = aMandate();
     const grant = await openOn(
       store,
-      { approvers: OWNERS, action: createGrantAction(mandate) },
+      { approvers: OWNERS, action: standingApprovalAction(mandate) },
       {},
       `approval/${mandate.id}`,
     );

@@ -3,10 +3,10 @@ import type { Client } from '@temporalio/client';
 import { newId } from '../../../src/lib/new-id.ts';
 import { createMandate } from '../../../src/client.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import type { GrantRequest, StandingApproval } from '../../../src/contract/grant.ts';
-import { GrantInput, StandingApprovalApprovers } from '../../../src/contract/grant.ts';
+import type { GrantRequest, StandingApproval } from '../../../src/contract/standing-approval.ts';
+import { StandingApprovalInput, StandingApprovalApprovers } from '../../../src/contract/standing-approval.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { createGrantRequest } from '../../../src/policy/grant/admission.ts';
+import { standingApprovalRequest } from '../../../src/policy/standing-approval/admission.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { aRequest } from '../../support/ask.ts';
 import { openSharedStore } from '../../support/databases.ts';
@@ -196,8 +196,8 @@ describe('a mandate that is asked for', () => {
   const asked = (
     mandate: StandingApproval,
     settings: GrantRequest['approval'] = approval,
-  ): ReturnType<typeof createGrantRequest> =>
-    createGrantRequest(GrantInput.parse({ mandate, requester: 'gus', approval: settings }));
+  ): ReturnType<typeof standingApprovalRequest> =>
+    standingApprovalRequest(StandingApprovalInput.parse({ mandate, requester: 'gus', approval: settings }));
 
   async function ask(
     mandate: StandingApproval,
@@ -311,8 +311,8 @@ describe('a mandate that is asked for', () => {
     });
 
     it('is asked for by these rules where the operator names the approvers', async () => {
-      const mandateApprovers = StandingApprovalApprovers.parse({ approvers: [{ id: 'olga' }] });
-      const { requestId } = await ask(aMandate(), approval, { approvalRules, mandateApprovers });
+      const standingApprovers = StandingApprovalApprovers.parse({ approvers: [{ id: 'olga' }] });
+      const { requestId } = await ask(aMandate(), approval, { approvalRules, standingApprovers });
 
       const state = (await store.requests.get(requestId))?.state;
       expect(state?.question?.approval.terms).toMatchObject({ timeoutSeconds: 3_600, escalation });
@@ -320,9 +320,9 @@ describe('a mandate that is asked for', () => {
   });
 
   it('asks the approvers that the operator has configured instead of those in the request', async () => {
-    const mandateApprovers = StandingApprovalApprovers.parse({ approvers: [{ id: 'olga' }] });
+    const standingApprovers = StandingApprovalApprovers.parse({ approvers: [{ id: 'olga' }] });
     const mandate = aMandate();
-    const request = await ask(mandate, approval, { mandateApprovers });
+    const request = await ask(mandate, approval, { standingApprovers });
 
     expect(await request.decide({ by: 'ana', verdict: 'approve' })).toMatchObject({ outcome: 'NotAnApprover' });
     expect(await request.decide({ by: 'olga', verdict: 'approve' })).toMatchObject({ status: 'approved' });

@@ -1,8 +1,5 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import {
-  validateRequestAndResolveApprovers,
-  validatePossibleApprovals,
-} from '../../../src/activities/approval/prepare-request.ts';
+import { prepareRequest, validatePossibleApprovals } from '../../../src/activities/approval/prepare-request.ts';
 import { createChannels } from '../../../src/activities/notification/channels.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import { ApprovalRequest } from '../../../src/contract/approval/request.ts';
@@ -38,7 +35,7 @@ describeOnEachDatabase('a request that is prepared', (fresh) => {
   function prepare(overrides: Partial<ApprovalRequestInput>, trustNamespace = true): Promise<PreparedRequest> {
     const critical = { notify: ['ops'], requireChannels: { P0: 2 } };
     const channels = createChannels({ ...notifications, approvals: critical });
-    return validateRequestAndResolveApprovers(ApprovalRequest.parse(aRequest(overrides)), {
+    return prepareRequest(ApprovalRequest.parse(aRequest(overrides)), {
       store,
       channels,
       trustNamespace,

@@ -2,11 +2,11 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { setRequesterFromOptionalProof } from '../../../src/activities/approval/requester.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { proveDecision } from '../../../src/client.ts';
-import { signRequestIfTokenExists } from '../../../src/client/sign-request.ts';
+import { signRequest } from '../../../src/client/sign-request.ts';
 import { createPromotionAction } from '../../../src/contract/agent/trust.ts';
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import type { DispatchOutcome, DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { createGrantAction, StandingApprovalApprovers } from '../../../src/contract/grant.ts';
+import { standingApprovalAction, StandingApprovalApprovers } from '../../../src/contract/standing-approval.ts';
 import { actionWorkflowId, approvalWorkflowId } from '../../../src/contract/ids.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { aRequest } from '../../support/ask.ts';
@@ -46,7 +46,7 @@ function outcomeOf({ held: { next } }: RequestOnStore): Partial<DispatchOutcome>
 
 describe('where decisions need proof', () => {
   it('the owner of the token is the requester, and does not approve the action', async () => {
-    const request = await propose((given, workflowId) => signRequestIfTokenExists(ada, workflowId, given));
+    const request = await propose((given, workflowId) => signRequest(ada, workflowId, given));
 
     expect(await request.item()).toMatchObject({ requester: 'ada', barred: ['ada'], status: 'pending' });
   });
@@ -71,8 +71,8 @@ describe('where decisions need proof', () => {
   });
 
   it.each<[what: string, sign: (given: DispatchRequest, workflowId: string) => DispatchRequest]>([
-    ['another action', (given, id) => ({ ...signRequestIfTokenExists(ada, id, given), title: 'Something else' })],
-    ['another id', (given) => signRequestIfTokenExists(ada, 'action/another', given)],
+    ['another action', (given, id) => ({ ...signRequest(ada, id, given), title: 'Something else' })],
+    ['another id', (given) => signRequest(ada, 'action/another', given)],
   ])('a proof for %s is refused', async (_what, sign) => {
     await expect(propose(sign)).rejects.toMatchObject({
       type: 'InvalidInput',
@@ -81,7 +81,7 @@ describe('where decisions need proof', () => {
   });
 
   it('a schedule asks for each of its runs in the name of who set it', async () => {
-    const signed = signRequestIfTokenExists(ada, 'run/nightly', { requester: 'root', pipeline: { name: 'backup' } });
+    const signed = signRequest(ada, 'run/nightly', { requester: 'root', pipeline: { name: 'backup' } });
     const later = Date.now() + 30 * 86_400_000;
 
     const resolved = await setRequesterFromOptionalProof(
@@ -101,7 +101,7 @@ function requestsForRights(): [what: string, id: string, request: ApprovalReques
   const wanted = aMandate();
   const promotion = createPromotionAction({ agent: 'packer', tier: 'T3', reason: 'It has made no mistake.' });
   return [
-    ['a standing approval', wanted.id, aRequest({ ...terms, action: createGrantAction(wanted) })],
+    ['a standing approval', wanted.id, aRequest({ ...terms, action: standingApprovalAction(wanted) })],
     ['a promotion', newId(), aRequest({ ...terms, action: promotion })],
   ];
 }
@@ -111,7 +111,7 @@ describe.each(requestsForRights())('%s, where decisions need proof', (_what, id,
 
   it('cannot be requested in the name of another person', async () => {
     const asked = new RequestOnStore(store, { trustNamespace: false }, workflowId);
-    const operatorNames = { mandateApprovers: StandingApprovalApprovers.parse({ approvers: [{ id: 'ada' }] }) };
+    const operatorNames = { standingApprovers: StandingApprovalApprovers.parse({ approvers: [{ id: 'ada' }] }) };
     const configured = new RequestOnStore(store, { trustNamespace: false, ...operatorNames }, workflowId);
 
     for (const each of [asked, configured]) {
@@ -125,7 +125,7 @@ describe.each(requestsForRights())('%s, where decisions need proof', (_what, id,
 
   it('cannot be approved by the owner of the token that requested it', async () => {
     const asked = new RequestOnStore(store, { trustNamespace: false }, workflowId);
-    await asked.open(signRequestIfTokenExists(ada, workflowId, request));
+    await asked.open(signRequest(ada, workflowId, request));
     const { digest } = await asked.item();
     const decision = { decisionId: newId(), verdict: 'approve', digest } as const;
 
@@ -137,7 +137,7 @@ describe.each(requestsForRights())('%s, where decisions need proof', (_what, id,
 });
 
 it('the requester is who is named where the namespace is trusted', async () => {
-  const request = await propose((given, workflowId) => signRequestIfTokenExists(ada, workflowId, given), true);
+  const request = await propose((given, workflowId) => signRequest(ada, workflowId, given), true);
 
   expect(await request.item()).toMatchObject({ requester: 'root', barred: [] });
 });

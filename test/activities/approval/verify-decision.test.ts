@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createPersonalToken, createProof } from '../../../src/activities/approval/decision-proof.ts';
-import { verifyAuthorAndRefuseAuditors } from '../../../src/activities/approval/verify-decision.ts';
+import { verifyDecider } from '../../../src/activities/approval/verify-decision.ts';
 import type { VerifyDeps } from '../../../src/activities/approval/verify-decision.ts';
 import type { IncomingDecision } from '../../../src/contract/approval/decision.ts';
 import type { ProvenDecision, AuthorVerification } from '../../../src/contract/approval/proof.ts';
@@ -55,7 +55,7 @@ async function aWorld(fresh: Fresh): Promise<World> {
       return { ...wire, proof: createProof(owned(token), DECISION, timeMs), ...others };
     },
     verify: (decision, { at = ARRIVED, requestId = 'r1', deps = {} } = {}) =>
-      verifyAuthorAndRefuseAuditors(
+      verifyDecider(
         { requestId, createdAt: CREATED, arrivedAt: at, decision: decision as IncomingDecision },
         { store, trustNamespace: false, ...deps },
       ),

@@ -2,7 +2,7 @@ import { chmod, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { BadKeyFile, createKeyFileReaderWithAutoCreate } from '../../../src/activities/dispatch/draft-key-file.ts';
+import { BadKeyFile, createKeyFileReader } from '../../../src/activities/dispatch/draft-key-file.ts';
 
 let folder: string;
 let file: string;
@@ -14,7 +14,7 @@ afterEach(async () => rm(folder, { recursive: true }));
 
 describe('the keys of a file', () => {
   it('are made on first use, the same for all who come at the same time', async () => {
-    const made = await Promise.all(Array.from({ length: 8 }, () => createKeyFileReaderWithAutoCreate(file)()));
+    const made = await Promise.all(Array.from({ length: 8 }, () => createKeyFileReader(file)()));
 
     expect(new Set(made.map(({ current }) => current)).size).toBe(1);
     expect(made[0]?.byId[made[0].current]).toMatch(/^[0-9a-f]{64}$/);
@@ -22,7 +22,7 @@ describe('the keys of a file', () => {
   });
 
   it('are refused as soon as others can read them, though they had been read before', async () => {
-    const keys = createKeyFileReaderWithAutoCreate(file);
+    const keys = createKeyFileReader(file);
     await keys();
 
     await chmod(file, 0o604);
@@ -32,7 +32,7 @@ describe('the keys of a file', () => {
   });
 
   it('are usable again once the file is mended', async () => {
-    const keys = createKeyFileReaderWithAutoCreate(file);
+    const keys = createKeyFileReader(file);
     const good = await keys();
     await writeFile(file, '{"current":');
     await expect(keys()).rejects.toThrow(/is not JSON\. Restore it from a backup/);

@@ -1,6 +1,6 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import type { StandingApproval, StandingApprovalScope } from '../../../src/contract/grant.ts';
+import type { StandingApproval, StandingApprovalScope } from '../../../src/contract/standing-approval.ts';
 import { buildReport } from '../../../src/policy/run/report.ts';
 import { openDesk } from '../../support/desk.ts';
 import type { Desk } from '../../support/desk.ts';

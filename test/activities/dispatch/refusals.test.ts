@@ -246,7 +246,7 @@ describe('an approved draft waits', () => {
     const agent = `agent/${overdue.run}/work`;
     const { agents } = desk.store;
     await agents.getOrCreate(agent, overdue, () => openedAgent());
-    await agents.judgeAndRecordProposalOnce(agent, closesItem(), (its) => ({
+    await agents.judgeProposalOnce(agent, closesItem(), (its) => ({
       answer: { outcome: 'accepted', draftId: overdue.draftId },
       request: overdue,
       changed: new AgentLifecycle(its),

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { replaceConfiguredKinds } from '../../../src/activities/kinds/table.ts';
-import { loadKindsAndListCredentialNames } from '../../../src/config/kinds.ts';
+import { loadConfiguredKinds } from '../../../src/config/kinds.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startDesk } from '../../support/desk-server.ts';
 import type { DeskServer } from '../../support/desk-server.ts';
@@ -94,7 +94,7 @@ describe('the documented kind, in a separate project', () => {
     await handle.signal('approve', 'ana');
 
     const outcome = await handle.result();
-    await loadKindsAndListCredentialNames(mandate.config);
+    await loadConfiguredKinds(mandate.config);
 
     expect(outcome).toMatchObject({
       status: 'verify_failed',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { notifyRouting } from '../../../src/activities/kinds/notify-routing.ts';
-import { listRestrictedClasses } from '../../../src/policy/classify/finding.ts';
+import { listRestrictedClasses } from '../../../src/policy/classify/restriction.ts';
 
 it.each([
   [['log'], ['constitutional_rewrite']],

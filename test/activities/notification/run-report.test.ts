@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
-import { addReportIfRunEnded } from '../../../src/activities/notification/run-report.ts';
+import { attachRunReport } from '../../../src/activities/notification/run-report.ts';
 import { operatorAlertMail } from '../../../src/policy/notification/mail-text.ts';
 import { openSharedStore } from '../../support/databases.ts';
 
@@ -28,7 +28,7 @@ it('sends the report with the end of a run', async () => {
   const ended = { id: newId(), class: 'run_ended', run, agent: null, subject: run } as const;
   const notification = { ...ended, message: `Run ${run} has ended: completed.`, details: { status: 'completed' } };
 
-  const told = await addReportIfRunEnded(notification, store);
+  const told = await attachRunReport(notification, store);
   await close();
 
   expect(told.details['report']).toEqual([expect.stringContaining('Stages: pack, agent')]);

@@ -2,10 +2,10 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { recordAnswerIfValid } from '../../../src/activities/answer/judge-answer.ts';
+import { recordAnswer } from '../../../src/activities/answer/judge-answer.ts';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
 import type { Channel, Message } from '../../../src/activities/notification/channel.ts';
-import { composeMessageSavingIfAnswerable } from '../../../src/activities/notification/compose-message.ts';
+import { prepareDeliveryMessage } from '../../../src/activities/notification/compose-message.ts';
 import { createMessageCodeFactory } from '../../../src/activities/notification/message-codes.ts';
 import type { Action } from '../../../src/contract/action.ts';
 import type { Verdict } from '../../../src/contract/approval/terms.ts';
@@ -48,7 +48,7 @@ describeOnSqlite('a message with buttons', (fresh) => {
   function compose(action: Action): Promise<Message> {
     const details = { ...anInboxItem(), action, kind: action.kind } as unknown as JsonObject;
     const notification = aNotification({ class: 'approval_required', details });
-    return composeMessageSavingIfAnswerable({ notification, channel: 'chat', to: 'ana', time: TIME }, CHAT, {
+    return prepareDeliveryMessage({ notification, channel: 'chat', to: 'ana', time: TIME }, CHAT, {
       store,
       channels: { codes, page: 'https://mandate.example' },
       artifacts: createArtifactStore(folder),
@@ -63,7 +63,7 @@ describeOnSqlite('a message with buttons', (fresh) => {
       messageId: null,
       receivedAt: TIME,
     };
-    const judged = await recordAnswerIfValid({ ...evidence, codeHash: codes.hashCode(code), verdict }, CHAT, {
+    const judged = await recordAnswer({ ...evidence, codeHash: codes.hashCode(code), verdict }, CHAT, {
       store,
       now: TIME,
     });

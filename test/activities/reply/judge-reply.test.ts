@@ -1,6 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
-import { judgeMailAndSaveDecision } from '../../../src/activities/reply/judge-reply.ts';
+import { judgeMail } from '../../../src/activities/reply/judge-reply.ts';
 import type { Judgement } from '../../../src/activities/reply/judge-reply.ts';
 import { extractMailEvidence } from '../../../src/mailbox/read-message.ts';
 import type { Store } from '../../../src/store/open.ts';
@@ -77,7 +77,7 @@ describeOnSqlite('an answer by mail', (fresh) => {
       authservId: RECEIVER,
       receivedAt: TIME,
     };
-    return judgeMailAndSaveDecision(evidence, { store, now: TIME, ours: OURS });
+    return judgeMail(evidence, { store, now: TIME, ours: OURS });
   }
 
   it('only rejects if our message did not show the whole request', async () => {

@@ -30,10 +30,7 @@ describeOnSqlite('an answer to a message of ours', (fresh) => {
     };
     await store.mails.saveMail({ ...mail, ...sent, sentAt: RECEIVED });
     const decisionId = `mail-${'7'.repeat(64)}`;
-    await store.mails.saveDecisionIfMailUnused(
-      { ...mail, decisionId, verdict: 'approve', receivedAt: RECEIVED },
-      RECEIVED,
-    );
+    await store.mails.saveDecision({ ...mail, decisionId, verdict: 'approve', receivedAt: RECEIVED }, RECEIVED);
 
     const verified = await verifyAuthorOfMessageReply(
       {

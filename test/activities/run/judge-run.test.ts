@@ -1,8 +1,8 @@
 import { beforeEach, describe, expect, it } from 'vitest';
-import { getOrCreateAgent } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgent } from '../../../src/activities/agent/agent-record.ts';
 import { createChannels } from '../../../src/activities/notification/channels.ts';
-import { advanceRunIfUnchanged } from '../../../src/activities/run/judge-run.ts';
-import { requireRunExistsOrCanStart, startRunOrReadProgress } from '../../../src/activities/run/open-run.ts';
+import { tryAdvanceRun } from '../../../src/activities/run/judge-run.ts';
+import { requireCanStart, openRun } from '../../../src/activities/run/open-run.ts';
 import type { RunDeps } from '../../../src/activities/run/judge-run.ts';
 import { proveOrder } from '../../../src/client.ts';
 import type { OrderRequest, RunRequest } from '../../../src/client.ts';
@@ -40,7 +40,7 @@ class RunOnStore {
   }
 
   async open(request: RunRequest = TWO, execution = 'first', nowMs = Date.now()): Promise<RunProgress> {
-    const held = await startRunOrReadProgress(request, { runId: 'run-1', execution }, this.call(nowMs), this.deps);
+    const held = await openRun(request, { runId: 'run-1', execution }, this.call(nowMs), this.deps);
     this.version = held.version;
     return held;
   }
@@ -51,12 +51,7 @@ class RunOnStore {
     number?: number,
     seen = this.version,
   ): Promise<JudgedRunMessages> {
-    const judged = await advanceRunIfUnchanged(
-      { seen, messages, atWork },
-      'run-1',
-      this.call(Date.now(), number),
-      this.deps,
-    );
+    const judged = await tryAdvanceRun({ seen, messages, atWork }, 'run-1', this.call(Date.now(), number), this.deps);
     this.version = judged.version;
     return judged;
   }
@@ -147,9 +142,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
     };
     const stranger = { workflowId: 'run-1', call: 'x', nowMs: Date.now() };
 
-    await expect(
-      advanceRunIfUnchanged({ seen: 1, messages: [], atWork: [] }, 'run-1', stranger, deps),
-    ).rejects.toMatchObject({
+    await expect(tryAdvanceRun({ seen: 1, messages: [], atWork: [] }, 'run-1', stranger, deps)).rejects.toMatchObject({
       message: expect.stringMatching(/^Workflow run-1 cannot change run run-1, which belongs to workflow run\/run-1\./),
     });
   });
@@ -258,7 +251,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
       isChaosMode: false,
     };
     const second = (from: string, of = 'run-1', runId = 'run-2', own = {}) =>
-      startRunOrReadProgress({ from, of, requester: 'ada', ...own }, { runId, execution: 'x' }, callOf(runId), deps);
+      openRun({ from, of, requester: 'ada', ...own }, { runId, execution: 'x' }, callOf(runId), deps);
 
     await expect(second('ask', 'run-0')).rejects.toMatchObject({
       message: expect.stringMatching(/^Run run-0 not found/),
@@ -268,7 +261,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
     });
     await first.judge([{ kind: 'withdrawn', atMs: Date.now() }, ended('stages[1]')], ['stages[1]']);
     const unknown = { type: 'InvalidInput', message: expect.stringMatching(/choose from work, ask/) };
-    const check = requireRunExistsOrCanStart({ from: 'aks', of: 'run-1', requester: 'ada' }, 'run-2', deps);
+    const check = requireCanStart({ from: 'aks', of: 'run-1', requester: 'ada' }, 'run-2', deps);
     await expect(check).rejects.toMatchObject(unknown);
     await expect(second('aks')).rejects.toMatchObject(unknown);
     expect(await second('ask')).toMatchObject({ begin: [{ kind: 'gate', path: 'stages[1]' }] });
@@ -316,7 +309,7 @@ describeOnEachDatabase('the record of a run', (fresh) => {
     const [step] = begin;
     if (step?.kind !== 'agent') throw new Error('No agent began.');
     const id = agentWorkflowId('run-1', 'work');
-    await getOrCreateAgent(id, store);
+    await ensureAgent(id, store);
     await run.judge([ended('stages[0]')]);
 
     expect(await store.agents.get(id)).toMatchObject({
@@ -343,15 +336,10 @@ describeOnEachDatabase('the record of a run', (fresh) => {
       ['b', late],
       ['c', late],
     ] as const) {
-      await startRunOrReadProgress(
-        TWO,
-        { runId, execution: 'x' },
-        { workflowId: `run/${runId}`, call: runId, nowMs },
-        deps,
-      );
+      await openRun(TWO, { runId, execution: 'x' }, { workflowId: `run/${runId}`, call: runId, nowMs }, deps);
     }
     const pause: RunMessage = { kind: 'pause', payload: { by: 'gus', reason: 'lunch' }, atMs: late };
-    await advanceRunIfUnchanged(
+    await tryAdvanceRun(
       { seen: 1, messages: [pause], atWork: [] },
       'b',
       { workflowId: 'run/b', call: '2', nowMs: late },

@@ -7,9 +7,9 @@ const SOURCE = new URL('../../../src/cli/agent/codex-trust.ts', import.meta.url)
 
 it('keeps no timer running when Codex is missing', async () => {
   const script = `
-    const { askCodexIfHookTrusted } = await import('${SOURCE}');
+    const { readHookTrust } = await import('${SOURCE}');
     process.env.PATH = '/nowhere';
-    const trust = await askCodexIfHookTrusted(process.cwd(), 'hook');
+    const trust = await readHookTrust(process.cwd(), 'hook');
     console.log(JSON.stringify({ trust: trust ?? null, timers: process.getActiveResourcesInfo().filter((name) => name === 'Timeout') }));`;
   const { stdout } = await promisify(execFile)(
     process.execPath,

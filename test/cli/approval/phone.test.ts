@@ -39,10 +39,10 @@ describe.skipIf(inject('ntfy') === '')('mandate people phone', () => {
     expect(await ntfy.messages(topic)).toMatchObject([
       { message: expect.stringContaining('requests for ada') as string },
     ]);
-    expect(await store.addresses.getIfActive('ntfy', 'ada')).toMatchObject({ person: 'ada' });
+    expect(await store.addresses.getActive('ntfy', 'ada')).toMatchObject({ person: 'ada' });
 
     expect(await cli.json(['people', 'phone', 'ada', '--remove'])).toEqual({ outcome: 'unlinked', id: 'ada' });
-    expect(await store.addresses.getIfActive('ntfy', 'ada')).toBeUndefined();
+    expect(await store.addresses.getActive('ntfy', 'ada')).toBeUndefined();
   });
 
   it('prints a QR code, and the topic for phones that cannot open it', async () => {
@@ -57,7 +57,7 @@ describe.skipIf(inject('ntfy') === '')('mandate people phone', () => {
 
     expect(exitCode).toBe(1);
     expect(stderr).toContain('The test message could not be sent: 127.0.0.1 answered 401');
-    expect(await store.addresses.getIfActive('ntfy', 'ben')).toBeUndefined();
+    expect(await store.addresses.getActive('ntfy', 'ben')).toBeUndefined();
   });
 
   it.each([

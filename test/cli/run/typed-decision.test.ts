@@ -54,7 +54,7 @@ it('ignores lines that were typed before the question', async () => {
   terminal.write('approve\rapprove\rappr');
   await setImmediate();
   const first = lines.takeLine();
-  lines.stopPromptingAndDiscardTyped();
+  lines.cancelPrompt();
   terminal.write('appr');
   await setImmediate();
   lines.startPromptingAtTerminal();

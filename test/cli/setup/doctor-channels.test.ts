@@ -2,11 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import {
-  checkNotificationsAwaitingRetry,
-  listLinkedPhones,
-  checkSlack,
-} from '../../../src/cli/setup/doctor-channels.ts';
+import { checkPendingRetries, listLinkedPhones, checkSlack } from '../../../src/cli/setup/doctor-channels.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import { openStore } from '../../../src/store/open.ts';
 import type { Store } from '../../../src/store/open.ts';
@@ -65,13 +61,13 @@ it('lists linked phones', async () => {
 });
 
 it('says which channel does not deliver, and why', async () => {
-  expect(await checkNotificationsAwaitingRetry(config())).toMatchObject({ status: 'ok' });
+  expect(await checkPendingRetries(config())).toMatchObject({ status: 'ok' });
   const [id = ''] = await note(store, aNotice());
   const { notification } = (await store.notifications.getNotificationWithSimilar(id))!;
   const pending = [{ channel: 'ops', attempts: 1, error: 'Channel ops answered 500.', nextAttemptAt: CHANGER.time }];
   await store.notifications.saveProgress(notification, { over: [], pending, facts: [] });
 
-  expect(await checkNotificationsAwaitingRetry(config())).toMatchObject({
+  expect(await checkPendingRetries(config())).toMatchObject({
     status: 'warn',
     detail: '1 failed delivery will be retried: ops: Channel ops answered 500.',
   });

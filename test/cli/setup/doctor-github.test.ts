@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
-import type { Finding } from '../../../src/cli/setup/finding.ts';
+import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { openStore } from '../../../src/store/open.ts';
 import { startFakeStatuses } from '../../support/fake-statuses.ts';
 import type { FakeStatuses } from '../../support/fake-statuses.ts';
@@ -25,7 +25,7 @@ afterAll(async () => {
   await rm(folder, { recursive: true, force: true });
 });
 
-async function find(check: string, env: Record<string, string> = {}): Promise<Finding | undefined> {
+async function find(check: string, env: Record<string, string> = {}): Promise<Diagnosis | undefined> {
   const findings = await checkSetUp({
     MANDATE_DATA: folder,
     MANDATE_CONFIG: path.join(folder, 'mandate.yaml'),

@@ -3,7 +3,7 @@ import os from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, inject, it, vi } from 'vitest';
 import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
-import type { Finding } from '../../../src/cli/setup/finding.ts';
+import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { openMandate } from '../../support/open-mandate.ts';
 
 let folder: string;
@@ -15,7 +15,7 @@ afterEach(async () => {
   await rm(folder, { recursive: true });
 });
 
-async function findingsOf(settings: Record<string, string> = {}): Promise<Record<string, Finding>> {
+async function findingsOf(settings: Record<string, string> = {}): Promise<Record<string, Diagnosis>> {
   for (const [name, value] of Object.entries(settings)) vi.stubEnv(name, value);
   const findings = await checkSetUp({ MANDATE_DATA: folder, ...settings });
   return Object.fromEntries(findings.map((finding) => [finding.check, finding]));

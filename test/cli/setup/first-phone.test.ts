@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { askIfPhoneMayApproveIrreversibleActions } from '../../../src/cli/approval/ask-about-irreversible.ts';
+import { askAboutIrreversible } from '../../../src/cli/approval/ask-about-irreversible.ts';
 import { startReceiver } from '../../support/receiver.ts';
 import type { Receiver } from '../../support/receiver.ts';
 import { startNtfy } from '../../support/ntfy.ts';
@@ -58,7 +58,7 @@ describe('the question about actions that cannot be undone', () => {
     const [input, output] = [new PassThrough(), new PassThrough()];
     input.write(`${line}\n`);
 
-    expect(await askIfPhoneMayApproveIrreversibleActions(input, output)).toBe(isAllowed);
+    expect(await askAboutIrreversible(input, output)).toBe(isAllowed);
 
     output.end();
     expect(await text(output)).toContain(
@@ -70,6 +70,6 @@ describe('the question about actions that cannot be undone', () => {
     const input = new PassThrough();
     input.end();
 
-    expect(await askIfPhoneMayApproveIrreversibleActions(input, new PassThrough())).toBeUndefined();
+    expect(await askAboutIrreversible(input, new PassThrough())).toBeUndefined();
   });
 });

@@ -2,7 +2,7 @@ import { createServer } from 'node:net';
 import type { AddressInfo, Socket } from 'node:net';
 import { fetch, request } from 'undici';
 import { afterEach, describe, expect, it } from 'vitest';
-import { findErrorCodeIfNotSent } from '../../../src/lib/http/not-sent.ts';
+import { findNotSentCode } from '../../../src/lib/http/not-sent.ts';
 import { findFreePorts } from '../../../src/dev/temporal-server.ts';
 
 const open: (() => void)[] = [];
@@ -42,13 +42,13 @@ describe('what certainly was not sent', () => {
       await thrownBy(request(`http://localhost:${port}/`)),
     ];
 
-    expect(errors.map((error) => findErrorCodeIfNotSent(error))).toEqual(Array(4).fill('ECONNREFUSED'));
+    expect(errors.map((error) => findNotSentCode(error))).toEqual(Array(4).fill('ECONNREFUSED'));
   });
 
   it('is a request to a name that does not exist', async () => {
     const error = await thrownBy(request('http://no-such-name.invalid/'));
 
-    expect(findErrorCodeIfNotSent(error)).toMatch(/^(ENOTFOUND|EAI_AGAIN)$/);
+    expect(findNotSentCode(error)).toMatch(/^(ENOTFOUND|EAI_AGAIN)$/);
   });
 
   it('is not a request whose connection was cut', async () => {
@@ -59,7 +59,7 @@ describe('what certainly was not sent', () => {
     const error = await thrownBy(request(`http://127.0.0.1:${port}/`, { method: 'POST', body: 'x' }));
 
     expect(error).toBeInstanceOf(Error);
-    expect(findErrorCodeIfNotSent(error)).toBeUndefined();
+    expect(findNotSentCode(error)).toBeUndefined();
   });
 
   it.each([
@@ -71,13 +71,13 @@ describe('what certainly was not sent', () => {
     ['no attempt at all', new AggregateError([])],
     ['two attempts, one of them open', new AggregateError([systemError('ECONNREFUSED', 'connect'), new Error('?')])],
   ])('is not %s', (_what, error) => {
-    expect(findErrorCodeIfNotSent(error)).toBeUndefined();
+    expect(findNotSentCode(error)).toBeUndefined();
   });
 
   it('survives an error that is its own cause', () => {
     const error = new Error('round');
     error.cause = error;
 
-    expect(findErrorCodeIfNotSent(error)).toBeUndefined();
+    expect(findNotSentCode(error)).toBeUndefined();
   });
 });

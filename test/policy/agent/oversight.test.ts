@@ -14,7 +14,7 @@ function working(budget: object = { overseer, findings }): AgentLifecycle {
   const { agent } = anAgentStage();
   const changing = openedAgent(anAgentInput({ agent: { ...agent, minConfidence: 0.5, budget } }));
   changing.enterPhase('PREFLIGHT');
-  changing.enterExecuteUnlessPlanRequired();
+  changing.beginWork();
   changing.agent = markProgramStarted(changing.agent);
   return changing;
 }
@@ -63,7 +63,7 @@ describe('a finding', () => {
     ['other', { id: 'ana' }],
   ])('of the category %s is sent to the configured approvers', (category, approver) => {
     const changing = working();
-    changing.askOrFailAfterFinding({
+    changing.handleFinding({
       title: 'A password',
       details: { file: 'a.env' },
       category,
@@ -85,8 +85,8 @@ describe('a finding', () => {
 
   it('does not pause an agent that has ended', () => {
     const changing = working();
-    changing.endFailedOrRevoked('its machine was lost');
-    changing.askOrFailAfterFinding({ title: 'A password' });
+    changing.endUnsuccessfully('its machine was lost');
+    changing.handleFinding({ title: 'A password' });
 
     expect(changing.agent.status).toBe('FAILED');
     expect(changing.facts.at(-1)).toMatchObject({ type: 'agent.event', body: { title: 'A password' } });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Plan } from '../../../src/contract/agent/plan.ts';
 import { PHASES } from '../../../src/policy/agent/phase.ts';
-import { judgeProposalAndApplyConsequences } from '../../../src/policy/agent/proposal.ts';
+import { processProposal } from '../../../src/policy/agent/proposal.ts';
 import { nextAgentStep, toAgentOutcome } from '../../../src/policy/agent/next.ts';
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
@@ -21,7 +21,7 @@ function change(agent: AgentRecord, work: (changing: AgentLifecycle) => void): A
 function ready(overrides: Parameters<typeof anAgentInput>[0] = {}): AgentRecord {
   return change(openedAgent(anAgentInput(overrides)).agent, (agent) => {
     agent.enterPhase('PREFLIGHT');
-    agent.enterExecuteUnlessPlanRequired();
+    agent.beginWork();
   }).agent;
 }
 
@@ -30,10 +30,10 @@ const typesOf = ({ facts }: AgentLifecycle): string[] => facts.map(({ type }) =>
 describe('an agent', () => {
   it('goes through its phases, each with its next step', () => {
     const working = ready();
-    const worked = change(working, (agent) => agent.applyPlanFinishWorkOrFail('EXECUTE', undefined)).agent;
+    const worked = change(working, (agent) => agent.endTurn('EXECUTE', undefined)).agent;
     const ended = change(worked, (agent) => {
       agent.enterPhase('VERIFY');
-      agent.enterPackageAndApplyResult(PACKED);
+      agent.applyPackaging(PACKED);
       agent.completeAgent();
     });
 
@@ -44,7 +44,7 @@ describe('an agent', () => {
 
   it("needs people's approval for its plan if the stage requires it", () => {
     const planning = ready(ASKS);
-    const planned = change(planning, (agent) => agent.applyPlanFinishWorkOrFail('PLAN', { steps: ['one'] })).agent;
+    const planned = change(planning, (agent) => agent.endTurn('PLAN', { steps: ['one'] })).agent;
     const accepted = change(planned, (agent) => agent.applyApproval({}, ['ana'], 'request-2'));
     const refused = change(planned, (agent) => agent.failBecauseNotApproved('too bold'));
 
@@ -60,9 +60,7 @@ describe('an agent', () => {
   });
 
   it('fails if its plan is too large for a request', () => {
-    const planned = change(ready(ASKS), (agent) =>
-      agent.applyPlanFinishWorkOrFail('PLAN', { text: 'x'.repeat(300_000) }),
-    ).agent;
+    const planned = change(ready(ASKS), (agent) => agent.endTurn('PLAN', { text: 'x'.repeat(300_000) })).agent;
 
     expect(planned.error).toMatch(/^PLAN failed: the request has 300\d+ bytes/);
   });
@@ -71,7 +69,7 @@ describe('an agent', () => {
     const { agent } = change(ready(), (changing) => {
       changing.recordFirstRevocation({ by: 'gus', reason: 'it went astray' });
       changing.recordFirstRevocation({ by: 'ana', reason: 'me too' });
-      changing.endFailedOrRevoked('The run was cancelled.');
+      changing.endUnsuccessfully('The run was cancelled.');
     });
 
     expect(toAgentOutcome(agent, [], false)).toMatchObject({
@@ -118,9 +116,7 @@ describe('an agent that repeats one error', () => {
       },
       turn: { phase: 'EXECUTE', asked: 'request-1' },
     });
-    expect(
-      judgeProposalAndApplyConsequences(new AgentLifecycle(paused()), closesItem(), 'draft-1').answer.outcome,
-    ).toBe('refused');
+    expect(processProposal(new AgentLifecycle(paused()), closesItem(), 'draft-1').answer.outcome).toBe('refused');
   });
 
   it('continues with new instructions, after which the count for this error restarts', () => {
@@ -138,7 +134,7 @@ describe('an agent that repeats one error', () => {
     const spec = anAgentInput({ ...watched, name: 'beside' });
     const beside = change(openedAgent(spec, [paused()]).agent, (changing) => {
       changing.enterPhase('PREFLIGHT');
-      changing.enterExecuteUnlessPlanRequired();
+      changing.beginWork();
       [1, 2, 3].forEach(() => errs(changing));
     });
 
@@ -170,17 +166,15 @@ describe('an agent that repeats one error', () => {
 describe('an agent whose outputs were changed afterwards', () => {
   const { agent } = anAgentStage();
   const worked = (repeatable: boolean): AgentRecord =>
-    change(ready({ agent: { ...agent, repeatable } }), (changing) =>
-      changing.applyPlanFinishWorkOrFail('EXECUTE', undefined),
-    ).agent;
+    change(ready({ agent: { ...agent, repeatable } }), (changing) => changing.endTurn('EXECUTE', undefined)).agent;
   const corrupted = (from: AgentRecord): AgentRecord =>
-    change(from, (changing) => changing.restartAfterCorruptionOrFail(['notes'])).agent;
+    change(from, (changing) => changing.handleCorruption(['notes'])).agent;
 
   it('repeats its work once', () => {
     const recovering = corrupted(worked(true));
     const again = change(recovering, (changing) => {
       changing.finishRecovery();
-      changing.applyPlanFinishWorkOrFail('EXECUTE', undefined);
+      changing.endTurn('EXECUTE', undefined);
     }).agent;
 
     expect([recovering.status, again.status]).toEqual(['RECOVERING', 'RUNNING']);
@@ -196,7 +190,7 @@ describe('an agent whose outputs were changed afterwards', () => {
 
 describe('a plan', () => {
   const plans = (plan: Plan, from = ready(ASKS)): AgentRecord =>
-    change(from, (changing) => changing.applyPlanFinishWorkOrFail(from.phase as 'PLAN', plan)).agent;
+    change(from, (changing) => changing.endTurn(from.phase as 'PLAN', plan)).agent;
   const approved = (agent: AgentRecord): AgentRecord =>
     change(agent, (changing) => changing.applyApproval({}, ['ana'], 'request-2')).agent;
   const one = { actions: [{ kind: 'ledger_done', target: { item: 'o*' } }] };
@@ -206,7 +200,7 @@ describe('a plan', () => {
     const answer = (item: string): unknown => {
       const action = { kind: 'ledger_done', target: { item }, payload: {} };
       const changing = new AgentLifecycle(bound);
-      const { outcome } = judgeProposalAndApplyConsequences(changing, closesItem({ action }), 'draft-1').answer;
+      const { outcome } = processProposal(changing, closesItem({ action }), 'draft-1').answer;
       return [outcome, changing.facts.find(({ type }) => type === 'violation')?.body['type']];
     };
 
@@ -250,11 +244,7 @@ describe('a plan', () => {
 describe('a proposal', () => {
   it('is accepted in EXECUTE if its kind has a rule', () => {
     const changing = new AgentLifecycle(ready());
-    const { answer, request } = judgeProposalAndApplyConsequences(
-      changing,
-      closesItem({ reason: 'it is done' }),
-      'draft-1',
-    );
+    const { answer, request } = processProposal(changing, closesItem({ reason: 'it is done' }), 'draft-1');
 
     expect(answer).toEqual({ outcome: 'accepted', draftId: 'draft-1' });
     expect(request).toMatchObject({ draftId: 'draft-1', agent: 'worker-1', approval: 'none', reason: 'it is done' });
@@ -271,7 +261,7 @@ describe('a proposal', () => {
   ] as const)('in %s revokes the agent immediately: %s', (phase, type) => {
     expect(PHASES).toContain(phase);
     const changing = new AgentLifecycle({ ...ready(), phase });
-    const { answer } = judgeProposalAndApplyConsequences(changing, closesItem(), 'draft-1');
+    const { answer } = processProposal(changing, closesItem(), 'draft-1');
 
     expect(answer).toMatchObject({ outcome: 'refused', revoked: true });
     expect(changing.facts[1]?.body).toMatchObject({ type, evidence: { proposalId: closesItem().id, phase } });
@@ -282,7 +272,7 @@ describe('a proposal', () => {
     const changing = new AgentLifecycle(ready());
     const forbidden = closesItem({ action: { kind: 'webhook', target: {}, payload: {} } });
     const answers = [forbidden, forbidden, closesItem()].map(
-      (each) => judgeProposalAndApplyConsequences(changing, each, 'draft-1').answer,
+      (each) => processProposal(changing, each, 'draft-1').answer,
     );
 
     expect(answers).toMatchObject([

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
 import type { Tier } from '../../../src/contract/run/pipeline.ts';
-import { pickLowerTier, findTierOrScopeViolation, TierRules } from '../../../src/policy/agent/tier.ts';
+import { pickLowerTier, findScopeViolation, TierRules } from '../../../src/policy/agent/tier.ts';
 
 const webhook = (url: string) => ({ kind: 'webhook', target: { url }, payload: {} });
 const PRODUCTION = { environments: { production: [{ url: 'https://api.example.com/**' }] } };
 
 function violationOf(rules: Parameters<typeof TierRules.parse>[0], tier: Tier, action: ReturnType<typeof webhook>) {
-  return findTierOrScopeViolation(TierRules.parse(rules), tier, undefined, action)?.[0];
+  return findScopeViolation(TierRules.parse(rules), tier, undefined, action)?.[0];
 }
 
 describe('a tier', () => {
@@ -44,8 +44,7 @@ describe('a tier', () => {
       },
     };
     const comment = (repo: string) => ({ kind: 'github_comment', target: { repo }, payload: {} });
-    const of = (tier: Tier, repo: string) =>
-      findTierOrScopeViolation(TierRules.parse(rules), tier, undefined, comment(repo));
+    const of = (tier: Tier, repo: string) => findScopeViolation(TierRules.parse(rules), tier, undefined, comment(repo));
 
     expect(of('T1', 'acme/docs')).toEqual(['FORBIDDEN_ACTION', expect.stringContaining('kind "github_comment"')]);
     expect(of('T2', 'acme/docs')).toEqual(['FORBIDDEN_ACTION', expect.stringContaining('irreversible')]);
@@ -63,7 +62,7 @@ describe('a tier', () => {
 describe('the scope of a stage', () => {
   it('limits its agent to the named targets', () => {
     const scope = [{ url: 'https://docs.example.com/**' }];
-    const of = (url: string) => findTierOrScopeViolation(TierRules.parse({}), 'T1', scope, webhook(url))?.[0];
+    const of = (url: string) => findScopeViolation(TierRules.parse({}), 'T1', scope, webhook(url))?.[0];
 
     expect(of('https://docs.example.com/new')).toBeUndefined();
     expect(of('https://shop.example.com/new')).toBe('SCOPE_VIOLATION');

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDecision } from '../../../src/contract/approval/decision.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { completeOrReuseDecision, applyDeadlinesAndJudgeDecision } from '../../../src/policy/approval/decide.ts';
+import { completeDecision, applyDecision } from '../../../src/policy/approval/decide.ts';
 import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
 import type { ApprovalState } from '../../../src/policy/approval/state.ts';
 import { anApproval, COMMENT } from '../../support/approval-builders.ts';
@@ -80,5 +80,5 @@ function send(
   const read = parseDecision(payload, verdict);
   if (!read.ok) throw new Error(read.message);
   const { by = '', proof: _proof, ...wire } = read.wire;
-  return applyDeadlinesAndJudgeDecision(state, completeOrReuseDecision(state, { ...wire, by }), state.clockMs + 1);
+  return applyDecision(state, completeDecision(state, { ...wire, by }), state.clockMs + 1);
 }

@@ -1,8 +1,8 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { applyDueEscalationsAndDeadlines } from '../../../src/policy/approval/deadline.ts';
-import { applyDeadlinesAndJudgeDecision } from '../../../src/policy/approval/decide.ts';
-import { createApprovalStateIfValid } from '../../../src/policy/approval/opening.ts';
+import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { applyDecision } from '../../../src/policy/approval/decide.ts';
+import { openApproval } from '../../../src/policy/approval/opening.ts';
 import { isEnded, listValidVotes } from '../../../src/policy/approval/state.ts';
 import {
   minimumRuleFor,
@@ -128,15 +128,15 @@ test('accepted requests always get the required approvals in time, however peopl
   let approvals = 0;
   fc.assert(
     fc.property(rule, anyRequest, voters, (its, request, said) => {
-      const opened = createApprovalStateIfValid(request, 0);
+      const opened = openApproval(request, 0);
       fc.pre(opened.ok && findRuleViolation(its, request, known) === undefined);
       if (!opened.ok) return;
       let { state } = opened;
       for (const { by, group, atMs } of said.sort((a, b) => a.atMs - b.atMs)) {
         const vote = { decisionId: `${by} ${atMs}`, by, verdict: 'approve', digest: request.digest, group };
-        state = applyDeadlinesAndJudgeDecision(state, vote, atMs).state;
+        state = applyDecision(state, vote, atMs).state;
       }
-      state = applyDueEscalationsAndDeadlines(state, MAX_SECONDS * 1_000);
+      state = advanceRequest(state, MAX_SECONDS * 1_000);
 
       expect(isEnded(state)).toBe(true);
       if (state.status !== 'approved') return;

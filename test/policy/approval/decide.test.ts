@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { canonicalize, digestOf } from '../../../src/contract/canonical.ts';
-import { nextEscalationOrDeadlineMs, applyDueEscalationsAndDeadlines } from '../../../src/policy/approval/deadline.ts';
-import { cancelRequestIfOpen, applyDeadlinesAndJudgeDecision } from '../../../src/policy/approval/decide.ts';
-import { createApprovalStateIfValid } from '../../../src/policy/approval/opening.ts';
+import { nextDueMs, advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { cancelRequest, applyDecision } from '../../../src/policy/approval/decide.ts';
+import { openApproval } from '../../../src/policy/approval/opening.ts';
 import { remainingVotes } from '../../../src/policy/approval/quorum.ts';
 import { listValidVotes } from '../../../src/policy/approval/state.ts';
 import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
@@ -16,7 +16,7 @@ function approve(by: string, more: object = {}): object {
 }
 
 function answerTo(state: ApprovalState, message: unknown, nowMs = 1000): DecisionResult {
-  return applyDeadlinesAndJudgeDecision(state, message, nowMs).answer;
+  return applyDecision(state, message, nowMs).answer;
 }
 
 test.each([
@@ -76,7 +76,7 @@ test.each([
 ] as const)(
   'a request with %s is refused with the field, the value and the allowed values',
   (_name, overrides, error, message) => {
-    expect(createApprovalStateIfValid({ ...aRequest(), ...overrides }, 0)).toMatchObject({
+    expect(openApproval({ ...aRequest(), ...overrides }, 0)).toMatchObject({
       ok: false,
       error,
       message: expect.stringMatching(message),
@@ -86,7 +86,7 @@ test.each([
 
 test('a value that is no request is refused too', () => {
   for (const given of [null, 7, 'x', [], {}]) {
-    expect(createApprovalStateIfValid(given, 0)).toMatchObject({ ok: false, error: 'InvalidRequest' });
+    expect(openApproval(given, 0)).toMatchObject({ ok: false, error: 'InvalidRequest' });
   }
 });
 
@@ -100,8 +100,8 @@ test('people and groups may be called like the properties every object inherits'
     rule: { quorum },
   });
 
-  const first = applyDeadlinesAndJudgeDecision(state, approve('__proto__'), 1).state;
-  const second = applyDeadlinesAndJudgeDecision(first, approve('constructor'), 2).state;
+  const first = applyDecision(state, approve('__proto__'), 1).state;
+  const second = applyDecision(first, approve('constructor'), 2).state;
 
   expect(remainingVotes(first)).toEqual({
     approvals: 1,
@@ -116,11 +116,7 @@ test('people and groups may be called like the properties every object inherits'
 
 test('an edit may set a field named __proto__, which is part of the approved action', () => {
   const edits = JSON.parse('{"__proto__":{"admin":true}}') as object;
-  const { state, answer } = applyDeadlinesAndJudgeDecision(
-    anApproval({ editable: ['__proto__'] }),
-    approve('ana', { edits }),
-    1000,
-  );
+  const { state, answer } = applyDecision(anApproval({ editable: ['__proto__'] }), approve('ana', { edits }), 1000);
 
   expect(answer).toEqual({ outcome: 'accepted', status: 'approved' });
   expect(canonicalize(state.action.payload)).toBe('{"__proto__":{"admin":true},"body":"Ship it on Monday."}');
@@ -131,28 +127,28 @@ test('an edited action is asked of admission, an unchanged one is not', () => {
   const state = anApproval({ editable: ['body'] });
   const admit = (): { ok: false; reason: string } => ({ ok: false, reason: 'the body is too long' });
 
-  const edited = applyDeadlinesAndJudgeDecision(state, approve('ana', { edits: { body: 'x' } }), 1000, {
+  const edited = applyDecision(state, approve('ana', { edits: { body: 'x' } }), 1000, {
     checkEditedAction: admit,
   });
-  const same = applyDeadlinesAndJudgeDecision(state, approve('ana', { edits: { body: 'Ship it on Monday.' } }), 1000, {
+  const same = applyDecision(state, approve('ana', { edits: { body: 'Ship it on Monday.' } }), 1000, {
     checkEditedAction: admit,
   });
 
   expect(edited.answer).toMatchObject({ outcome: 'Invalid', message: expect.stringContaining('the body is too long') });
-  expect(edited.state).toEqual(applyDueEscalationsAndDeadlines(state, 1000));
+  expect(edited.state).toEqual(advanceRequest(state, 1000));
   expect(same.answer).toEqual({ outcome: 'accepted', status: 'approved' });
 });
 
 test('each refusal says in one line what to do', () => {
   const state = anApproval({ approvers: [{ id: 'ana' }, { id: 'ben' }, { id: 'gus' }], rule: { quorum: 2 } });
-  const voted = applyDeadlinesAndJudgeDecision(state, approve('ana'), 1000).state;
+  const voted = applyDecision(state, approve('ana'), 1000).state;
 
   const messages = [
     [answerTo(state, approve('eve')), /"eve" is not an approver of this request; ask "ana", "ben"$/],
     [answerTo(state, approve('gus')), /"gus" made the request, so another person must decide; ask "ana", "ben"$/],
     [answerTo(state, approve('ana', { digest: digestOf(1) })), /read the request again/],
     [answerTo(voted, approve('ana', { decisionId: 'another' })), /"ana" has already decided \(approve\)/],
-    [answerTo(cancelRequestIfOpen(state, 1), approve('ana')), /has ended as cancelled/],
+    [answerTo(cancelRequest(state, 1), approve('ana')), /has ended as cancelled/],
     [answerTo(state, approve('ana'), 3_600_000), /the deadline 1970-01-01T01:00:00.000Z has passed/],
     [answerTo(state, approve('ana', { group: 'owners' })), /group: must be one .*\(none\), given "owners"/],
     [answerTo(state, { ...approve('ana'), verdict: 'reject' }), /reason: is missing; .*a rejection needs a reason/],
@@ -170,14 +166,14 @@ test('the next thing that time brings is a level or the deadline, and nothing on
   const escalation = [{ afterSeconds: 60, to: [{ id: 'cleo' }] }];
   const state = anApproval({ onTimeout: 'suspend', escalation });
 
-  const escalated = applyDueEscalationsAndDeadlines(state, 60_000);
-  const suspended = applyDueEscalationsAndDeadlines(state, 3_600_000);
+  const escalated = advanceRequest(state, 60_000);
+  const suspended = advanceRequest(state, 3_600_000);
 
-  expect(nextEscalationOrDeadlineMs(state)).toBe(60_000);
-  expect(nextEscalationOrDeadlineMs(escalated)).toBe(3_600_000);
+  expect(nextDueMs(state)).toBe(60_000);
+  expect(nextDueMs(escalated)).toBe(3_600_000);
   expect(escalated.approvers.map(({ id }) => id)).toEqual(['ana', 'ben', 'cleo']);
-  expect(nextEscalationOrDeadlineMs(suspended)).toBeUndefined();
-  expect(nextEscalationOrDeadlineMs(cancelRequestIfOpen(state, 1))).toBeUndefined();
+  expect(nextDueMs(suspended)).toBeUndefined();
+  expect(nextDueMs(cancelRequest(state, 1))).toBeUndefined();
 });
 
 test('counts missing approvals down, and a majority among the eligible approvers', () => {
@@ -187,7 +183,7 @@ test('counts missing approvals down, and a majority among the eligible approvers
   });
 
   expect(remainingVotes(state)).toEqual({ approvals: 2 });
-  expect(remainingVotes(applyDeadlinesAndJudgeDecision(state, approve('ana'), 1).state)).toEqual({ approvals: 1 });
+  expect(remainingVotes(applyDecision(state, approve('ana'), 1).state)).toEqual({ approvals: 1 });
 });
 
 test('votes of both kinds are listed in the order they came', () => {
@@ -197,11 +193,7 @@ test('votes of both kinds are listed in the order they came', () => {
   });
   const no = { decisionId: 'no', by: 'ana', verdict: 'reject', reason: 'too early', digest: DIGEST };
 
-  const after = applyDeadlinesAndJudgeDecision(
-    applyDeadlinesAndJudgeDecision(state, no, 5).state,
-    approve('ben', { reason: 'seen' }),
-    5,
-  ).state;
+  const after = applyDecision(applyDecision(state, no, 5).state, approve('ben', { reason: 'seen' }), 5).state;
 
   expect(listValidVotes(after)).toEqual([
     { by: 'ana', decisionId: 'no', verdict: 'reject', reason: 'too early', atMs: 5 },
@@ -210,7 +202,7 @@ test('votes of both kinds are listed in the order they came', () => {
 });
 
 test('a decision counts at the time that was attested for it', () => {
-  const { state } = applyDeadlinesAndJudgeDecision(anApproval(), approve('ana'), 3_700_000, {
+  const { state } = applyDecision(anApproval(), approve('ana'), 3_700_000, {
     attestedAtMs: 3_599_999,
   });
 
@@ -222,8 +214,7 @@ test('a large circle of approvers is matched to places in good time', () => {
     id: `p${index}`,
     groups: index < 1_500 ? ['a', 'b'] : ['a'],
   }));
-  const ask = (b: number): boolean =>
-    createApprovalStateIfValid(aRequest({ approvers, rule: { quorum: { a: 1_500, b } } }), 0).ok;
+  const ask = (b: number): boolean => openApproval(aRequest({ approvers, rule: { quorum: { a: 1_500, b } } }), 0).ok;
 
   expect(ask(1_500)).toBe(true);
   expect(ask(1_501)).toBe(false);

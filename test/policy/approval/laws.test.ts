@@ -1,13 +1,9 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { applyDueEscalationsAndDeadlines } from '../../../src/policy/approval/deadline.ts';
-import {
-  cancelRequestIfOpen,
-  applyDeadlinesAndJudgeDecision,
-  supersedeRequestIfOpen,
-} from '../../../src/policy/approval/decide.ts';
-import { createApprovalStateIfValid } from '../../../src/policy/approval/opening.ts';
+import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { cancelRequest, applyDecision, supersedeRequest } from '../../../src/policy/approval/decide.ts';
+import { openApproval } from '../../../src/policy/approval/opening.ts';
 import { isEnded, listValidVotes } from '../../../src/policy/approval/state.ts';
 import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
 import type { ApprovalState } from '../../../src/policy/approval/state.ts';
@@ -70,7 +66,7 @@ const event = fc.record({
     {
       weight: 1,
       arbitrary: fc.record({
-        happens: fc.constantFrom(applyDueEscalationsAndDeadlines, cancelRequestIfOpen, supersedeRequestIfOpen),
+        happens: fc.constantFrom(advanceRequest, cancelRequest, supersedeRequest),
       }),
     },
   ),
@@ -84,7 +80,7 @@ interface Step {
 }
 
 const course = fc.tuple(request, fc.array(event, { maxLength: 25 })).map(([terms, events]): Step[] => {
-  const opened = createApprovalStateIfValid(terms, 0);
+  const opened = openApproval(terms, 0);
   if (!opened.ok) return [];
   let state = opened.state;
   let nowMs = 0;
@@ -96,7 +92,7 @@ const course = fc.tuple(request, fc.array(event, { maxLength: 25 })).map(([terms
       return { before, after: state, nowMs };
     }
     const message = { ...act.decide, digest: act.current ? before.digest : digestOf(COMMENT) };
-    const result = applyDeadlinesAndJudgeDecision(before, message, nowMs, { attestedAtMs: nowMs - attestedBeforeMs });
+    const result = applyDecision(before, message, nowMs, { attestedAtMs: nowMs - attestedBeforeMs });
     state = result.state;
     return { before, after: state, nowMs, answer: result.answer };
   });
@@ -153,7 +149,7 @@ test('every approval that counts was given for the very digest that is current',
 test('a refusal and a repetition change nothing but the time', () => {
   holds(({ before, after, nowMs, answer }) => {
     if (answer === undefined || (answer.outcome === 'accepted' && !answer.duplicate)) return;
-    expect(after).toEqual(applyDueEscalationsAndDeadlines(before, nowMs));
+    expect(after).toEqual(advanceRequest(before, nowMs));
   });
 });
 

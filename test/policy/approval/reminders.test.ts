@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { nextReminderMs, eligibleApproversWithoutVote } from '../../../src/policy/approval/deadline.ts';
-import { applyDueEscalationsAndDeadlines } from '../../../src/policy/approval/deadline.ts';
-import { applyDeadlinesAndJudgeDecision } from '../../../src/policy/approval/decide.ts';
+import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { applyDecision } from '../../../src/policy/approval/decide.ts';
 import { anApproval } from '../../support/approval-builders.ts';
 
 const HALF_AND_NINE_TENTHS = [0.5, 0.9];
@@ -24,15 +24,15 @@ describe('a reminder', () => {
 
   it('comes anew with a clock that starts anew', () => {
     const level = { afterSeconds: 800, to: [{ id: 'zoe', groups: [] }], restartsClock: true };
-    const state = applyDueEscalationsAndDeadlines(anApproval({ timeoutSeconds: 1_000, escalation: [level] }), 800_000);
+    const state = advanceRequest(anApproval({ timeoutSeconds: 1_000, escalation: [level] }), 800_000);
 
     expect(state.deadlineMs).toBe(1_800_000);
     expect(nextReminderMs(state, HALF_AND_NINE_TENTHS, 800_000)).toBe(1_300_000);
   });
 
   it('comes no more once the request is suspended or has ended', () => {
-    const suspended = applyDueEscalationsAndDeadlines(anApproval({ timeoutSeconds: 10, onTimeout: 'suspend' }), 10_000);
-    const expired = applyDueEscalationsAndDeadlines(anApproval({ timeoutSeconds: 10 }), 10_000);
+    const suspended = advanceRequest(anApproval({ timeoutSeconds: 10, onTimeout: 'suspend' }), 10_000);
+    const expired = advanceRequest(anApproval({ timeoutSeconds: 10 }), 10_000);
 
     expect(nextReminderMs(suspended, [0.5], 0)).toBeUndefined();
     expect(nextReminderMs(expired, [0.5], 0)).toBeUndefined();
@@ -48,6 +48,6 @@ describe('a reminder', () => {
     const decision = { decisionId: 'd1', by: 'ana', verdict: 'approve', digest: state.digest };
 
     expect(eligibleApproversWithoutVote(state)).toEqual(['ana', 'ben']);
-    expect(eligibleApproversWithoutVote(applyDeadlinesAndJudgeDecision(state, decision, 1).state)).toEqual(['ben']);
+    expect(eligibleApproversWithoutVote(applyDecision(state, decision, 1).state)).toEqual(['ben']);
   });
 });

@@ -33,11 +33,11 @@ function asked(terms: Parameters<typeof anApproval>[0] = {}, reminders: number[]
 
 it('those who are asked are told, and reminded while they have not decided', () => {
   const { question, decide, told } = asked({ rule: { quorum: 2 } }, [0.5]);
-  question.askApproversOrRejectAgain();
+  question.askApprovers();
   expect(told()).toEqual([{ class: 'approval_required', to: ['ana', 'ben'] }]);
 
   decide('ana', 'approve');
-  question.applyDueEventsAndRemind(HOUR / 2);
+  question.advanceTo(HOUR / 2);
 
   expect(told()).toEqual([{ class: 'approval_reminder', to: ['ben'] }]);
 });
@@ -45,7 +45,7 @@ it('those who are asked are told, and reminded while they have not decided', () 
 it('each level tells those who are new', () => {
   const { question, told } = asked({ escalation: [{ afterSeconds: 60, to: [{ id: 'ben' }, { id: 'zoe' }] }] });
 
-  question.applyDueEventsAndRemind(60_000);
+  question.advanceTo(60_000);
 
   expect(told()).toEqual([
     { class: 'approval_escalated', to: ['zoe'] },
@@ -56,7 +56,7 @@ it('each level tells those who are new', () => {
 it('notifies the requester when the deadline passes without a decision', () => {
   const { question, told } = asked({});
 
-  question.applyDueEventsAndRemind(HOUR);
+  question.advanceTo(HOUR);
 
   expect(told()).toEqual([
     { class: 'request_overdue', to: ['gus'] },
@@ -75,13 +75,13 @@ it('an edit is told to those who have to decide anew, and not to who made it', (
 it('notifies once of an overdue request and once of its end', () => {
   const { question, decide, told } = asked({ onTimeout: 'suspend' });
 
-  question.applyDueEventsAndRemind(HOUR);
+  question.advanceTo(HOUR);
   expect(told()).toEqual([
     { class: 'approval_reminder', to: ['ana', 'ben'] },
     { class: 'request_overdue', to: ['gus'] },
   ]);
   decide('ana', 'reject');
-  question.cancelIfOpen(HOUR + 1);
+  question.cancel(HOUR + 1);
 
   expect(told()).toEqual([{ class: 'approval_ended', to: [] }]);
 });

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { findRestrictedBotCommands } from '../../../src/policy/classify/comment.ts';
-import { listRestrictedClasses } from '../../../src/policy/classify/finding.ts';
+import { listRestrictedClasses } from '../../../src/policy/classify/restriction.ts';
 
 describe('a comment that tells a bot to do what its author may not', () => {
   it.each([

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { classifyFileWrite } from '../../../src/policy/classify/file-write.ts';
-import { listRestrictedClasses } from '../../../src/policy/classify/finding.ts';
+import { listRestrictedClasses } from '../../../src/policy/classify/restriction.ts';
 
 describe('writing a file that holds policy', () => {
   it.each([

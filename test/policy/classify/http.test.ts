@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { listRestrictedClasses } from '../../../src/policy/classify/finding.ts';
+import { listRestrictedClasses } from '../../../src/policy/classify/restriction.ts';
 import { classifyHttp } from '../../../src/policy/classify/http.ts';
 
 const GITHUB = 'https://api.github.com';

@@ -9,7 +9,7 @@ import {
   getBreakerVersion,
   type Limiter,
   resetLimiter,
-  recordResultIfBreakerUnchanged,
+  recordCallResult,
 } from '../../../src/policy/dispatch/limits.ts';
 
 const OFF = { cooldown: null, hourlyCap: null, breaker: null, thermal: null } as const;
@@ -27,11 +27,11 @@ describe('the limits of a call', () => {
     expect(Limits.parse(OFF)).toEqual(OFF);
   });
 
-  it('keep the cooldown of a tool that is called like a part of every object', () => {
+  it('keep the cooldown of a kind that is called like a part of every object', () => {
     const limits = Limits.parse({ cooldown: { seconds: 0, byTool: { constructor: 9 } } });
-    const first = acquirePermit([aLimiter(limits)], { tool: 'constructor', lease: 'a' }, 0);
+    const first = acquirePermit([aLimiter(limits)], { kind: 'constructor', lease: 'a' }, 0);
 
-    const { answer } = acquirePermit(first.limiters.map(stored), { tool: 'constructor', lease: 'b' }, 1);
+    const { answer } = acquirePermit(first.limiters.map(stored), { kind: 'constructor', lease: 'b' }, 1);
 
     expect(answer).toEqual({ kind: 'debounced', retryInSeconds: 9 });
   });
@@ -42,7 +42,7 @@ describe('the limits of a call', () => {
     ['a fraction', { post: 1.5 }],
     ['a text without a duration', { post: 'soon' }],
     ['more than a year', { post: 31_536_001 }],
-  ])('refuse cooldowns by tool that are %s', (_name, byTool) => {
+  ])('refuse cooldowns by kind that are %s', (_name, byTool) => {
     const { error } = Limits.safeParse({ cooldown: { byTool } });
 
     expect(error?.issues.map(({ path }) => path.slice(0, 2))).toEqual([['cooldown', 'byTool']]);
@@ -51,10 +51,10 @@ describe('the limits of a call', () => {
   it('tell the longest wait of the layer that refuses, of all who are asked', () => {
     const everybody = aLimiter({ ...OFF, cooldown: { seconds: 60, byTool: {} } });
     const agent = aLimiter({ ...OFF, cooldown: { seconds: 300, byTool: {} } });
-    const granted = acquirePermit([everybody, agent], { tool: 'post', lease: 'a' }, 0);
+    const granted = acquirePermit([everybody, agent], { kind: 'post', lease: 'a' }, 0);
 
-    const { answer } = acquirePermit(granted.limiters, { tool: 'post', lease: 'b', heldUntilMs: 90_000 }, 1_000);
-    const held = acquirePermit([everybody], { tool: 'post', lease: 'c', heldUntilMs: 90_000 }, 1_000);
+    const { answer } = acquirePermit(granted.limiters, { kind: 'post', lease: 'b', heldUntilMs: 90_000 }, 1_000);
+    const held = acquirePermit([everybody], { kind: 'post', lease: 'c', heldUntilMs: 90_000 }, 1_000);
 
     expect(answer).toEqual({ kind: 'debounced', retryInSeconds: 299 });
     expect(held.answer).toEqual({ kind: 'debounced', retryInSeconds: 89 });
@@ -63,9 +63,9 @@ describe('the limits of a call', () => {
   it('do not overheat from calls that an agent limiter refuses first', () => {
     const everybody = aLimiter({ ...OFF, thermal: { max: 1, windowSeconds: 900, pauseSeconds: 300 } });
     const agent = aLimiter({ ...OFF, hourlyCap: 1 });
-    const { limiters } = acquirePermit([everybody, agent], { tool: 'post', lease: 'a' }, 0);
+    const { limiters } = acquirePermit([everybody, agent], { kind: 'post', lease: 'a' }, 0);
 
-    const second = acquirePermit(limiters, { tool: 'post', lease: 'b' }, 1);
+    const second = acquirePermit(limiters, { kind: 'post', lease: 'b' }, 1);
 
     expect(second).toEqual({ limiters, answer: { kind: 'debounced', retryInSeconds: 3_600 }, alerts: [] });
   });
@@ -75,7 +75,7 @@ describe('the limits of a call', () => {
     const many = Array.from({ length: 50 }, (_, index) => index);
 
     const { limiters } = many.reduce(
-      (before, index) => acquirePermit(before.limiters, { tool: 'post', lease: `${index}` }, index * 1_800_000),
+      (before, index) => acquirePermit(before.limiters, { kind: 'post', lease: `${index}` }, index * 1_800_000),
       { limiters: [aLimiter(limits)] as readonly Limiter[] },
     );
 
@@ -104,9 +104,9 @@ describe('a layer that is switched off for a while', () => {
   });
 
   it('keeps the state of the breaker and the thermal pause', () => {
-    const opened = recordResultIfBreakerUnchanged(
+    const opened = recordCallResult(
       asked(aLimiter(all), 0).limiter,
-      { tool: 'post', lease: 'L0', epoch: 0, outcome: 'failure' },
+      { kind: 'post', lease: 'L0', epoch: 0, outcome: 'failure' },
       1,
     );
     const before = { ...opened.state, effectsMs: [], thermalUntilMs: 300_000 };
@@ -117,7 +117,7 @@ describe('a layer that is switched off for a while', () => {
   });
 
   function asked(limiter: Limiter, nowMs: number): { limiter: Limiter; answer: LimitAnswer } {
-    const { limiters, answer } = acquirePermit([limiter], { tool: 'post', lease: `L${nowMs}` }, nowMs);
+    const { limiters, answer } = acquirePermit([limiter], { kind: 'post', lease: `L${nowMs}` }, nowMs);
     return { limiter: stored(limiters[0] ?? limiter), answer };
   }
 });
@@ -125,14 +125,14 @@ describe('a layer that is switched off for a while', () => {
 describe('the view of a limiter', () => {
   it('describes the effect of each layer on the next call', () => {
     const limits = Limits.parse({ breaker: { threshold: 1 }, thermal: { max: 1 } });
-    const [granted = aLimiter(limits)] = acquirePermit([aLimiter(limits)], { tool: 'post', lease: 'a' }, 0).limiters;
+    const [granted = aLimiter(limits)] = acquirePermit([aLimiter(limits)], { kind: 'post', lease: 'a' }, 0).limiters;
     const ended = {
-      tool: 'post',
+      kind: 'post',
       lease: 'a',
       epoch: getBreakerVersion(granted.state, 'post'),
       outcome: 'failure',
     } as const;
-    const { state } = recordResultIfBreakerUnchanged(granted, ended, 1_000);
+    const { state } = recordCallResult(granted, ended, 1_000);
 
     const view = describeLimiter({ limits, state }, ['mail', 'post'], 2_000);
 
@@ -148,16 +148,12 @@ describe('the view of a limiter', () => {
 
   it('shows a breaker half open, and while a probe is under way', () => {
     const limits = Limits.parse({ ...OFF, breaker: { threshold: 1 } });
-    const [granted = aLimiter(limits)] = acquirePermit([aLimiter(limits)], { tool: 'post', lease: 'a' }, 0).limiters;
-    const { state } = recordResultIfBreakerUnchanged(
-      granted,
-      { tool: 'post', lease: 'a', epoch: 0, outcome: 'unknown' },
-      0,
-    );
+    const [granted = aLimiter(limits)] = acquirePermit([aLimiter(limits)], { kind: 'post', lease: 'a' }, 0).limiters;
+    const { state } = recordCallResult(granted, { kind: 'post', lease: 'a', epoch: 0, outcome: 'unknown' }, 0);
     const breakerAt = (limiter: Limiter): unknown =>
       describeLimiter(limiter, ['post'], 300_000).find(({ layer }) => layer === 'breaker');
 
-    const probing = acquirePermit([{ limits, state }], { tool: 'post', lease: 'b' }, 300_000).limiters[0];
+    const probing = acquirePermit([{ limits, state }], { kind: 'post', lease: 'b' }, 300_000).limiters[0];
 
     expect(breakerAt({ limits, state })).toMatchObject({ state: 'half_open', retryInSeconds: 0 });
     expect(breakerAt(probing ?? aLimiter(limits))).toMatchObject({ state: 'probing', retryInSeconds: 120 });
@@ -191,7 +187,7 @@ describe('every course of calls', () => {
       fc.property(course, ({ limits, events }) => {
         const steps = play(limits, events);
         const fromReset = steps.slice(steps.findLastIndex(({ wasReset }) => wasReset === 'all') + 1);
-        const grants = fromReset.filter(isGrant);
+        const grants = fromReset.filter(isStandingApproval);
 
         for (const { atMs } of grants) {
           const lastHour = grants.filter((grant) => grant.atMs <= atMs && atMs - grant.atMs < 3_600_000);
@@ -202,14 +198,16 @@ describe('every course of calls', () => {
     );
   });
 
-  it('never grants a call of a tool before its cooldown is over', () => {
+  it('never grants a call of a kind before its cooldown is over', () => {
     fc.assert(
-      fc.property(course, fc.constantFrom(...TOOLS), ({ limits, events }, tool) => {
+      fc.property(course, fc.constantFrom(...TOOLS), ({ limits, events }, kind) => {
         const steps = play(limits, events);
         const fromReset = steps.slice(steps.findLastIndex(({ wasReset }) => wasReset !== undefined) + 1);
-        const times = fromReset.filter((step) => isGrant(step) && step.tool === tool).map(({ atMs }) => atMs);
+        const times = fromReset
+          .filter((step) => isStandingApproval(step) && step.kind === kind)
+          .map(({ atMs }) => atMs);
 
-        const own = new Map(Object.entries(limits.cooldown?.byTool ?? {})).get(tool);
+        const own = new Map(Object.entries(limits.cooldown?.byTool ?? {})).get(kind);
         const seconds = own ?? limits.cooldown?.seconds ?? 0;
         for (const [index, atMs] of times.slice(1).entries()) {
           expect(atMs - (times[index] ?? Infinity)).toBeGreaterThanOrEqual(seconds * 1_000);
@@ -241,12 +239,12 @@ describe('every course of calls', () => {
   it('tells the shortest wait after which the same layer does not refuse again', () => {
     fc.assert(
       fc.property(course, ({ limits, events }) => {
-        for (const { answer, after, tool, atMs } of play(limits, events)) {
+        for (const { answer, after, kind, atMs } of play(limits, events)) {
           if (answer?.kind !== 'debounced' && answer?.kind !== 'deferred_thermal') continue;
-          const later = acquirePermit([after], { tool, lease: 'later' }, atMs + answer.retryInSeconds * 1_000);
+          const later = acquirePermit([after], { kind, lease: 'later' }, atMs + answer.retryInSeconds * 1_000);
           const sooner = acquirePermit(
             [after],
-            { tool, lease: 'sooner' },
+            { kind, lease: 'sooner' },
             atMs + answer.retryInSeconds * 1_000 - 1_000,
           );
 
@@ -260,10 +258,10 @@ describe('every course of calls', () => {
 
   it('passes once everything is reset', () => {
     fc.assert(
-      fc.property(course, fc.constantFrom(...TOOLS), ({ limits, events }, tool) => {
+      fc.property(course, fc.constantFrom(...TOOLS), ({ limits, events }, kind) => {
         const { state, atMs } = endOf(play(limits, events), limits);
 
-        const { answer } = acquirePermit([{ limits, state: resetLimiter(state) }], { tool, lease: 'new' }, atMs);
+        const { answer } = acquirePermit([{ limits, state: resetLimiter(state) }], { kind, lease: 'new' }, atMs);
 
         expect(answer).toEqual({ kind: 'granted' });
       }),
@@ -273,10 +271,10 @@ describe('every course of calls', () => {
 
   it('is granted by several limiters when each alone would grant it, and then by all', () => {
     fc.assert(
-      fc.property(course, course, fc.constantFrom(...TOOLS), (one, other, tool) => {
+      fc.property(course, course, fc.constantFrom(...TOOLS), (one, other, kind) => {
         const ends = [one, other].map(({ limits, events }) => ({ limits, ...endOf(play(limits, events), limits) }));
         const nowMs = Math.max(...ends.map(({ atMs }) => atMs));
-        const call = { tool, lease: 'new' };
+        const call = { kind, lease: 'new' };
 
         const alone = ends.map((limiter) => acquirePermit([limiter], call, nowMs));
         const together = acquirePermit(ends, call, nowMs);
@@ -334,7 +332,7 @@ type Event = typeof event extends fc.Arbitrary<infer T> ? T : never;
 
 interface Played {
   readonly atMs: number;
-  readonly tool: string;
+  readonly kind: string;
   readonly lease: string;
   readonly before: Limiter;
   readonly after: Limiter;
@@ -347,7 +345,7 @@ interface Played {
 /** Runs a sequence on one limiter, which is stored and loaded after each step. */
 function play(limits: Limits, events: readonly Event[]): Played[] {
   const played: Played[] = [];
-  const leases: { tool: string; lease: string; epoch: number }[] = [];
+  const leases: { kind: string; lease: string; epoch: number }[] = [];
   let limiter = aLimiter(limits);
   let atMs = 0;
   for (const { waitMs, act } of events) {
@@ -355,20 +353,20 @@ function play(limits: Limits, events: readonly Event[]): Played[] {
     const before = limiter;
     const lease = `L${played.length}`;
     if ('ask' in act) {
-      const { limiters, answer, alerts } = acquirePermit([before], { tool: act.ask, lease }, atMs);
+      const { limiters, answer, alerts } = acquirePermit([before], { kind: act.ask, lease }, atMs);
       limiter = stored(limiters[0] ?? before);
       if (answer.kind === 'granted')
-        leases.push({ tool: act.ask, lease, epoch: getBreakerVersion(limiter.state, act.ask) });
-      played.push({ atMs, tool: act.ask, lease, before, after: limiter, answer, alerts });
+        leases.push({ kind: act.ask, lease, epoch: getBreakerVersion(limiter.state, act.ask) });
+      played.push({ atMs, kind: act.ask, lease, before, after: limiter, answer, alerts });
     } else if ('end' in act) {
       const [ended] = leases.splice(act.end % Math.max(1, leases.length), 1);
       if (ended === undefined) continue;
-      const { state, alerts } = recordResultIfBreakerUnchanged(before, { ...ended, outcome: act.outcome }, atMs);
+      const { state, alerts } = recordCallResult(before, { ...ended, outcome: act.outcome }, atMs);
       limiter = stored({ limits, state });
       played.push({ atMs, ...ended, before, after: limiter, alerts, ended: act.outcome });
     } else {
       limiter = stored({ limits, state: resetLimiter(before.state, act.reset) });
-      played.push({ atMs, tool: '', lease, before, after: limiter, alerts: [], wasReset: act.reset ?? 'all' });
+      played.push({ atMs, kind: '', lease, before, after: limiter, alerts: [], wasReset: act.reset ?? 'all' });
     }
   }
   return played;
@@ -380,32 +378,32 @@ function unlawfulProbes(limits: Limits, steps: readonly Played[]): Played[] {
   const leaseMs = (limits.breaker?.probeLeaseSeconds ?? 0) * 1_000;
   const closedUntilMs = new Map<string, number>();
   const probes = new Map<string, { lease: string; endsMs: number }>();
-  return steps.filter(({ atMs, tool, lease, answer, ended, alerts, wasReset }) => {
+  return steps.filter(({ atMs, kind, lease, answer, ended, alerts, wasReset }) => {
     for (const each of wasReset === 'all' ? TOOLS : [wasReset ?? '']) {
       closedUntilMs.delete(each);
       probes.delete(each);
     }
-    const probe = probes.get(tool);
+    const probe = probes.get(kind);
     if (probe !== undefined && probe.endsMs <= atMs) {
-      closedUntilMs.set(tool, probe.endsMs + recoveryMs);
-      probes.delete(tool);
+      closedUntilMs.set(kind, probe.endsMs + recoveryMs);
+      probes.delete(kind);
     }
-    const openUntilMs = closedUntilMs.get(tool);
+    const openUntilMs = closedUntilMs.get(kind);
     const unlawful =
-      answer?.kind === 'granted' && openUntilMs !== undefined && (probes.has(tool) || atMs < openUntilMs);
-    if (answer?.kind === 'granted' && openUntilMs !== undefined) probes.set(tool, { lease, endsMs: atMs + leaseMs });
+      answer?.kind === 'granted' && openUntilMs !== undefined && (probes.has(kind) || atMs < openUntilMs);
+    if (answer?.kind === 'granted' && openUntilMs !== undefined) probes.set(kind, { lease, endsMs: atMs + leaseMs });
 
-    if (ended !== undefined && probes.get(tool)?.lease === lease) {
-      probes.delete(tool);
-      if (ended === 'failure' || ended === 'unknown') closedUntilMs.set(tool, atMs + recoveryMs);
+    if (ended !== undefined && probes.get(kind)?.lease === lease) {
+      probes.delete(kind);
+      if (ended === 'failure' || ended === 'unknown') closedUntilMs.set(kind, atMs + recoveryMs);
     }
-    if (alerts.includes('breaker_opened')) closedUntilMs.set(tool, atMs + recoveryMs);
-    if (alerts.includes('breaker_closed')) closedUntilMs.delete(tool);
+    if (alerts.includes('breaker_opened')) closedUntilMs.set(kind, atMs + recoveryMs);
+    if (alerts.includes('breaker_closed')) closedUntilMs.delete(kind);
     return unlawful;
   });
 }
 
-function isGrant({ answer }: Played): boolean {
+function isStandingApproval({ answer }: Played): boolean {
   return answer?.kind === 'granted';
 }
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { parseMailVerdictAndReason } from '../../../src/policy/reply/reply.ts';
+import { parseMailDecision } from '../../../src/policy/reply/reply.ts';
 
-const html = (text: string) => parseMailVerdictAndReason(text, 'text/html');
+const html = (text: string) => parseMailDecision(text, 'text/html');
 
 describe('an answer in HTML', () => {
   it.each([
@@ -41,7 +41,7 @@ describe('a reason that the mail program has wrapped', () => {
   ])('continues to %s', (_what, rest) => {
     const body = `REJECT: the invoice names another\r\n customer than the order, please\r\nask them first${rest}`;
 
-    expect(parseMailVerdictAndReason(body)).toEqual({
+    expect(parseMailDecision(body)).toEqual({
       verdict: 'reject',
       reason: 'the invoice names another customer than the order, please ask them first',
     });
@@ -72,8 +72,8 @@ describe('a long message', () => {
     const long = piece.repeat(200_000 / piece.length);
     const started = process.cpuUsage();
 
-    parseMailVerdictAndReason(`approve${long}x`);
-    parseMailVerdictAndReason(long);
+    parseMailDecision(`approve${long}x`);
+    parseMailDecision(long);
     html(`approve${long}x`);
 
     // Of the processor, which a machine may give to others for a while.
@@ -92,12 +92,12 @@ describe('the reason in plain text', () => {
     ['an attribution without an address', 'On Monday Mandate wrote:\n> Code'],
     ['a wrapped attribution', 'On Mon, 2 Mar 2026 at 10:00, Mandate <\napprovals@mandate.example> wrote:\n\n> Code'],
   ])('ends at %s', (_what, quotation) => {
-    const { reason } = parseMailVerdictAndReason(`REJECT: the notes\nare wrong\n${quotation}`);
+    const { reason } = parseMailDecision(`REJECT: the notes\nare wrong\n${quotation}`);
 
     expect(reason).toBe('the notes are wrong');
   });
 
   it.each(['from: the old branch', 'On 2 March we ask ben@example.org', '--force is missing'])('keeps "%s"', (line) => {
-    expect(parseMailVerdictAndReason(`REJECT: no,\n${line}`).reason).toBe(`no, ${line}`);
+    expect(parseMailDecision(`REJECT: no,\n${line}`).reason).toBe(`no, ${line}`);
   });
 });

@@ -72,7 +72,7 @@ describe('branches', () => {
   it('wait while the run is paused, and continue afterwards', () => {
     const paused = changeRun(
       begun(side([['a', 'a2'], ['b']])),
-      (run) => void run.pauseRunOrAddReason({ by: 'gus', reason: 'x' }),
+      (run) => void run.pauseRun({ by: 'gus', reason: 'x' }),
     ).run;
     const half = endStages(paused, { a: 'completed', b: 'completed' });
     const resumed = changeRun(half, (run) => void run.resumeRun({ by: 'gus', reason: 'x' })).run;

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import type { RunRequest } from '../../../src/client.ts';
 import type { RunRecord } from '../../../src/policy/run/record.ts';
-import { createStageWorkflowInputOrError } from '../../../src/policy/run/step.ts';
+import { prepareStageInput } from '../../../src/policy/run/step.ts';
 import { aCondition, aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { endStages, openRun, statusesOf } from '../../support/run-lifecycle.ts';
 
@@ -48,7 +48,7 @@ it('each entry of a list has its own stages', () => {
   });
   expect(second?.path).toBe('stages[1].each[1][0]');
   // The name is stable, so that the stage is found again after a reset.
-  expect(second && createStageWorkflowInputOrError(run, second)).toMatchObject({
+  expect(second && prepareStageInput(run, second)).toMatchObject({
     input: { stage: { name: 'review[1]', agent: { objective: 'Review b.ts.' } } },
   });
   expect(statusesOf(half)).toMatchObject({ 'look[0]': 'pending', 'look[1]': 'running' });
@@ -72,7 +72,7 @@ it('stages after a list can use the outputs for all its entries', () => {
   const yes = ended.stages.at(-1);
 
   expect(yes).toMatchObject({ name: 'yes', status: 'running' });
-  expect(yes && createStageWorkflowInputOrError(ended, yes)).toMatchObject({
+  expect(yes && prepareStageInput(ended, yes)).toMatchObject({
     input: {
       artifacts: [
         { name: 'found[0]', path: '/a' },
@@ -104,7 +104,7 @@ it('lists can be nested', () => {
   const last = run.stages.at(-1);
 
   expect(last).toMatchObject({ name: 'line-review[1][0]', status: 'running' });
-  expect(last && createStageWorkflowInputOrError(run, last)).toMatchObject({
+  expect(last && prepareStageInput(run, last)).toMatchObject({
     input: { stage: { agent: { objective: 'b:7' } } },
   });
 });

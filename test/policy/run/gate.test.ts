@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { RunRequest } from '../../../src/client.ts';
 import type { RunRecord } from '../../../src/policy/run/record.ts';
-import { createStageWorkflowInputOrError } from '../../../src/policy/run/step.ts';
+import { prepareStageInput } from '../../../src/policy/run/step.ts';
 import { aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { endStages, openRun } from '../../support/run-lifecycle.ts';
 
@@ -52,7 +52,7 @@ describe('the votes of agents', () => {
     const gate = run.stages.at(-1);
 
     expect(gate).toMatchObject({ status: 'running', requestId: 'request-1' });
-    expect(gate && createStageWorkflowInputOrError(run, gate)).toMatchObject({
+    expect(gate && prepareStageInput(run, gate)).toMatchObject({
       step: {
         request: { action: { payload: { votes: [{ stage: 'ann' }, {}, { stage: 'cid', reason: 'it is slow' }] } } },
       },
@@ -71,7 +71,7 @@ describe('the title of a request', () => {
     const run = voted([vote], ask);
     const gate = run.stages.at(-1);
 
-    const read = gate && createStageWorkflowInputOrError(run, gate);
+    const read = gate && prepareStageInput(run, gate);
 
     expect(read).toMatchObject({ step: { request: { title, risk: title } } });
   });
@@ -84,7 +84,7 @@ describe('the title of a request', () => {
     const run = endStages(openRun(aRunRequest([look, close])).run, { look: found });
     const next = run.stages[1];
 
-    expect(next && createStageWorkflowInputOrError(run, next)).toMatchObject({
+    expect(next && prepareStageInput(run, next)).toMatchObject({
       input: { stage: { actions: [{ approval: { title: 'Close two lines' } }] } },
     });
   });
@@ -93,7 +93,7 @@ describe('the title of a request', () => {
     const run = voted([' \n'], aGate({ title: '{{stages.ann.outputs.vote}}' }));
     const gate = run.stages.at(-1);
 
-    expect(gate && createStageWorkflowInputOrError(run, gate)).toMatchObject({
+    expect(gate && prepareStageInput(run, gate)).toMatchObject({
       step: { request: { title: 'Gate ask of test' } },
     });
   });

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { Pipeline } from '../../../src/contract/run/pipeline.ts';
 import { validateRunRequest } from '../../../src/policy/run/admission.ts';
-import { validateInputsAndAddDefaults } from '../../../src/policy/run/inputs.ts';
+import { resolveInputs } from '../../../src/policy/run/inputs.ts';
 
 const RUN = { id: 'r1', requester: 'gus' };
 
@@ -22,7 +22,7 @@ describe('the inputs of a run', () => {
       title: { type: 'string' },
     });
 
-    expect(validateInputsAndAddDefaults(pipeline, { title: 'x', version: 'v1' }, RUN)).toEqual({
+    expect(resolveInputs(pipeline, { title: 'x', version: 'v1' }, RUN)).toEqual({
       ok: true,
       inputs: { version: 'v1', approver: 'gus', count: 2, title: 'x' },
     });
@@ -31,7 +31,7 @@ describe('the inputs of a run', () => {
   it('are never treated as templates', () => {
     const pipeline = aPipeline({ title: { type: 'string' } });
 
-    expect(validateInputsAndAddDefaults(pipeline, { title: '{{run.id}}' }, RUN)).toMatchObject({
+    expect(resolveInputs(pipeline, { title: '{{run.id}}' }, RUN)).toMatchObject({
       inputs: { title: '{{run.id}}' },
     });
   });
@@ -39,9 +39,9 @@ describe('the inputs of a run', () => {
   it('are rejected by name', () => {
     const pipeline = aPipeline({ count: { type: 'number' } });
 
-    expect(validateInputsAndAddDefaults(pipeline, {}, RUN)).toMatchObject({ ok: false, name: 'count' });
-    expect(validateInputsAndAddDefaults(pipeline, { count: 'many' }, RUN)).toMatchObject({ ok: false, name: 'count' });
-    expect(validateInputsAndAddDefaults(pipeline, { 'a.b': 1 }, RUN)).toMatchObject({ ok: false, name: 'a.b' });
+    expect(resolveInputs(pipeline, {}, RUN)).toMatchObject({ ok: false, name: 'count' });
+    expect(resolveInputs(pipeline, { count: 'many' }, RUN)).toMatchObject({ ok: false, name: 'count' });
+    expect(resolveInputs(pipeline, { 'a.b': 1 }, RUN)).toMatchObject({ ok: false, name: 'a.b' });
   });
 
   const files = {
@@ -53,7 +53,7 @@ describe('the inputs of a run', () => {
   };
 
   it('can be lists and objects, whose fields have their own defaults', () => {
-    expect(validateInputsAndAddDefaults(aPipeline({ files }), { files: [{ path: 'src/a.ts' }] }, RUN)).toEqual({
+    expect(resolveInputs(aPipeline({ files }), { files: [{ path: 'src/a.ts' }] }, RUN)).toEqual({
       ok: true,
       inputs: { files: [{ path: 'src/a.ts', lines: 0 }] },
     });
@@ -66,7 +66,7 @@ describe('the inputs of a run', () => {
     [[{ path: 'src/a.ts', size: 1 }], 'field [0].size is not declared by the pipeline; declared: path, lines'],
     [[{ path: 'src/a.ts' }, { path: '../a' }], '[1].path must match the pattern src/**, given "../a"'],
   ])('are rejected with the location of the mistake: %j', (given, message) => {
-    expect(validateInputsAndAddDefaults(aPipeline({ files }), { files: given }, RUN)).toEqual({
+    expect(resolveInputs(aPipeline({ files }), { files: given }, RUN)).toEqual({
       ok: false,
       name: 'files',
       message,

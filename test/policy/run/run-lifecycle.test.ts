@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import type { StoredArtifact } from '../../../src/contract/agent/agent.ts';
 import type { RunLifecycle } from '../../../src/policy/run/run-lifecycle.ts';
 import type { RunRecord } from '../../../src/policy/run/record.ts';
-import { createStageWorkflowInputOrError } from '../../../src/policy/run/step.ts';
+import { prepareStageInput } from '../../../src/policy/run/step.ts';
 import { aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { changeRun as change, openRun } from '../../support/run-lifecycle.ts';
 
@@ -20,8 +20,8 @@ const named = (name: string, title?: string) => ({ ...aGate(title === undefined 
 describe('a run', () => {
   it('runs its stages in order and ends after the last one', () => {
     const first = openRun(aRunRequest([named('one'), named('two')], { items: ['notes'] }));
-    const second = change(first.run, (run) => run.applyStageEndAndCancellation('stages[0]', { status: 'completed' }));
-    const ended = change(second.run, (run) => run.applyStageEndAndCancellation('stages[1]', { status: 'completed' }));
+    const second = change(first.run, (run) => run.applyStageEnd('stages[0]', { status: 'completed' }));
+    const ended = change(second.run, (run) => run.applyStageEnd('stages[1]', { status: 'completed' }));
 
     expect(typesOf(first)).toEqual(['run.started', 'item.opened', 'stage.started']);
     expect(first.run.stages).toMatchObject([{ status: 'running', requestId: 'request-1' }, { status: 'pending' }]);
@@ -32,17 +32,15 @@ describe('a run', () => {
 
   it('ends with a failed stage, and skips the ones after it', () => {
     const failed = { status: 'failed', run: 'rejected', error: 'no' } as const;
-    const { run } = change(begun(named('one'), named('two')), (each) =>
-      each.applyStageEndAndCancellation('stages[0]', failed),
-    );
+    const { run } = change(begun(named('one'), named('two')), (each) => each.applyStageEnd('stages[0]', failed));
 
     expect(run).toMatchObject({ status: 'rejected', stages: [{ error: 'no' }, { status: 'skipped' }] });
   });
 
   it('records the end of a stage once, even if it is reported again', () => {
     const run = begun(named('one'), named('two'));
-    const once = change(run, (each) => each.applyStageEndAndCancellation('stages[0]', { status: 'completed' }));
-    const again = change(once.run, (each) => each.applyStageEndAndCancellation('stages[0]', { status: 'completed' }));
+    const once = change(run, (each) => each.applyStageEnd('stages[0]', { status: 'completed' }));
+    const again = change(once.run, (each) => each.applyStageEnd('stages[0]', { status: 'completed' }));
 
     expect(again.run).toEqual(once.run);
     expect(again.facts).toEqual([]);
@@ -54,20 +52,18 @@ describe('templates', () => {
 
   it('can use the outputs of earlier stages', () => {
     const { run } = change(begun(...publish), (each) =>
-      each.applyStageEndAndCancellation('stages[0]', { status: 'completed', artifacts: [DOCS] }),
+      each.applyStageEnd('stages[0]', { status: 'completed', artifacts: [DOCS] }),
     );
 
     const [, gate] = run.stages;
-    expect(gate && createStageWorkflowInputOrError(run, gate)).toMatchObject({
+    expect(gate && prepareStageInput(run, gate)).toMatchObject({
       ok: true,
       step: { requestId: 'request-1', request: { title: 'Publish /artifacts/00' } },
     });
   });
 
   it('fail a stage that needs a missing artifact, and name the artifact', () => {
-    const { run } = change(begun(...publish), (each) =>
-      each.applyStageEndAndCancellation('stages[0]', { status: 'completed' }),
-    );
+    const { run } = change(begun(...publish), (each) => each.applyStageEnd('stages[0]', { status: 'completed' }));
 
     expect(run).toMatchObject({
       status: 'failed',
@@ -95,12 +91,12 @@ describe('an operator', () => {
 
   it('pauses a run once, and no stage starts until it is resumed', () => {
     const paused = change(begun(named('one'), named('two')), (run) => {
-      expect(run.pauseRunOrAddReason(gus)).toMatchObject({ outcome: 'accepted' });
-      expect(run.pauseRunOrAddReason({ by: 'ada', reason: 'me too' })).toMatchObject({
+      expect(run.pauseRun(gus)).toMatchObject({ outcome: 'accepted' });
+      expect(run.pauseRun({ by: 'ada', reason: 'me too' })).toMatchObject({
         outcome: 'unchanged',
         message: expect.stringMatching(/^gus already paused the run at .*: lunch\./),
       });
-      run.applyStageEndAndCancellation('stages[0]', { status: 'completed' });
+      run.applyStageEnd('stages[0]', { status: 'completed' });
     });
     const resumed = change(paused.run, (run) => void run.resumeRun({ by: 'ada', reason: 'back' }));
 
@@ -119,7 +115,7 @@ describe('an operator', () => {
         expect(run.resumeRun(gus)).toMatchObject({ outcome: 'unchanged' });
       });
       const ended = change(resumed.run, (run) =>
-        run.applyStageEndAndCancellation('stages[0]', { status: 'failed', run: 'failed', error: 'it was stopped' }),
+        run.applyStageEnd('stages[0]', { status: 'failed', run: 'failed', error: 'it was stopped' }),
       );
 
       expect(stopped.run).toMatchObject({ status: 'running', stopping: { as, by: 'gus' }, pause: { by: 'gus' } });
@@ -134,7 +130,7 @@ describe('an operator', () => {
       (run) => void run.beginStoppingRun({ as: 'cancelled', by: 'ada', reason: 'a mistake' }),
     );
     const paused = change(stopped.run, (run) => {
-      expect(run.pauseRunOrAddReason(gus)).toMatchObject({
+      expect(run.pauseRun(gus)).toMatchObject({
         outcome: 'unchanged',
         message: expect.stringMatching(/^Run \S+ was cancelled and is ending, so it cannot be paused\./),
       });
@@ -145,8 +141,8 @@ describe('an operator', () => {
 
   it('ends a paused run immediately if no stage is running', () => {
     const paused = change(begun(named('one'), named('two')), (run) => {
-      run.pauseRunOrAddReason(gus);
-      run.applyStageEndAndCancellation('stages[0]', { status: 'completed' });
+      run.pauseRun(gus);
+      run.applyStageEnd('stages[0]', { status: 'completed' });
     });
 
     const { run } = change(paused.run, (each) => void each.beginStoppingRun({ as: 'cancelled', ...gus }));
@@ -157,7 +153,7 @@ describe('an operator', () => {
 
 it('invalid messages are recorded up to a limit, then only counted', () => {
   const { run, facts } = change(begun(named('one')), (each) => {
-    for (let sent = 0; sent < 250; sent += 1) each.recordOrCountRefusedMessage('pause', 'nobody');
+    for (let sent = 0; sent < 250; sent += 1) each.refuseMessage('pause', 'nobody');
   });
 
   expect(facts).toHaveLength(200);

@@ -45,7 +45,7 @@ it('stops agents by a revocation or a global stop without a worker', async () =>
   const { store } = world.mandate;
   await world.mandate.rest();
   const order = { ...because, time: new Date().toISOString() };
-  await store.trust.revokeOrReinstate({ ...order, agent: 'codex', order: 'revoke', orderId: newId() });
+  await store.trust.setRevoked({ ...order, agent: 'codex', order: 'revoke', orderId: newId() });
   await store.globalStops.stopEverything({ ...order, orderId: newId() });
 
   expect(await world.call('ls')).toContain('olga has stopped all agents: it deletes too much. Stop now');

@@ -26,7 +26,7 @@ describeOnPostgresql('calls of coding agents', (fresh) => {
 
     expect(await call()).toBe(503);
     // Only the first call waits for the database.
-    const read = store.agentSessions.getStopAndDecidedRequests('').catch(() => 'waited for the database');
+    const read = store.agentSessions.getStatus('').catch(() => 'waited for the database');
     expect(await Promise.race([call(), read])).toBe(503);
     await read;
     await store.close();

@@ -4,7 +4,7 @@ import { toInboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import type { LedgerEntry } from '../../../src/contract/ledger.ts';
 import { Clock } from '../../../src/server/frame/clock.ts';
 import { EarlierWorkSection } from '../../../src/server/record/track-record.tsx';
-import { createBackgroundLedgerVerifier } from '../../../src/server/record/verification.ts';
+import { createLedgerVerifier } from '../../../src/server/record/verification.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { ALLOW_TAMPERING, describeOnEachDatabase, describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { fillRecords } from '../../support/example-records.ts';
@@ -187,13 +187,13 @@ it('a verification that fails after its first answer reports the error to each r
       yield* await failure;
     },
   } as unknown as Store['ledger'];
-  const verifier = createBackgroundLedgerVerifier({ ledger });
+  const verifier = createLedgerVerifier({ ledger });
 
-  const { startedAt, result } = await verifier.getProgressOrStartVerification();
+  const { startedAt, result } = await verifier.poll();
   fail();
 
   expect(result).toBeUndefined();
   for (const _reader of ['ana', 'ben']) {
-    await expect(verifier.getProgressOrStartVerification(startedAt)).rejects.toThrow('the database is unavailable');
+    await expect(verifier.poll(startedAt)).rejects.toThrow('the database is unavailable');
   }
 });

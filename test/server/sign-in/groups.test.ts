@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readGroupsOrError } from '../../../src/server/sign-in/groups.ts';
+import { readGroups } from '../../../src/server/sign-in/groups.ts';
 
 it.each<[string, object, string, readonly string[]]>([
   ['Keycloak as paths', { groups: ['/audit', '/eng/ops'] }, 'groups', ['audit', 'eng/ops']],
@@ -9,7 +9,7 @@ it.each<[string, object, string, readonly string[]]>([
   ['AD FS, which sends one group as text', { group: 'Domain Users' }, 'group', ['Domain Users']],
   ['a provider for a person without groups', { groups: [] }, 'groups', []],
 ])('reads the groups of %s', (_provider, claims, claim, groups) => {
-  expect(readGroupsOrError({ ...claims }, claim)).toEqual(groups);
+  expect(readGroups({ ...claims }, claim)).toEqual(groups);
 });
 
 it.each<[string, object, RegExp]>([
@@ -25,5 +25,5 @@ it.each<[string, object, RegExp]>([
   ['a group without a name', { groups: ['audit', null] }, /an invalid group name.*null/],
   ['a reference to the groups', { _claim_names: { groups: 'src1' } }, /configure the provider to send fewer/],
 ])('refuses %s', (_what, claims, message) => {
-  expect(readGroupsOrError({ ...claims }, 'groups')).toMatch(message);
+  expect(readGroups({ ...claims }, 'groups')).toMatch(message);
 });

@@ -22,7 +22,7 @@ describeOnEachDatabase('the actions of an agent', (fresh) => {
       [day(16), waiting],
       [day(15), late],
     ]);
-    expect(await store.agents.countRunsAndActions({ agent: 'packer', period })).toEqual({
+    expect(await store.agents.countActivity({ agent: 'packer', period })).toEqual({
       runs: 0,
       actions: { completed: 1, approved: 1, completed_with_error: 1 },
     });

@@ -85,14 +85,14 @@ describeOnEachDatabase('sessions of coding agents', (fresh) => {
     const [decided, open] = [await openOn(store), await openOn(store)];
     for (const { requestId } of [decided, open, decided])
       await agentSessions.saveRequestToReportLater('claude/s1', requestId);
-    expect(await agentSessions.getStopAndDecidedRequests('claude/s1')).toEqual({ decided: [], isWaiting: true });
+    expect(await agentSessions.getStatus('claude/s1')).toEqual({ decided: [], isWaiting: true });
     await decided.decide({ verdict: 'approve', by: 'ana' });
 
-    expect(await agentSessions.getStopAndDecidedRequests('claude/s1')).toEqual({
+    expect(await agentSessions.getStatus('claude/s1')).toEqual({
       decided: [decided.requestId],
       isWaiting: true,
     });
-    expect(await agentSessions.getStopAndDecidedRequests('claude/s2')).toEqual({ decided: [], isWaiting: false });
+    expect(await agentSessions.getStatus('claude/s2')).toEqual({ decided: [], isWaiting: false });
     const news = await Promise.all(
       [1, 2].map(() => agentSessions.takeRequestsToReport('claude/s1', [decided.requestId])),
     );
@@ -102,12 +102,12 @@ describeOnEachDatabase('sessions of coding agents', (fresh) => {
   it.each(['claude', 'claude/s1'])('are stopped while %s is revoked', async (agent) => {
     const { agentSessions, trust } = await openFresh(fresh);
     const order = { agent, by: 'olga', reason: 'it went astray', time: at(1) };
-    await trust.revokeOrReinstate({ ...order, order: 'revoke', orderId: '1' });
+    await trust.setRevoked({ ...order, order: 'revoke', orderId: '1' });
 
     const stop = { what: agent, by: 'olga', reason: 'it went astray' };
-    expect(await agentSessions.getStopAndDecidedRequests('claude/s1')).toEqual({ stop, decided: [], isWaiting: false });
-    expect((await agentSessions.getStopAndDecidedRequests('codex/s1')).stop).toBeUndefined();
-    await trust.revokeOrReinstate({ ...order, order: 'reinstate', orderId: '2' });
-    expect((await agentSessions.getStopAndDecidedRequests('claude/s1')).stop).toBeUndefined();
+    expect(await agentSessions.getStatus('claude/s1')).toEqual({ stop, decided: [], isWaiting: false });
+    expect((await agentSessions.getStatus('codex/s1')).stop).toBeUndefined();
+    await trust.setRevoked({ ...order, order: 'reinstate', orderId: '2' });
+    expect((await agentSessions.getStatus('claude/s1')).stop).toBeUndefined();
   });
 });

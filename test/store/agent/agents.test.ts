@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { judgeProposalAndApplyConsequences } from '../../../src/policy/agent/proposal.ts';
+import { processProposal } from '../../../src/policy/agent/proposal.ts';
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
 import type { Agents } from '../../../src/store/agent/agents.ts';
@@ -13,14 +13,14 @@ async function openWorking(agents: Agents, id = ID): Promise<AgentRecord> {
   await agents.getOrCreate(id, WHO, (others) => openedAgent(anAgentInput(), others));
   return agents.update(id, (changing) => {
     changing.enterPhase('PREFLIGHT');
-    changing.enterExecuteUnlessPlanRequired();
+    changing.beginWork();
   });
 }
 
 const propose = (agents: Agents, draftId: string, overrides = {}) =>
-  agents.judgeAndRecordProposalOnce(ID, closesItem(overrides), (agent) => {
+  agents.judgeProposalOnce(ID, closesItem(overrides), (agent) => {
     const changed = new AgentLifecycle(agent);
-    return { ...judgeProposalAndApplyConsequences(changed, closesItem(overrides), draftId), changed };
+    return { ...processProposal(changed, closesItem(overrides), draftId), changed };
   });
 
 describeOnEachDatabase('agents', (fresh) => {
@@ -63,7 +63,7 @@ describeOnEachDatabase('agents', (fresh) => {
     const { agents } = await openFresh(fresh);
     await openWorking(agents);
     const tell = (_: unknown, plan: number) =>
-      agents.update(ID, (changing) => changing.recordInstructionsAndResume([`plan-${plan}`]));
+      agents.update(ID, (changing) => changing.receiveInstructions([`plan-${plan}`]));
     await Promise.all(Array.from({ length: 10 }, tell));
 
     expect((await agents.get(ID))?.acknowledged).toHaveLength(10);

@@ -13,7 +13,7 @@ describeOnEachDatabase('the lock on a task', (fresh) => {
     const holders = Array.from({ length: 10 }, (_, index) => `agent/run-${index}/work`);
     const has = await Promise.all(
       holders.map((holder, index) =>
-        (index % 2 === 0 ? one : other).locks.tryAcquiringAndGetHolder({ task: 'release', holder, seconds: 300 }),
+        (index % 2 === 0 ? one : other).locks.acquire({ task: 'release', holder, seconds: 300 }),
       ),
     );
 
@@ -24,8 +24,7 @@ describeOnEachDatabase('the lock on a task', (fresh) => {
 
   it('is free once the lock of a dead agent expires', async () => {
     const { locks } = await openFresh(fresh);
-    const take = (holder: string, seconds: number) =>
-      locks.tryAcquiringAndGetHolder({ task: 'release', holder, seconds });
+    const take = (holder: string, seconds: number) => locks.acquire({ task: 'release', holder, seconds });
     const began = performance.now();
     await take('the dead', 0.5);
     const early = await take('the next', 300);
@@ -40,11 +39,11 @@ describeOnEachDatabase('the lock on a task', (fresh) => {
     const { agents, locks } = await openFresh(fresh);
     const spec = anAgentInput({ task: 'release' });
     await agents.getOrCreate(ID, { run: 'run-1', agent: 'worker-1' }, () => openedAgent(spec));
-    await locks.tryAcquiringAndGetHolder({ task: 'release', holder: ID, seconds: 0.1 });
+    await locks.acquire({ task: 'release', holder: ID, seconds: 0.1 });
     await locks.keepUntilAgentEnds(ID);
-    const later = async () => locks.tryAcquiringAndGetHolder({ task: 'release', holder: 'another', seconds: 300 });
+    const later = async () => locks.acquire({ task: 'release', holder: 'another', seconds: 300 });
     const meanwhile = await later();
-    await agents.update(ID, (changing) => changing.endFailedOrRevoked('The run was cancelled.'));
+    await agents.update(ID, (changing) => changing.endUnsuccessfully('The run was cancelled.'));
 
     expect([meanwhile, await later()]).toEqual([ID, 'another']);
   });

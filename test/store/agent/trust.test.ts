@@ -23,13 +23,13 @@ describeOnEachDatabase('the tier of an agent', (fresh) => {
   it('is lost by a revocation, in every run, until an operator reinstates the agent', async () => {
     const { trust, claims, ledger } = await openFresh(fresh);
     const answers = [
-      await trust.revokeOrReinstate(anOrder('reinstate', '1')),
-      await trust.revokeOrReinstate(anOrder('revoke', '2')),
-      await trust.revokeOrReinstate(anOrder('revoke', '3', 'me too')),
+      await trust.setRevoked(anOrder('reinstate', '1')),
+      await trust.setRevoked(anOrder('revoke', '2')),
+      await trust.setRevoked(anOrder('revoke', '3', 'me too')),
     ];
     const revoked = await trust.get('packer');
     const stop = await claims.findStopOfEffects(WHO);
-    await trust.revokeOrReinstate(anOrder('reinstate', '4'));
+    await trust.setRevoked(anOrder('reinstate', '4'));
 
     expect(answers).toEqual([false, true, false]);
     expect(revoked.revocation).toEqual({ by: 'olga', reason: 'it went astray', since: '2026-01-31T12:00:02.000Z' });
@@ -45,26 +45,26 @@ describeOnEachDatabase('the tier of an agent', (fresh) => {
 
   it('stays lost if the agent was revoked again after the order to reinstate it', async () => {
     const { trust } = await openFresh(fresh);
-    await trust.revokeOrReinstate(anOrder('revoke', '1'));
-    await trust.revokeOrReinstate(anOrder('revoke', '3'));
+    await trust.setRevoked(anOrder('revoke', '1'));
+    await trust.setRevoked(anOrder('revoke', '3'));
 
-    expect(await trust.revokeOrReinstate(anOrder('reinstate', '2'))).toBe(false);
+    expect(await trust.setRevoked(anOrder('reinstate', '2'))).toBe(false);
     expect((await trust.get('packer')).revocation).toBeDefined();
   });
 
   it('is that of new agents after a reinstatement, even if people approved a promotion in between', async () => {
     const { trust, requests } = await openFresh(fresh);
-    await trust.revokeOrReinstate(anOrder('revoke', '1'));
+    await trust.setRevoked(anOrder('revoke', '1'));
     const promotion = { agent: 'packer', tier: 'T4', since: '2026-01-31T12:00:02.000Z', by: ['ana'], reason: 'good' };
     const changes = { ...createEmptyChanges(), promotions: [promotion] } as RequestChanges;
     const state = { requestId: 'late', workflowId: 'approval/late', createdAtMs: 0 };
-    await requests.createOrUpdateRequest({ id: 'late', call: '1', execution: '1', given: '', nowMs: 0 }, () => ({
+    await requests.upsertRequest({ id: 'late', call: '1', execution: '1', given: '', nowMs: 0 }, () => ({
       state,
       changes,
       createCallerAnswer: () => null,
     }));
 
-    await trust.revokeOrReinstate(anOrder('reinstate', '3'));
+    await trust.setRevoked(anOrder('reinstate', '3'));
 
     expect(await trust.get('packer')).toEqual({ agent: 'packer', tier: 'T1' });
   });
@@ -72,9 +72,9 @@ describeOnEachDatabase('the tier of an agent', (fresh) => {
   it('is not changed by a repeated old order', async () => {
     const { trust } = await openFresh(fresh);
     const old = anOrder('revoke', '1');
-    await trust.revokeOrReinstate(old);
-    await trust.revokeOrReinstate(anOrder('reinstate', '2'));
-    const again = await trust.revokeOrReinstate({ ...old, time: '2026-01-31T12:00:09.000Z' });
+    await trust.setRevoked(old);
+    await trust.setRevoked(anOrder('reinstate', '2'));
+    const again = await trust.setRevoked({ ...old, time: '2026-01-31T12:00:09.000Z' });
 
     expect(again).toBe(false);
     expect((await trust.get('packer')).revocation).toBeUndefined();

@@ -10,16 +10,10 @@ describeOnEachDatabase('identities', (fresh) => {
   it('stay linked to one person when names and addresses change', async () => {
     const { identities, principals, ledger } = await openFresh(fresh);
 
-    const first = await identities.linkUpdateOrAddPerson(ANA, OPTIONS);
-    const renamed = await identities.linkUpdateOrAddPerson(
-      { ...ANA, id: 'anna', email: null, groups: undefined },
-      OPTIONS,
-    );
-    const another = await identities.linkUpdateOrAddPerson({ ...ANA, subject: '18' }, OPTIONS);
-    const elsewhere = await identities.linkUpdateOrAddPerson(
-      { ...ANA, issuer: 'https://other.example', email: null },
-      OPTIONS,
-    );
+    const first = await identities.upsertPerson(ANA, OPTIONS);
+    const renamed = await identities.upsertPerson({ ...ANA, id: 'anna', email: null, groups: undefined }, OPTIONS);
+    const another = await identities.upsertPerson({ ...ANA, subject: '18' }, OPTIONS);
+    const elsewhere = await identities.upsertPerson({ ...ANA, issuer: 'https://other.example', email: null }, OPTIONS);
 
     const ana = {
       id: 'ana',
@@ -42,7 +36,7 @@ describeOnEachDatabase('identities', (fresh) => {
     const { identities, principals } = await openFresh(fresh);
     await principals.add({ id: 'bot', kind: 'agent', groups: [], email: ANA.email }, BY);
 
-    expect(await identities.linkUpdateOrAddPerson({ ...ANA, id: 'bot' }, OPTIONS)).toEqual({ outcome: 'id_taken' });
+    expect(await identities.upsertPerson({ ...ANA, id: 'bot' }, OPTIONS)).toEqual({ outcome: 'id_taken' });
   });
 
   it('never give a disabled person a new identity', async () => {
@@ -50,17 +44,14 @@ describeOnEachDatabase('identities', (fresh) => {
     await principals.add({ id: 'a.lovelace', kind: 'person', groups: [], email: 'Ana@example.org' }, BY);
     await principals.update('a.lovelace', { active: false }, BY);
 
-    expect(await identities.linkUpdateOrAddPerson(ANA, OPTIONS)).toEqual({ outcome: 'disabled' });
+    expect(await identities.upsertPerson(ANA, OPTIONS)).toEqual({ outcome: 'disabled' });
     expect(await principals.list()).toHaveLength(1);
   });
 
   it('are one when a person signs in twice at the same time', async () => {
     const { identities, principals } = await openFresh(fresh);
 
-    const both = await Promise.all([
-      identities.linkUpdateOrAddPerson(ANA, OPTIONS),
-      identities.linkUpdateOrAddPerson(ANA, OPTIONS),
-    ]);
+    const both = await Promise.all([identities.upsertPerson(ANA, OPTIONS), identities.upsertPerson(ANA, OPTIONS)]);
 
     expect(both).toMatchObject([{ outcome: 'identified' }, { outcome: 'identified' }]);
     expect(await principals.list()).toHaveLength(1);

@@ -4,7 +4,7 @@ import { createDatabase } from '../../../src/store/database/database.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { openPostgresql } from '../../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 import type { DecidedQuery } from '../../../src/store/approval/request-pages.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
@@ -51,7 +51,7 @@ describeOnEachDatabase('decided requests', (fresh) => {
   it('finds requests that were decided before the migration', async () => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
-    const connection = 'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file);
+    const connection = 'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file);
     const older = createDatabase(connection);
     await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0015')));
     await older.close();
@@ -75,7 +75,7 @@ describeOnEachDatabase('decided requests', (fresh) => {
     const [second, first] = [await openOn(store, { priority: 'P1' }), await openOn(store, { priority: 'P0' })];
     const rows = await store.requests.listInbox({ who: 'ana', limit: 10 });
 
-    const places = await Promise.all(rows.map((row) => store.requestPages.findInboxPositionAndPrevious('ana', row)));
+    const places = await Promise.all(rows.map((row) => store.requestPages.findInboxPosition('ana', row)));
 
     expect(rows.map(({ requestId }) => requestId)).toEqual([first.requestId, second.requestId]);
     expect(places).toEqual([{ position: 1 }, { position: 2, previous: first.requestId }]);

@@ -4,7 +4,7 @@ import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { createDatabase } from '../../../src/store/database/database.ts';
 import { migrate, SchemaMismatch } from '../../../src/store/database/migrate.ts';
 import { openPostgresql } from '../../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 import { TABLES } from '../../../src/store/database/tables.ts';
 import { describeOnEachDatabase } from '../../support/databases.ts';
 import { dumpSchema } from '../../support/schema.ts';
@@ -47,7 +47,7 @@ describeOnEachDatabase('schema', (fresh) => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
     const newer = createDatabase(
-      'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file),
+      'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
     );
     const column: Migration = {
       up: (db) => db.schema.alterTable('runs').addColumn('later', 'text').execute(),
@@ -74,7 +74,7 @@ describeOnEachDatabase('schema', (fresh) => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
     const opened = createDatabase(
-      'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file),
+      'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
     );
     const change = { up: () => Promise.resolve() };
     await migrate(opened, { ...MIGRATIONS, '9002_second': change });
@@ -94,7 +94,7 @@ describeOnEachDatabase('schema', (fresh) => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
     const older = createDatabase(
-      'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file),
+      'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
     );
     const before = Object.entries(MIGRATIONS).filter(([name]) => name < '0009');
     await migrate(older, Object.fromEntries(before));
@@ -117,7 +117,7 @@ describeOnEachDatabase('schema', (fresh) => {
   it('starts with the schema of the first released format', async () => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
-    const { kysely } = 'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file);
+    const { kysely } = 'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file);
 
     await MIGRATIONS['0001_schema']?.up(kysely);
     await kysely.destroy();

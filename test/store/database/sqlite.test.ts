@@ -9,7 +9,7 @@ import { sql } from 'kysely';
 import Sqlite from 'libsql';
 import { expect, it } from 'vitest';
 import { createDatabase } from '../../../src/store/database/database.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 
 const SQLITE = createRequire(import.meta.url).resolve('libsql');
 
@@ -26,9 +26,9 @@ function valuesSeenElsewhere(file: string): unknown {
 it('other processes see commits, also after opening the file twice', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'mandate-sqlite-'));
   const file = path.join(folder, 'mandate.db');
-  const first = await openOrCreateSqlite(file);
+  const first = await openSqlite(file);
   await sql`create table told (value integer)`.execute(first.kysely);
-  const second = await openOrCreateSqlite(file);
+  const second = await openSqlite(file);
 
   const before = valuesSeenElsewhere(file);
   await sql`insert into told values (1)`.execute(first.kysely);
@@ -43,7 +43,7 @@ it('other processes see commits, also after opening the file twice', async () =>
 it('a statement that met a lock is given up: it would keep all others from committing', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'mandate-sqlite-'));
   const file = path.join(folder, 'mandate.db');
-  const connection = await openOrCreateSqlite(file);
+  const connection = await openSqlite(file);
   const tell = (): Promise<unknown> => sql`insert into told values (1)`.execute(connection.kysely);
   await sql`create table told (value integer)`.execute(connection.kysely);
   await tell();
@@ -67,7 +67,7 @@ it('a statement that met a lock is given up: it would keep all others from commi
 
 it('a question asked again while its rows are still read one by one has all of them, and so has the first', async () => {
   const folder = await mkdtemp(path.join(tmpdir(), 'mandate-sqlite-'));
-  const { kysely } = await openOrCreateSqlite(path.join(folder, 'mandate.db'));
+  const { kysely } = await openSqlite(path.join(folder, 'mandate.db'));
   const versions = kysely.selectFrom('runs').select('version').orderBy('version');
   await sql`create table runs (version integer)`.execute(kysely);
   await sql`insert into runs values (1), (2), (3)`.execute(kysely);

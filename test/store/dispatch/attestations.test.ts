@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { tryMarkingEachAttestationUsed } from '../../../src/store/dispatch/attestations.ts';
 import { createDatabase } from '../../../src/store/database/database.ts';
 import { openPostgresql } from '../../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 import type { StoreLocation } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { aFounder, anAttestation } from '../../support/founders.ts';
@@ -14,9 +14,7 @@ class NotUsed extends Error {}
 
 /** Uses attestations like a claim: all or none. */
 async function use(where: StoreLocation, ids: readonly string[], draftId: string, time = TIME): Promise<boolean> {
-  const database = createDatabase(
-    'url' in where ? await openPostgresql(where.url) : await openOrCreateSqlite(where.file),
-  );
+  const database = createDatabase('url' in where ? await openPostgresql(where.url) : await openSqlite(where.file));
   try {
     return await database.write(async (tx) => {
       if (!(await tryMarkingEachAttestationUsed(tx, ids, draftId, time))) throw new NotUsed();

@@ -20,10 +20,10 @@ describeOnEachDatabase('the log of calls', (fresh) => {
   it('keeps the latest state of each attempt, oldest first', async () => {
     const { calls } = await openFresh(fresh);
     const later = aCall('b', { number: 2, time: '2026-03-01T09:00:02.000Z' });
-    await calls.saveAttemptAndDeleteExpired(later);
-    await calls.saveAttemptAndDeleteExpired(aCall('a', { outcome: 'begun', elapsedMs: 0 }));
+    await calls.saveAttempt(later);
+    await calls.saveAttempt(aCall('a', { outcome: 'begun', elapsedMs: 0 }));
     const ended = aCall('a', { outcome: 'failed', error: 'no answer' });
-    await calls.saveAttemptAndDeleteExpired(ended);
+    await calls.saveAttempt(ended);
 
     expect(await calls.listLatestChronologically({ limit: 10 })).toEqual([ended, later]);
   });
@@ -32,7 +32,7 @@ describeOnEachDatabase('the log of calls', (fresh) => {
     const { calls } = await openFresh(fresh);
     const third = aCall('c', { number: 3, time: '2026-03-01T09:00:03.000Z' });
     for (const call of [third, aCall('a'), aCall('b', { number: 2 }), aCall('d', { subject: 'draft-2' })]) {
-      await calls.saveAttemptAndDeleteExpired(call);
+      await calls.saveAttempt(call);
     }
 
     expect(await calls.listLatestChronologically({ subject: 'draft-1', limit: 2 })).toEqual([
@@ -43,16 +43,16 @@ describeOnEachDatabase('the log of calls', (fresh) => {
 
   it('accepts any text from a provider', async () => {
     const { calls } = await openFresh(fresh);
-    await calls.saveAttemptAndDeleteExpired(aCall('a', { outcome: 'failed', error: 'a NUL: \0' }));
+    await calls.saveAttempt(aCall('a', { outcome: 'failed', error: 'a NUL: \0' }));
 
     expect(await calls.listLatestChronologically({ limit: 1 })).toMatchObject([{ error: 'a NUL: \ufffd' }]);
   });
 
   it('deletes attempts after thirty days', async () => {
     const { calls } = await openFresh(fresh);
-    await calls.saveAttemptAndDeleteExpired(aCall('old'));
-    await calls.saveAttemptAndDeleteExpired(aCall('kept', { time: '2026-03-02T09:00:00.000Z' }));
-    await calls.saveAttemptAndDeleteExpired(aCall('new', { time: '2026-04-01T08:00:00.000Z' }));
+    await calls.saveAttempt(aCall('old'));
+    await calls.saveAttempt(aCall('kept', { time: '2026-03-02T09:00:00.000Z' }));
+    await calls.saveAttempt(aCall('new', { time: '2026-04-01T08:00:00.000Z' }));
 
     expect((await calls.listLatestChronologically({ limit: 10 })).map(({ id }) => id)).toEqual(['kept', 'new']);
   });

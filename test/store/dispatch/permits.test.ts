@@ -3,7 +3,7 @@ import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { LimitAlert } from '../../../src/contract/dispatch/limits.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import type { StoreLocation } from '../../../src/store/open.ts';
-import { startOrExtendProviderPause, type LimitTerms } from '../../../src/store/dispatch/permits.ts';
+import { pauseProvider, type LimitTerms } from '../../../src/store/dispatch/permits.ts';
 import { describeOnEachDatabase, type Fresh } from '../../support/databases.ts';
 import { isoOf, openLimiters, type TestLimiters } from '../../support/limiters.ts';
 
@@ -73,18 +73,16 @@ describeOnEachDatabase('limits', (fresh) => {
     const limiters = await opened(fresh, {});
     const { database, ask, operate } = limiters;
     const hold = (untilMs: number) =>
-      database.write((tx) =>
-        startOrExtendProviderPause(tx, { tool: 'post', until: isoOf(untilMs), reason: 'Retry-After' }),
-      );
+      database.write((tx) => pauseProvider(tx, { tool: 'post', until: isoOf(untilMs), reason: 'Retry-After' }));
     await hold(90_000);
     await hold(30_000);
 
     const held = await ask({ tool: 'post', lease: 'a', atMs: 500 });
     const other = await ask({ tool: 'mail', lease: 'b', atMs: 500 });
-    const shown = await operate.listSharedAndDelayingLimits({ ...NOTHING, tools: ['post'], now: isoOf(60_000) });
+    const shown = await operate.listActiveLimits({ ...NOTHING, tools: ['post'], now: isoOf(60_000) });
     const later = await ask({ tool: 'post', lease: 'c', atMs: 90_000 });
     await hold(200_000);
-    await operate.resetLimitersAndProviderPauses({ ...ORDER, tool: 'post' });
+    await operate.resetLimits({ ...ORDER, tool: 'post' });
     const freed = await ask({ tool: 'post', lease: 'd', atMs: 100_000 });
 
     expect([held, other, later, freed].map(({ answer }) => answer)).toEqual([
@@ -107,7 +105,7 @@ describeOnEachDatabase('limits', (fresh) => {
     const { database, ask, operate } = await opened(fresh, {});
     const hold = (provider?: string) =>
       database.write((tx) =>
-        startOrExtendProviderPause(tx, { tool: 'post', provider, until: isoOf(90_000), reason: 'Retry-After' }),
+        pauseProvider(tx, { tool: 'post', provider, until: isoOf(90_000), reason: 'Retry-After' }),
       );
     const kindsOf = async (prefix: string) => {
       const told: string[] = [];
@@ -122,10 +120,10 @@ describeOnEachDatabase('limits', (fresh) => {
     const one = await kindsOf('one');
     await hold();
     const two = await kindsOf('two');
-    const shown = await operate.listSharedAndDelayingLimits({ ...NOTHING, tools: ['post', 'mail'], now: isoOf(0) });
-    await operate.resetLimitersAndProviderPauses({ ...ORDER, tool: 'pos_' });
+    const shown = await operate.listActiveLimits({ ...NOTHING, tools: ['post', 'mail'], now: isoOf(0) });
+    await operate.resetLimits({ ...ORDER, tool: 'pos_' });
     const still = await kindsOf('still');
-    await operate.resetLimitersAndProviderPauses({ ...ORDER, tool: 'post' });
+    await operate.resetLimits({ ...ORDER, tool: 'post' });
 
     expect([one, two, still, await kindsOf('free')]).toEqual([
       ['debounced', 'granted', 'granted'],
@@ -145,10 +143,10 @@ describeOnEachDatabase('limits', (fresh) => {
     const { ask, operate } = limiters;
     for (const agent of ['packer', 'sender']) await ask({ tool: 'post', lease: agent, agent, atMs: 0 });
 
-    await operate.resetLimitersAndProviderPauses({ ...ORDER, agent: 'packer' });
+    await operate.resetLimits({ ...ORDER, agent: 'packer' });
     const one = await ask({ tool: 'post', lease: 'a', agent: 'packer', atMs: 1 });
     const other = await ask({ tool: 'post', lease: 'b', agent: 'sender', atMs: 1 });
-    await operate.resetLimitersAndProviderPauses({ ...ORDER, tool: 'post' });
+    await operate.resetLimits({ ...ORDER, tool: 'post' });
     const all = await ask({ tool: 'post', lease: 'c', agent: 'sender', atMs: 2 });
 
     expect([one, other, all].map(({ answer }) => answer.kind)).toEqual(['granted', 'debounced', 'granted']);
@@ -159,7 +157,7 @@ describeOnEachDatabase('limits', (fresh) => {
     const limiters = await opened(fresh, { limits, perAgent: limits });
     await limiters.ask({ tool: 'post', lease: 'a', agent: 'packer', atMs: 0 });
 
-    const shown = await limiters.operate.listSharedAndDelayingLimits({
+    const shown = await limiters.operate.listActiveLimits({
       ...limiters.terms,
       tools: ['mail', 'post'],
       now: isoOf(1_000),
@@ -205,7 +203,7 @@ function limitsOf(given: unknown): Limits | undefined {
 
 /** Returns how many calls of the hour each limiter counts. */
 async function usedOf({ operate, terms }: OpenedLimiters, agent: string): Promise<unknown> {
-  const shown = await operate.listSharedAndDelayingLimits({ ...terms, tools: [], agent, now: isoOf(5_000) });
+  const shown = await operate.listActiveLimits({ ...terms, tools: [], agent, now: isoOf(5_000) });
   return Object.fromEntries(
     shown.filter(({ layer }) => layer === 'hourly_cap').map(({ scope, used }) => [scope, used]),
   );

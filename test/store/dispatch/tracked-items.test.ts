@@ -8,11 +8,11 @@ describeOnEachDatabase('tracked items', (fresh) => {
   it('closes an item once, and says so again to the draft that closed it', async () => {
     const { items } = await openFresh(fresh);
     const key = { run: 'run-1', item: 'item-1' };
-    await items.addItemIfMissing({ ...key, title: 'Write the notes', time: OPENED });
+    await items.addItem({ ...key, title: 'Write the notes', time: OPENED });
 
-    const first = await items.closeItemIfOpen({ ...key, draftId: 'draft-1', note: 'written', time: CLOSED });
-    const again = await items.closeItemIfOpen({ ...key, draftId: 'draft-1', time: '2026-02-01T00:00:00.000Z' });
-    const other = await items.closeItemIfOpen({ ...key, draftId: 'draft-2', time: CLOSED });
+    const first = await items.closeItem({ ...key, draftId: 'draft-1', note: 'written', time: CLOSED });
+    const again = await items.closeItem({ ...key, draftId: 'draft-1', time: '2026-02-01T00:00:00.000Z' });
+    const other = await items.closeItem({ ...key, draftId: 'draft-2', time: CLOSED });
 
     expect([first, again, other]).toEqual(['closed', 'closed', 'already_closed']);
     expect(await items.getItem(key)).toEqual({
@@ -26,18 +26,18 @@ describeOnEachDatabase('tracked items', (fresh) => {
   it('keeps the state of an item that is added again', async () => {
     const { items } = await openFresh(fresh);
     const key = { run: 'run-1', item: 'item-1' };
-    await items.addItemIfMissing({ ...key, title: 'Write the notes', time: OPENED });
+    await items.addItem({ ...key, title: 'Write the notes', time: OPENED });
 
-    await items.addItemIfMissing({ ...key, title: 'Something else', time: CLOSED });
+    await items.addItem({ ...key, title: 'Something else', time: CLOSED });
 
     expect(await items.getItem(key)).toEqual({ ...key, title: 'Write the notes', openedAt: OPENED });
   });
 
   it('knows an item only in its own run', async () => {
     const { items } = await openFresh(fresh);
-    await items.addItemIfMissing({ run: 'run-1', item: 'item-1', title: 'Write the notes', time: OPENED });
+    await items.addItem({ run: 'run-1', item: 'item-1', title: 'Write the notes', time: OPENED });
 
-    const closed = await items.closeItemIfOpen({ run: 'run-2', item: 'item-1', draftId: 'draft-1', time: CLOSED });
+    const closed = await items.closeItem({ run: 'run-2', item: 'item-1', draftId: 'draft-1', time: CLOSED });
 
     expect(closed).toBe('unknown_item');
     expect(await items.getItem({ run: 'run-2', item: 'item-1' })).toBeUndefined();

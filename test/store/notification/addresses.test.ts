@@ -18,7 +18,7 @@ describeOnEachDatabase('linked addresses', (fresh) => {
     expect(await store.addresses.setForActivePerson({ ...phone, mayDecideIrreversible: true }, CHANGER)).toBe('linked');
 
     expect(await store.addresses.listForActivePeople('ntfy')).toEqual([{ ...phone, mayDecideIrreversible: true }]);
-    expect(await store.addresses.getIfActive('slack', 'ana')).toBeUndefined();
+    expect(await store.addresses.getActive('slack', 'ana')).toBeUndefined();
   });
 
   it('records links in the ledger without the address, which is a secret', async () => {
@@ -39,14 +39,14 @@ describeOnEachDatabase('linked addresses', (fresh) => {
     await store.addresses.setForActivePerson(phone, CHANGER);
     await store.principals.update('ana', { active: false }, CHANGER);
 
-    expect(await store.addresses.getIfActive('ntfy', 'ana')).toBeUndefined();
+    expect(await store.addresses.getActive('ntfy', 'ana')).toBeUndefined();
     expect(await store.addresses.unlinkAddress('ntfy', 'eve', CHANGER)).toBe(false);
   });
 
   it('creates one secret for parallel calls', async () => {
     const [first, second] = await Promise.all([
-      store.addresses.getOrCreateSigningSecret(),
-      store.addresses.getOrCreateSigningSecret(),
+      store.addresses.ensureSigningSecret(),
+      store.addresses.ensureSigningSecret(),
     ]);
 
     expect(Buffer.from(first, 'base64')).toHaveLength(32);

@@ -55,12 +55,12 @@ describeOnEachDatabase('sent messages', (fresh) => {
     await mails.saveMail(aMail());
     const all = Array.from({ length: 10 }, (_, index) => aDecision({ decisionId: `mail-${index}` }));
 
-    const outcomes = await Promise.all(all.map((decision) => mails.saveDecisionIfMailUnused(decision, TIME)));
+    const outcomes = await Promise.all(all.map((decision) => mails.saveDecision(decision, TIME)));
 
     const decided = all.filter((_, index) => outcomes[index] === 'decided');
     expect(decided).toHaveLength(1);
     const [one = aDecision()] = decided;
-    expect(await mails.saveDecisionIfMailUnused(one, TIME)).toBe('decided');
+    expect(await mails.saveDecision(one, TIME)).toBe('decided');
     expect(await mails.findMails([one.messageId])).toMatchObject([{ usedAt: TIME, usedBy: one.decisionId }]);
     expect(await mails.getDecision(one.decisionId)).toEqual(one);
     expect(
@@ -71,7 +71,7 @@ describeOnEachDatabase('sent messages', (fresh) => {
   it('cannot be answered if they do not exist', async () => {
     const { mails } = await openFresh(fresh);
 
-    expect(await mails.saveDecisionIfMailUnused(aDecision({ reason: 'x' }), TIME)).toBe('used');
+    expect(await mails.saveDecision(aDecision({ reason: 'x' }), TIME)).toBe('used');
     expect(await mails.getDecision('mail-1')).toBeUndefined();
   });
 

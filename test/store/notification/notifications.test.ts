@@ -39,7 +39,7 @@ describeOnEachDatabase('stored notifications', (fresh) => {
     const happened = { ...createEmptyChanges(), facts: [fact], notices: [aNotice({ subject: 'lost' })] };
     const state = { requestId: 'r', workflowId: 'approval/r', createdAtMs: 0 };
     await expect(
-      store.requests.createOrUpdateRequest({ id: 'r', call: 'c', execution: 'e', given: 'g', nowMs: 0 }, () => ({
+      store.requests.upsertRequest({ id: 'r', call: 'c', execution: 'e', given: 'g', nowMs: 0 }, () => ({
         state,
         changes: happened,
         createCallerAnswer: () => null,

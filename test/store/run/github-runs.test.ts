@@ -14,7 +14,7 @@ async function saveRun(store: Store, id: string, isRequesterProven = true): Prom
   const admitted = validateRunRequest(aRunRequest([aGate()]), id);
   if (!admitted.ok) throw new Error('The run is invalid.');
   const run = createRunRecord({ runId: id, workflowId: `run/${id}`, execution: 'e' }, admitted, CREATED);
-  await store.runs.createOrUpdateUnlessNewer({ id, seen: 0, call: 'open', nowMs: 0 }, () => ({
+  await store.runs.upsert({ id, seen: 0, call: 'open', nowMs: 0 }, () => ({
     run: { ...run, isRequesterProven },
     facts: [],
     answer: null,

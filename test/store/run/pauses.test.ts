@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import type { CallsTarget } from '../../../src/policy/pause.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { openPostgresql } from '../../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 import { claimDraft } from '../../support/claims.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { aClaim, NO_TERMS } from '../facts.ts';
@@ -86,7 +86,7 @@ describeOnEachDatabase('a pause', (fresh) => {
   it('from the first released format still applies after the migration', async () => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
-    const { kysely } = 'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file);
+    const { kysely } = 'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file);
     await MIGRATIONS['0001_schema']?.up(kysely);
     const why = (by: string) => ({ by, reason: 'why', since: ORDER.time });
     const tool = { grantedAtMs: 7, breaker: { status: 'closed' } };

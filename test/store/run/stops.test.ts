@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { createAgentRecordIfMissing } from '../../../src/activities/agent/agent-record.ts';
+import { ensureAgentRecord } from '../../../src/activities/agent/agent-record.ts';
 import type { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { createDatabase } from '../../../src/store/database/database.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import { MIGRATIONS } from '../../../src/store/database/migrations.ts';
 import { openPostgresql } from '../../../src/store/database/postgresql.ts';
-import { openOrCreateSqlite } from '../../../src/store/database/sqlite.ts';
+import { openSqlite } from '../../../src/store/database/sqlite.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 import { anAgentStage } from '../../support/pipelines.ts';
@@ -17,15 +17,15 @@ describeOnEachDatabase('a finding', (fresh) => {
     const store = await openFresh(fresh);
     const { agent } = anAgentStage();
     const overseer = { approvers: [{ id: 'ana' }] };
-    await createAgentRecordIfMissing(ID, anAgentInput({ agent: { ...agent, budget: { overseer } } }), store);
+    await ensureAgentRecord(ID, anAgentInput({ agent: { ...agent, budget: { overseer } } }), store);
     const change = (work: (changing: AgentLifecycle) => void) =>
       store.agents.update(ID, (changing) => {
         work(changing);
       });
     await change((changing) => {
       changing.enterPhase('PREFLIGHT');
-      changing.enterExecuteUnlessPlanRequired();
-      changing.askOrFailAfterFinding({ title: 'a password' });
+      changing.beginWork();
+      changing.handleFinding({ title: 'a password' });
     });
     const stop = await store.claims.findStopOfEffects({ run: 'run-1', agent: 'another' });
     await change((changing) => changing.applyApproval({}, ['ana'], 'request-2'));
@@ -38,7 +38,7 @@ describeOnEachDatabase('a finding', (fresh) => {
     const database = await fresh({ isEmpty: true });
     const { location } = database;
     const older = createDatabase(
-      'url' in location ? await openPostgresql(location.url) : await openOrCreateSqlite(location.file),
+      'url' in location ? await openPostgresql(location.url) : await openSqlite(location.file),
     );
     await migrate(older, Object.fromEntries(Object.entries(MIGRATIONS).filter(([name]) => name < '0016')));
     await older.close();

@@ -101,7 +101,7 @@ it('executes actions in advisory mode, and adds a note for the agent', async () 
 it('asks people with the handler `ask`, even if the stage asks no one, and shows them why', async () => {
   // The item exists, but the agent was never told about it.
   const runId = 'asked-by-handler';
-  await mandate.store.items.addItemIfMissing({
+  await mandate.store.items.addItem({
     run: runId,
     item: 'item-7004',
     title: 'x',

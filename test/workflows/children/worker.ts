@@ -5,7 +5,7 @@ import { readConfig, getStoreLocation } from '../../../src/config/config.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { openStore } from '../../../src/store/open.ts';
 import type { Store } from '../../../src/store/open.ts';
-import { prepareProcessAndCreateWorkers } from '../../../src/worker/create-workers.ts';
+import { createWorkers } from '../../../src/worker/create-workers.ts';
 import { LAX_RULES, quietRuntime } from '../../support/open-mandate.ts';
 import type { ChildOptions } from '../../support/start-child-worker.ts';
 
@@ -14,7 +14,7 @@ const { address, namespace, bundle, roles, holdAt } = JSON.parse(process.argv[2]
 quietRuntime();
 const config = { ...readConfig(process.env), approvalRules: MinimumApprovalRules.parse(LAX_RULES) };
 const store = await openStore(getStoreLocation(config));
-const workers = await prepareProcessAndCreateWorkers({
+const workers = await createWorkers({
   connection: await NativeConnection.connect({ address }),
   namespace,
   config,
@@ -54,8 +54,8 @@ function holdingAgents({ agents, agentLogs }: Store): Pick<Store, 'agents' | 'ag
       holdAt === 'after the proposal'
         ? {
             ...agents,
-            async judgeAndRecordProposalOnce(...given) {
-              await agents.judgeAndRecordProposalOnce(...given);
+            async judgeProposalOnce(...given) {
+              await agents.judgeProposalOnce(...given);
               return hold();
             },
           }

@@ -3,9 +3,9 @@ import path from 'node:path';
 import type { WorkflowExecutionInfo } from '@temporalio/client';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { restoreAndAcceptLostWorkflowEnds } from '../../../src/activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows } from '../../../src/activities/recovery/accept-lost.ts';
 import type { AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
-import { stopEverythingIfRecordsLost, findWorkflowsLostFromStore } from '../../../src/activities/recovery/compare.ts';
+import { guardAgainstLoss, findWorkflowsLostFromStore } from '../../../src/activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
 import { createMandate } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
@@ -54,8 +54,8 @@ afterAll(async () => {
 async function startAgain(): Promise<AcceptedWorkflow[]> {
   const { client, store } = mandate;
   const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
-  await stopEverythingIfRecordsLost(deps);
-  const accepted = await restoreAndAcceptLostWorkflowEnds(deps);
+  await guardAgainstLoss(deps);
+  const accepted = await acceptLostWorkflows(deps);
   while ((await store.globalStops.getGlobalStop()) !== undefined) {
     const orderId = randomUUID();
     await store.globalStops.resumeNextStep({ orderId, by: 'olga', reason: 'accepted', time: new Date().toISOString() });
@@ -224,7 +224,7 @@ it('a database that has everything is never taken for one that was set back', as
   );
   await Promise.all(handles.map((handle) => handle.result()));
 
-  await stopEverythingIfRecordsLost({ workflows: mandate.client.workflow, store: mandate.store });
+  await guardAgainstLoss({ workflows: mandate.client.workflow, store: mandate.store });
 
   expect(await mandate.store.recovery.listUnacceptedLostWorkflows()).toEqual([]);
   expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
@@ -251,7 +251,7 @@ it('ignores workflows that another database in the namespace has recorded', asyn
       return ids.every((id) => infos.some(({ workflowId }) => workflowId === id));
     });
 
-    await stopEverythingIfRecordsLost(comparison);
+    await guardAgainstLoss(comparison);
 
     expect(await other.store.recovery.listUnacceptedLostWorkflows()).toEqual([]);
     expect(await other.store.globalStops.getGlobalStop()).toBeUndefined();

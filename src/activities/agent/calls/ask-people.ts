@@ -5,7 +5,7 @@ import type { ApprovalRequestInput, ApprovalResult } from '../../../contract/app
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
-import { truncateAndSanitizeTitle } from '../../../contract/text.ts';
+import { toValidTitle } from '../../../contract/text.ts';
 import type { Decision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
@@ -139,7 +139,7 @@ async function applyResult(
   }
   const sessionId = toSessionId(call);
   // Operators may have stopped the session while it waited.
-  const { stop } = await agentSessions.getStopAndDecidedRequests(sessionId);
+  const { stop } = await agentSessions.getStatus(sessionId);
   if (stop !== undefined) return deny(explainStop(stop));
   const approved = { ...toRecordedCall(call, decision), requestId, result: 'approved', id: randomUUID() } as const;
   const allowedFor = result.action.payload[ALLOWED_FOR];
@@ -147,7 +147,7 @@ async function applyResult(
     await agentSessions.recordCall(approved);
     return { verdict: 'allow' };
   }
-  return allowedFor === ONE_CALL && (await usedApprovals.markUsedAndRecordCall(requestId, approved))
+  return allowedFor === ONE_CALL && (await usedApprovals.markUsed(requestId, approved))
     ? { verdict: 'allow' }
     : undefined;
 }
@@ -167,7 +167,7 @@ function createQuestion(
     irreversible: isIrreversible === true,
     ...request,
     approvers,
-    title: truncateAndSanitizeTitle(createCallTitle(call)),
+    title: toValidTitle(createCallTitle(call)),
     action: {
       kind: AGENT_CALL_KIND,
       target: { tool: call.tool, folder: call.folder, ...omitUndefined({ run: request?.run }) },

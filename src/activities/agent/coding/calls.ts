@@ -10,7 +10,7 @@ import { judgeCall } from '../../../judge/rule-set.ts';
 import type { RuleSet } from '../../../judge/rule-set.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget } from '../../../policy/agent/budget.ts';
-import { overseerOrRequester } from '../../../policy/agent/next.ts';
+import { overseerOf } from '../../../policy/agent/next.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
 import type { AgentDeps } from '../agent-deps.ts';
@@ -25,7 +25,7 @@ interface CallOptions {
   readonly adapter: CodingAdapter;
   readonly agent: AgentRecord;
   readonly coding: CodingState;
-  readonly events: Pick<TurnEvents, 'updateAgentAndEnforceStop'>;
+  readonly events: Pick<TurnEvents, 'updateAgent'>;
   readonly deps: AgentDeps;
 }
 
@@ -61,7 +61,7 @@ export class Calls {
   async answer(message: string, gone: AbortSignal): Promise<string | undefined> {
     const call = readHookCall(this.options.adapter, message);
     const { decision, refusal } = this.decide(call);
-    const after = await this.options.events.updateAgentAndEnforceStop((changing) => {
+    const after = await this.options.events.updateAgent((changing) => {
       if (isAgentWorking(changing.agent) && !askAboutBudget(changing)) recordCall(changing, call, decision);
     });
     if (refusal !== undefined) return refusal;
@@ -95,9 +95,7 @@ export class Calls {
       title: _title,
       approvers,
       ...settings
-    } = named === undefined
-      ? overseerOrRequester(agent.spec)
-      : { approvers: named, rule: { requesterMayDecide: true } };
+    } = named === undefined ? overseerOf(agent.spec) : { approvers: named, rule: { requesterMayDecide: true } };
     const repository = path.basename(foldersOf(agent.spec, deps).checkout);
     const terms = {
       approvers,
@@ -112,14 +110,14 @@ export class Calls {
         context: { repository },
       },
       onWaiting: async (requestId: string) =>
-        void (await events.updateAgentAndEnforceStop((changing) => addRequest(changing, requestId))),
+        void (await events.updateAgent((changing) => addRequest(changing, requestId))),
     };
     if ((this.waiting += 1) === 1) this.onWaiting(true);
     try {
       const answer = await askAboutCall(call, decision, terms, deps, gone);
       if (answer.verdict !== 'allow') return answer.reason;
       // The agent may have been revoked while the call waited.
-      return isAgentWorking(await events.updateAgentAndEnforceStop(() => undefined)) ? undefined : STOPPED;
+      return isAgentWorking(await events.updateAgent(() => undefined)) ? undefined : STOPPED;
     } finally {
       if ((this.waiting -= 1) === 0) this.onWaiting(false);
     }

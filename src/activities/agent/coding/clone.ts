@@ -11,8 +11,8 @@ import { GitError } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
 import { treeDigest } from '../../git/tree.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { createWorkspaceIfMissing, getWorkspacePath } from '../agent-user.ts';
-import { runCheck, runChecksAndMarkVerifiedFiles } from '../checks.ts';
+import { ensureWorkspace, getWorkspacePath } from '../agent-user.ts';
+import { runCheck, runPhaseChecks } from '../checks.ts';
 import type { CheckPlace } from '../checks.ts';
 import { confineTo, isSandboxed } from '../sandbox.ts';
 import type { Confinement } from '../sandbox.ts';
@@ -56,7 +56,7 @@ export function foldersOf(spec: AgentRunInput, { workspaces }: Pick<AgentDeps, '
 /** Clones the repository of a coding agent's stage, and runs its set-up and the checks of PREFLIGHT there. */
 export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
   const { repository = {}, agent, actions } = spec.stage;
-  await createWorkspaceIfMissing(spec, deps);
+  await ensureWorkspace(spec, deps);
   const { checkout: folder, tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   try {
@@ -105,7 +105,7 @@ export async function runChecksIn(
     if (!result.passed)
       return [isSandboxed(agent) ? { ...result, detail: `${result.detail}. ${ONLY_REGISTRIES}` } : result];
   }
-  return runChecksAndMarkVerifiedFiles(spec, phase, deps, signal, place);
+  return runPhaseChecks(spec, phase, deps, signal, place);
 }
 
 export function confineToClone(clone: string, spec: AgentRunInput, deps: AgentDeps): Confinement {

@@ -6,7 +6,7 @@ import { MAX_DESCRIPTION, PushPayload } from '../../../contract/agent/delivery.t
 import type { PullRequest } from '../../../contract/agent/delivery.ts';
 import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
-import { truncate, truncateAndSanitizeTitle } from '../../../contract/text.ts';
+import { truncate, toValidTitle } from '../../../contract/text.ts';
 import { branchOf, toPullRequestAction } from '../../../policy/agent/delivery.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
@@ -39,7 +39,7 @@ const LOOK_MS = 3_000;
 export async function deliver(work: Work, propose: Propose): Promise<Delivery | undefined> {
   const { spec, change, bundle, diff, round } = work;
   const target = { remote: change.base.remote, branch: branchOf(spec) };
-  const title = truncateAndSanitizeTitle(change.title).trim() || `Changes of ${spec.stage.agent.id}`;
+  const title = toValidTitle(change.title).trim() || `Changes of ${spec.stage.agent.id}`;
   const payload = {
     base: change.base.commit,
     commit: change.commit,

@@ -53,7 +53,7 @@ export async function finishChange(
         `Nothing was pushed. ${ensureEndPunctuation(push.reason ?? `The push is ${push.outcome}`)}`,
       );
     changing.agent = { ...changing.agent, ...omitUndefined({ note }) };
-    changing.enterPackageAndApplyResult(made);
+    changing.applyPackaging(made);
   });
 }
 
@@ -128,7 +128,7 @@ async function awaitDelivery(
     secret,
     workspace: foldersOf(spec, deps).workspace,
     deps,
-    retryIfUnavailable: (step) => retryWhileUnavailable(() => !signal.aborted, step),
+    retrying: (step) => retryWhileUnavailable(() => !signal.aborted, step),
     gone: signal,
   });
   setWaiting(true);

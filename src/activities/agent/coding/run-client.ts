@@ -5,7 +5,7 @@ import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { limitOf, usageOf } from '../../../policy/agent/budget.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
-import { redactEscapeAndTruncate } from '../../../policy/plain-text.ts';
+import { toSafeText } from '../../../policy/plain-text.ts';
 import { createCommandContext, renderCommand } from '../../../policy/run/template.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { waitForExit } from '../command/process.ts';
@@ -128,14 +128,12 @@ function diagnose({ name }: Client, transcript: Transcript, exit: ProcessExit | 
     return createTurnFailure('killed_by_signal', `${name} was killed by ${exit.signal}.`, { signal: exit.signal });
   const exitCode = exit?.code ?? 0;
   if (problem !== undefined)
-    return createTurnFailure(
-      'client_failed',
-      `${name} reported an error: ${redactEscapeAndTruncate(problem.message, 500)}`,
-      { exitCode },
-    );
+    return createTurnFailure('client_failed', `${name} reported an error: ${toSafeText(problem.message, 500)}`, {
+      exitCode,
+    });
   if (exitCode !== 0) return createTurnFailure('exited', `${name} exited with code ${exitCode}.`, { exitCode });
   if (isFinished) return undefined;
-  const printed = stray === undefined ? '' : ` Its output is not JSON: ${redactEscapeAndTruncate(stray, 200)}.`;
+  const printed = stray === undefined ? '' : ` Its output is not JSON: ${toSafeText(stray, 200)}.`;
   return createTurnFailure(
     'ended_without_done',
     `${name} ended without a result.${printed} Check that the program is the client itself, in a tested version (docs/adapters.md).`,

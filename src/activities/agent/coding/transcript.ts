@@ -3,7 +3,7 @@ import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
 import { createLineSplitter } from '../command/line-splitter.ts';
 import type { Line } from '../command/line-splitter.ts';
-import { readChunksUntilSilentAfterExit } from '../command/streams.ts';
+import { readChunks } from '../command/streams.ts';
 import { createTurnFailure } from '../command/turn-outcome.ts';
 import type { TurnControl } from '../command/turn-process.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
@@ -23,7 +23,7 @@ export class Transcript {
   stray: string | undefined;
   private executed = 0;
   private readonly client: Client;
-  private readonly events: Pick<TurnEvents, 'updateAgentAndEnforceStop' | 'recordFact'>;
+  private readonly events: Pick<TurnEvents, 'updateAgent' | 'recordFact'>;
   private readonly calls: Pick<Calls, 'allowed'>;
 
   constructor(client: Client, events: Transcript['events'], calls: Transcript['calls']) {
@@ -43,7 +43,7 @@ export class Transcript {
         onHeard();
       }
     };
-    for await (const chunk of readChunksUntilSilentAfterExit(program.stdout, program.exited)) {
+    for await (const chunk of readChunks(program.stdout, program.exited)) {
       if (stopped.aborted) return;
       await handleLines(splitter.push(chunk));
     }
@@ -63,7 +63,7 @@ export class Transcript {
   private async handle(event: ClientEvent, { stop }: TurnControl): Promise<void> {
     switch (event.type) {
       case 'session':
-        await this.events.updateAgentAndEnforceStop((changing) => setSession(changing, event.id));
+        await this.events.updateAgent((changing) => setSession(changing, event.id));
         return;
       case 'message': {
         const text = event.text.trim();
@@ -80,7 +80,7 @@ export class Transcript {
           ),
         );
       case 'usage':
-        await this.events.updateAgentAndEnforceStop((changing) => countUsage(changing, event));
+        await this.events.updateAgent((changing) => countUsage(changing, event));
         return;
       case 'finished':
         this.isFinished = true;

@@ -9,7 +9,7 @@ import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { startRound } from '../../../policy/agent/rounds.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
-import { requestCancellationIfRunning } from '../../cancel-workflow.ts';
+import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { commitTree } from '../../git/commit.ts';
 import { GitError } from '../../git/git.ts';
 import { treeDigest } from '../../git/tree.ts';
@@ -62,7 +62,7 @@ export async function runCodingTurn(
   const { session, outages = 0 } = coding;
   const isHopeless = cause === 'lost session' ? session === undefined : cause === 'outage' && outages >= MAX_OUTAGES;
   const isCurable = outcome.status !== 'done' && cause !== undefined && !isHopeless;
-  const after = await events.updateAgentAndEnforceStop((changing) => {
+  const after = await events.updateAgent((changing) => {
     const { coding: now = coding } = changing.agent;
     changing.agent = { ...changing.agent, coding: { ...now, outages: cause === 'outage' ? outages + 1 : 0 } };
     const until = cause === 'outage' ? Date.now() + 60_000 * 2 ** outages : untilMs;
@@ -71,7 +71,7 @@ export async function runCodingTurn(
   });
   if (isCurable) return CANCELLED;
   if (outcome.status !== 'done') return outcome;
-  for (const id of after.coding?.callRequests ?? []) await requestCancellationIfRunning(approvalWorkflowId(id));
+  for (const id of after.coding?.callRequests ?? []) await cancelWorkflow(approvalWorkflowId(id));
   if (!isAgentWorking(after)) return CANCELLED;
   const text = truncate(redactSecrets(transcript.lastMessage), MAX_TEXT);
   const fault = await (phase === 'PLAN' ? submitPlan(text, turn) : storeChange(text, turn)).catch((error: unknown) => {
@@ -80,7 +80,7 @@ export async function runCodingTurn(
   });
   if (program.signal.aborted) return CANCELLED;
   if (fault === undefined) return outcome;
-  await events.updateAgentAndEnforceStop((changing) => changing.markAsFailing(`${phase} failed: ${fault}`));
+  await events.updateAgent((changing) => changing.markAsFailing(`${phase} failed: ${fault}`));
   return CANCELLED;
 }
 
@@ -141,7 +141,7 @@ async function storeChange(
   });
   if (made instanceof GitError) {
     // The agent can ignore generated files, or remove a nested repository.
-    await events.updateAgentAndEnforceStop((changing) =>
+    await events.updateAgent((changing) =>
       startRound(changing, { cause: 'check', check: 'commit', message: made.message }),
     );
     return undefined;

@@ -36,14 +36,14 @@ export interface LoggedError {
 }
 
 /** Finds the error in a log. It is seldom the last line, because runtimes print a stack trace after it. */
-export function findErrorAndLastLines(log: string): LoggedError {
+export function excerptLog(log: string): LoggedError {
   const lines = stripVTControlCharacters(log)
     .split('\n')
     .map((line) => truncate(line, MAX_LINE).trimEnd());
   const last = lines.findLastIndex((_, index) => isErrorLine(lines, index));
   const first = findStartOfErrorMessage(lines, last);
   const others = lines.flatMap((line, index) =>
-    (index >= first && index <= last) || isTraceOrBoilerplateLine(lines, index) ? [] : [{ index, text: line.trim() }],
+    (index >= first && index <= last) || isNoise(lines, index) ? [] : [{ index, text: line.trim() }],
   );
   const lastLines = others.slice(-LAST_LINES).map(({ text }) => text);
   if (last === -1 || others.filter(({ index }) => index > last).length > MAX_LINES_AFTER_ERROR) return { lastLines };
@@ -80,7 +80,7 @@ function findStartOfErrorMessage(lines: readonly string[], last: number): number
   return last;
 }
 
-function isTraceOrBoilerplateLine(lines: readonly string[], index: number): boolean {
+function isNoise(lines: readonly string[], index: number): boolean {
   const [line, before] = [lines[index] ?? '', lines[index - 1] ?? ''];
   if ([STACK_FRAME, OTHER_FRAME, TRACEBACK, CARETS, CAUSE, EPILOGUE].some((pattern) => pattern.test(line))) return true;
   // Node prints the location and source line above a caret, Python the source line below the location.

@@ -3,8 +3,8 @@ import { AgentEvent, FindingEvent } from '../../../contract/agent/protocol.ts';
 import { summarizeIssues } from '../../../contract/issues.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../../contract/strict-json.ts';
-import { truncateAndSanitizeTitle, truncate } from '../../../contract/text.ts';
-import { redactEscapeAndTruncate } from '../../../policy/plain-text.ts';
+import { toValidTitle, truncate } from '../../../contract/text.ts';
+import { toSafeText } from '../../../policy/plain-text.ts';
 import type { Line } from './line-splitter.ts';
 
 /** Longer lines are refused and never held in memory. */
@@ -56,7 +56,7 @@ function repairMalformedFinding(value: unknown): FindingEvent | undefined {
   const { data } = MalformedFinding.safeParse(value);
   if (data === undefined) return undefined;
   const { title, category, ...rest } = data;
-  const text = typeof title === 'string' ? truncateAndSanitizeTitle(title).trim() : '';
+  const text = typeof title === 'string' ? toValidTitle(title).trim() : '';
   const known = FindingEvent.shape.category.safeParse(category).data;
   return {
     type: 'finding',
@@ -67,5 +67,5 @@ function repairMalformedFinding(value: unknown): FindingEvent | undefined {
 }
 
 function createRefusedEventLine(reason: string): EventLine {
-  return { kind: 'refused', reason: redactEscapeAndTruncate(reason, 500) };
+  return { kind: 'refused', reason: toSafeText(reason, 500) };
 }

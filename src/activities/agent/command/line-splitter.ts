@@ -31,7 +31,7 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
     while (from < chunk.length) {
       const newline = chunk.indexOf(NEWLINE, from);
       const to = newline === -1 ? chunk.length : newline;
-      if (!dropping) yield* appendAndYieldTooLongLine(chunk.subarray(from, to));
+      if (!dropping) yield* appendPiece(chunk.subarray(from, to));
       if (newline === -1) return;
       if (!dropping) yield takeBufferedLine(false);
       dropping = false;
@@ -40,7 +40,7 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
     }
   }
 
-  function* appendAndYieldTooLongLine(piece: Buffer): Iterable<Line> {
+  function* appendPiece(piece: Buffer): Iterable<Line> {
     pieces.push(piece);
     length += piece.length;
     if (length <= maxBytes) return;

@@ -10,10 +10,7 @@ const SILENCE_MS = 500;
  * Yields the chunks of a stream until it ends, or until the process has exited and nothing more arrives. A program
  * that left the group could otherwise keep the stream open forever.
  */
-export async function* readChunksUntilSilentAfterExit(
-  stream: Readable,
-  exited: Promise<unknown>,
-): AsyncGenerator<Buffer> {
+export async function* readChunks(stream: Readable, exited: Promise<unknown>): AsyncGenerator<Buffer> {
   let reading = true;
   let silent = false;
   let over = false;

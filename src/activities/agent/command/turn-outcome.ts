@@ -1,6 +1,6 @@
 import { truncate } from '../../../contract/text.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
-import { findErrorAndLastLines } from './error-in-log.ts';
+import { excerptLog } from './error-in-log.ts';
 import type { ProcessExit, StartFailure } from './process.ts';
 
 type TurnFailure =
@@ -56,7 +56,7 @@ export function describeTurnFailure(
   phase: string,
   reportedError?: string,
 ): string {
-  const { error, lastLines } = findErrorAndLastLines(stderrTail);
+  const { error, lastLines } = excerptLog(stderrTail);
   const isOwn = ENDED_BY_ITSELF.includes(failure);
   const ownError = isOwn ? (error ?? reportedError) : undefined;
   const messageStart = isOwn && ownError === undefined ? findStartOfLastMessage(lastLines) : lastLines.length;

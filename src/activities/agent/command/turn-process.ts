@@ -66,7 +66,7 @@ export async function runTurnProcess(
     setAwakeTimeout(() => stopTurnEarly(createTimeoutFailure(agentId, turnMs)), leftMs);
   let stopTimeout = startTurnTimeout();
   const idleReasons = { isWaiting: false, isHalted: false };
-  const updateIdleStateAndTimeout = (changes: Partial<typeof idleReasons>): void => {
+  const updateIdleTimer = (changes: Partial<typeof idleReasons>): void => {
     if (stopper.signal.aborted) return;
     const before = idleReasons.isWaiting || idleReasons.isHalted;
     Object.assign(idleReasons, changes);
@@ -82,11 +82,11 @@ export async function runTurnProcess(
       program: agent,
       stop: stopTurnEarly,
       stopped: stopper.signal,
-      setWaiting: (isWaiting) => updateIdleStateAndTimeout({ isWaiting }),
+      setWaiting: (isWaiting) => updateIdleTimer({ isWaiting }),
     });
     options.onStarted?.(agent.groupId, (isHalted) => {
       agent.setHalted(isHalted);
-      updateIdleStateAndTimeout({ isHalted });
+      updateIdleTimer({ isHalted });
     });
     const ending = await Promise.race([stopped, conversation]);
     // Handlers may still be running, but no more events are handled.

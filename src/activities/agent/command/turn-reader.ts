@@ -5,11 +5,11 @@ import type {
   DoneEvent,
   ProposalEvent,
 } from '../../../contract/agent/protocol.ts';
-import { redactEscapeAndTruncate } from '../../../policy/plain-text.ts';
+import { toSafeText } from '../../../policy/plain-text.ts';
 import { MAX_LINE_BYTES, readEventLine } from './event-line.ts';
 import { createLineSplitter, type Line } from './line-splitter.ts';
 import type { Program } from './process.ts';
-import { readChunksUntilSilentAfterExit } from './streams.ts';
+import { readChunks } from './streams.ts';
 import { createTurnFailure } from './turn-outcome.ts';
 import type { Failure } from './turn-outcome.ts';
 import { findWorkspaceFile } from './workspace-file.ts';
@@ -77,14 +77,14 @@ export function processAgentEvents(turn: Turn): {
   const proposed = new Set<string>();
   const inFlight = new Set<Promise<void>>();
   return {
-    done: new Promise((resolve) => void processEventsAndDrainOutput(resolve).catch(stopTurnAfterError)),
+    done: new Promise((resolve) => void processEvents(resolve).catch(stopTurnAfterError)),
     waitForAnswers: () => Promise.all(inFlight),
     getLastRefusedLine: () => lastRefused,
   };
 
-  async function processEventsAndDrainOutput(onDone: (event: DoneEvent | undefined) => void): Promise<void> {
+  async function processEvents(onDone: (event: DoneEvent | undefined) => void): Promise<void> {
     let finished: DoneEvent | undefined;
-    for await (const chunk of readChunksUntilSilentAfterExit(turn.program.stdout, turn.program.exited)) {
+    for await (const chunk of readChunks(turn.program.stdout, turn.program.exited)) {
       if (stopped.aborted) return;
       // Continues reading, so that a program that writes more can still exit.
       if (finished !== undefined) continue;
@@ -100,13 +100,13 @@ export function processAgentEvents(turn: Turn): {
   async function processLinesUntilDone(lines: Iterable<Line>): Promise<DoneEvent | undefined> {
     for (const line of lines) {
       if (stopped.aborted) return undefined;
-      const event = await parseAndHandleLine(line);
+      const event = await handleLine(line);
       if (event?.type === 'done') return event;
     }
     return undefined;
   }
 
-  async function parseAndHandleLine(line: Line): Promise<AgentEvent | undefined> {
+  async function handleLine(line: Line): Promise<AgentEvent | undefined> {
     const read = readEventLine(line);
     if (read.kind === 'refused') return refuseLine(line, read.reason);
     events += 1;
@@ -117,7 +117,7 @@ export function processAgentEvents(turn: Turn): {
     const fault = await validateEvent(event);
     if (fault !== undefined) return refuseLine(line, fault);
     if (event.type === 'proposal') handleProposalInBackground(event);
-    else await handleEventAndSendAnswer(event);
+    else await answerEvent(event);
     return event;
   }
 
@@ -138,7 +138,7 @@ export function processAgentEvents(turn: Turn): {
 
   function handleProposalInBackground(event: ProposalEvent): void {
     proposed.add(event.id);
-    const answered = handleEventAndSendAnswer(event).catch(stopTurnAfterError);
+    const answered = answerEvent(event).catch(stopTurnAfterError);
     inFlight.add(answered);
     if (inFlight.size === 1) turn.onWaiting?.(true);
     void answered.finally(() => {
@@ -147,7 +147,7 @@ export function processAgentEvents(turn: Turn): {
     });
   }
 
-  async function handleEventAndSendAnswer(event: TurnEvent): Promise<void> {
+  async function answerEvent(event: TurnEvent): Promise<void> {
     const answer = await turn.onEvent(event);
     if (answer === undefined || stopped.aborted) return;
     turn.answer(answer);
@@ -155,8 +155,8 @@ export function processAgentEvents(turn: Turn): {
   }
 
   async function refuseLine(line: Line, fault: string): Promise<undefined> {
-    const reason = redactEscapeAndTruncate(fault, 500);
-    const excerpt = redactEscapeAndTruncate(line.bytes.toString('utf8'), EXCERPT_CHARACTERS);
+    const reason = toSafeText(fault, 500);
+    const excerpt = toSafeText(line.bytes.toString('utf8'), EXCERPT_CHARACTERS);
     lastRefused = { line: line.number, reason, excerpt };
     await turn.onRefusedLine(lastRefused);
     turn.answer({ type: 'refused', line: line.number, reason });

@@ -26,7 +26,7 @@ export interface AgentWork {
 const HEARTBEAT_MS = 1_000;
 
 /** Does an activity's work with heartbeats. Temporal retries without limit; interrupted attempts are counted here. */
-export async function runAgentActivityWithHeartbeats<T>(work: (work: AgentWork) => Promise<T>): Promise<T> {
+export async function runAgentActivity<T>(work: (work: AgentWork) => Promise<T>): Promise<T> {
   const context = Context.current();
   const { attempt, heartbeatDetails } = context.info;
   const last = heartbeatDetails as HeartbeatDetails | undefined;
@@ -39,24 +39,23 @@ export async function runAgentActivityWithHeartbeats<T>(work: (work: AgentWork) 
   }
   let isWaiting = false;
   const getHeartbeatDetails = (): HeartbeatDetails => ({ attempt, brokenOff, isWaiting });
-  const setWaitingAndSendHeartbeat = (isNowWaiting: boolean): void => {
+  const setWaiting = (isNowWaiting: boolean): void => {
     isWaiting = isNowWaiting;
     context.heartbeat(getHeartbeatDetails());
   };
-  setWaitingAndSendHeartbeat(false);
+  setWaiting(false);
   try {
     // Redacted, because the result stays in the workflow's history.
     return redactSecretsIn(
       await runWithHeartbeats(
         HEARTBEAT_MS,
-        (signal) => work({ signal, hasWaited: last?.isWaiting === true, setWaiting: setWaitingAndSendHeartbeat }),
+        (signal) => work({ signal, hasWaited: last?.isWaiting === true, setWaiting: setWaiting }),
         getHeartbeatDetails,
       ),
     );
   } catch (error) {
     // An unavailable database and an orderly stop of the worker do not count as interrupted attempts.
-    if (error instanceof StoreUnavailable || context.cancellationDetails?.workerShutdown === true)
-      setWaitingAndSendHeartbeat(true);
+    if (error instanceof StoreUnavailable || context.cancellationDetails?.workerShutdown === true) setWaiting(true);
     throw error;
   }
 }

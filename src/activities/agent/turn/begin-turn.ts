@@ -7,7 +7,7 @@ import { toRequestStageEnd } from '../../../policy/run/stage-end.ts';
 import { newId } from '../../../lib/new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { applyPendingRevocation } from '../agent-record.ts';
-import { findOutputsWithCorruptContentOrFile } from '../package.ts';
+import { findDamagedOutputs } from '../package.ts';
 import { readClarifiedPlans } from './clarified-plans.ts';
 
 /** The question that people answered before a turn. */
@@ -26,7 +26,7 @@ export async function prepareAgentForTurn(
   let before = await applyPendingRevocation(id, store);
   if (before.status === 'RECOVERING') {
     // Changed outputs are deleted, so that the agent can produce them again.
-    const corrupt = await findOutputsWithCorruptContentOrFile(before.spec, { store, artifacts });
+    const corrupt = await findDamagedOutputs(before.spec, { store, artifacts });
     await store.outputs.deleteOutputs(corrupt.map((output) => output.id));
     before = await store.agents.update(id, (changing) => changing.finishRecovery());
   }
@@ -41,7 +41,7 @@ export async function prepareAgentForTurn(
   const clarified = await readClarifiedPlans(agent.spec.runId, store);
   if (clarified.every((plan) => agent.acknowledged.includes(plan.id))) return { agent, clarified };
   const now = await store.agents.update(id, (changing) =>
-    changing.recordInstructionsAndResume(clarified.map((plan) => plan.id)),
+    changing.receiveInstructions(clarified.map((plan) => plan.id)),
   );
   return { agent: now, clarified };
 }

@@ -9,8 +9,8 @@ import type { ProposedDraft } from '../../../policy/agent/record.ts';
 import { isFinalStatus } from '../../../policy/dispatch/draft-status.ts';
 import type { Store } from '../../../store/open.ts';
 import { startWorkflowOnce } from '../../../lib/start-workflow-once.ts';
-import { requestCancellationIfRunning } from '../../cancel-workflow.ts';
-import { isWorkflowRunningOrPaused } from '../../../lib/workflow-status.ts';
+import { cancelWorkflow } from '../../cancel-workflow.ts';
+import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { AgentWork } from './agent-work.ts';
 
 type Agents = Pick<Store['agents'], 'listProposedDrafts'>;
@@ -43,7 +43,7 @@ export async function waitUntilDraftsSettled(
   { signal, setWaiting }: AgentWork,
 ): Promise<void> {
   let isWaiting = false;
-  for (let lookMs = FIRST_LOOK_MS; await isAnyDraftOpenOrRunning(await agents.listProposedDrafts(id)); lookMs *= 1.5) {
+  for (let lookMs = FIRST_LOOK_MS; await hasUnfinishedDraft(await agents.listProposedDrafts(id)); lookMs *= 1.5) {
     if (!isWaiting) setWaiting((isWaiting = true));
     await sleep(Math.min(lookMs, MAX_LOOK_MS), undefined, { signal }).catch(() => undefined);
     signal.throwIfAborted();
@@ -59,10 +59,8 @@ export async function withdrawAgentDrafts(
   workflows?: WorkflowClient,
 ): Promise<void> {
   const givenUpAt = performance.now() + withinMs;
-  const open = (await agents.listProposedDrafts(id)).filter(
-    (draft) => isDraftOpen(draft) || isDraftCancelledOrMissing(draft),
-  );
-  await Promise.all(open.map(({ draftId }) => requestCancellationIfRunning(actionWorkflowId(draftId), workflows)));
+  const open = (await agents.listProposedDrafts(id)).filter((draft) => isDraftOpen(draft) || isDraftCancelled(draft));
+  await Promise.all(open.map(({ draftId }) => cancelWorkflow(actionWorkflowId(draftId), workflows)));
   while (performance.now() < givenUpAt && (await agents.listProposedDrafts(id)).some(isDraftOpen))
     await sleep(FIRST_LOOK_MS);
 }
@@ -72,22 +70,20 @@ function isDraftOpen({ status }: ProposedDraft): boolean {
 }
 
 /** A draft without a row counts as cancelled, although its workflow may have just started. */
-function isDraftCancelledOrMissing({ status }: ProposedDraft): boolean {
+function isDraftCancelled({ status }: ProposedDraft): boolean {
   return status === 'cancelled';
 }
 
-async function isAnyDraftOpenOrRunning(drafts: readonly ProposedDraft[]): Promise<boolean> {
+async function hasUnfinishedDraft(drafts: readonly ProposedDraft[]): Promise<boolean> {
   if (drafts.some(isDraftOpen)) return true;
-  const running = await Promise.all(
-    drafts.filter(isDraftCancelledOrMissing).map(({ draftId }) => isActionRunning(draftId)),
-  );
+  const running = await Promise.all(drafts.filter(isDraftCancelled).map(({ draftId }) => isActionRunning(draftId)));
   return running.includes(true);
 }
 
 async function isActionRunning(draftId: string): Promise<boolean> {
   try {
     const { status } = await Context.current().client.workflow.getHandle(actionWorkflowId(draftId)).describe();
-    return isWorkflowRunningOrPaused(status.name);
+    return isWorkflowOpen(status.name);
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return false;
     throw error;

@@ -2,11 +2,11 @@ import { Context } from '@temporalio/activity';
 import type { Plan } from '../../../contract/agent/plan.ts';
 import type { DecisionLine } from '../../../contract/agent/protocol.ts';
 import { createOverseerQuestion } from '../../../policy/agent/next.ts';
-import { isAgentEndedOrEnding } from '../../../policy/agent/record.ts';
+import { isAgentClosed } from '../../../policy/agent/record.ts';
 import type { ViolationType } from '../../../policy/agent/violation.ts';
 import { newId } from '../../../lib/new-id.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { createWorkspaceIfMissing } from '../agent-user.ts';
+import { ensureWorkspace } from '../agent-user.ts';
 import { describeTurnFailure } from '../command/turn-outcome.ts';
 import type { TurnEvent } from '../command/turn-reader.ts';
 import { applyPendingRevocation, toRevocation } from '../agent-record.ts';
@@ -14,13 +14,13 @@ import type { AgentWork } from './agent-work.ts';
 import { runAgentProgram } from './run-agent-program.ts';
 
 /** Asks the stage's overseer agent for new instructions if the agent repeated an error. */
-export async function askOverseerAgentIfStuck(id: string, deps: AgentDeps, { signal }: AgentWork): Promise<void> {
+export async function consultOverseer(id: string, deps: AgentDeps, { signal }: AgentWork): Promise<void> {
   const { store } = deps;
   const agent = await applyPendingRevocation(id, store);
   const { asking, spec } = agent;
   const { runId, stage, inputs, artifacts } = spec;
   const overseer = stage.agent.budget.overseerAgent;
-  if (asking?.about !== 'clarified plan' || overseer === undefined || isAgentEndedOrEnding(agent)) return;
+  if (asking?.about !== 'clarified plan' || overseer === undefined || isAgentClosed(agent)) return;
   const question = createOverseerQuestion(agent, asking);
   const applyOverseerAnswer = async (planOrFailure: Plan | string): Promise<void> => {
     await store.agents.update(id, (changing) => {
@@ -47,7 +47,7 @@ export async function askOverseerAgentIfStuck(id: string, deps: AgentDeps, { sig
       agentId: overseer.id,
       phase: 'PLAN' as const,
       objective: `Agent ${stage.agent.id} repeated the same error (see "question"). Write a plan event whose objective and adjustments tell this agent how to continue.`,
-      workspace: await createWorkspaceIfMissing({ runId, stage: { ...stage, name: `${stage.name}.overseer` } }, deps),
+      workspace: await ensureWorkspace({ runId, stage: { ...stage, name: `${stage.name}.overseer` } }, deps),
       actions: [],
       turn: { attempt: Context.current().info.attempt },
       inputs,

@@ -9,16 +9,16 @@ import type { DispatchOutcome } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../../../contract/ids.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
-import { judgeProposalAndApplyConsequences, createProposalRefusal } from '../../../policy/agent/proposal.ts';
+import { processProposal, createProposalRefusal } from '../../../policy/agent/proposal.ts';
 import type { ProposalAnswer } from '../../../policy/agent/proposal.ts';
-import { pickLowerTier, findTierOrScopeViolation } from '../../../policy/agent/tier.ts';
+import { pickLowerTier, findScopeViolation } from '../../../policy/agent/tier.ts';
 import type { DraftState } from '../../../policy/dispatch/draft-state.ts';
 import { StoreUnavailable } from '../../../store/database/unavailable.ts';
 import type { Store } from '../../../store/open.ts';
 import { validateActionSize } from '../../dispatch/admission.ts';
 import { judgeWithDetectors } from '../../enforcement/enforce.ts';
 import type { EnforcementDeps } from '../../enforcement/enforce.ts';
-import { isWorkflowRunningOrPaused } from '../../../lib/workflow-status.ts';
+import { isWorkflowOpen } from '../../../lib/workflow-status.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { toRevocation } from '../agent-record.ts';
 import { startActionWorkflow } from './drafts.ts';
@@ -51,7 +51,7 @@ export async function submitProposal(
   // Detectors may call other systems, so they run outside the transaction.
   const judged =
     tooLarge === undefined ? await judgeWithDetectors({ id: workflowId, spec, proposal }, deps) : undefined;
-  const answer = await deps.store.agents.judgeAndRecordProposalOnce(workflowId, proposal, (agent, before, trust) => {
+  const answer = await deps.store.agents.judgeProposalOnce(workflowId, proposal, (agent, before, trust) => {
     if (before >= MAX_PROPOSALS)
       return createProposalRefusal(
         `A stage allows at most ${MAX_PROPOSALS} proposals. Divide the work into more stages.`,
@@ -61,13 +61,8 @@ export async function submitProposal(
     if (revocation !== undefined) changed.recordFirstRevocation(revocation);
     if (tooLarge === undefined) {
       const { scope, agent: agentSpec } = agent.spec.stage;
-      const outside = findTierOrScopeViolation(
-        deps.tierRules,
-        pickLowerTier(trust.tier, agentSpec.tier),
-        scope,
-        action,
-      );
-      return { ...judgeProposalAndApplyConsequences(changed, proposal, draftId, { outside, judged }), changed };
+      const outside = findScopeViolation(deps.tierRules, pickLowerTier(trust.tier, agentSpec.tier), scope, action);
+      return { ...processProposal(changed, proposal, draftId, { outside, judged }), changed };
     }
     changed.addFact('proposal.refused', { proposalId, kind: action.kind, outcome: 'TooLarge', reason: tooLarge });
     return { ...createProposalRefusal(tooLarge), changed };
@@ -95,7 +90,7 @@ export async function waitForDraftOutcome(
       error: reason,
       receipt,
       edited,
-    } = (await readDraftStatusIfAvailable(draftId, store, lookMs === MAX_LOOK_MS)) ?? {};
+    } = (await tryReadDraftStatus(draftId, store, lookMs === MAX_LOOK_MS)) ?? {};
     const { data: outcome } = DecisionOutcome.safeParse(status);
     if (outcome === undefined) {
       await sleep(lookMs, undefined, { signal }).catch(() => undefined);
@@ -111,7 +106,7 @@ export async function waitForDraftOutcome(
 type DraftStatusAndReceipt = Partial<Pick<DraftState, 'status' | 'error' | 'receipt' | 'edited'>>;
 
 /** Returns undefined while the database or Temporal is unavailable, because people may take days to decide. */
-async function readDraftStatusIfAvailable(
+async function tryReadDraftStatus(
   draftId: string,
   store: Pick<Store, 'requests'>,
   mayAskTemporal: boolean,
@@ -131,7 +126,7 @@ async function readEndInTemporal(draftId: string): Promise<DraftStatusAndReceipt
   const workflow = Context.current().client.workflow.getHandle<() => Promise<DispatchOutcome>>(
     actionWorkflowId(draftId),
   );
-  if (isWorkflowRunningOrPaused((await workflow.describe()).status.name)) return undefined;
+  if (isWorkflowOpen((await workflow.describe()).status.name)) return undefined;
   try {
     return await workflow.result();
   } catch (error) {

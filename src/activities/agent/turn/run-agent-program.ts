@@ -104,7 +104,7 @@ export async function superviseProgram(
       await onViolation('UNRECORDED_ROOT', message, { process: root });
     }
   };
-  const enforceStopsAndRules = async (groupId: number, halt: (isHalted: boolean) => void): Promise<void> => {
+  const enforceRules = async (groupId: number, halt: (isHalted: boolean) => void): Promise<void> => {
     const where = `${os.hostname()}, process ${process.pid}`;
     let reportedHalted: boolean | undefined;
     for (; !over.signal.aborted; await sleep(EVERY_MS, undefined, { signal: over.signal }).catch(() => undefined)) {
@@ -130,7 +130,7 @@ export async function superviseProgram(
     signal: AbortSignal.any([program.signal, ended.signal]),
     turnMs: agent.timeoutSeconds * 1_000,
     onStarted(groupId, halt) {
-      watching = enforceStopsAndRules(groupId, halt);
+      watching = enforceRules(groupId, halt);
       // An error fails the turn below instead of crashing the process.
       watching.catch(() => ended.abort());
     },

@@ -9,13 +9,13 @@ const SAVE_EVERY_MS = 5_000;
  * Runs a turn, and stores the end of the agent's log during and after it, appended to that of earlier turns. Other
  * machines can then read the log, and it survives a crash.
  */
-export async function runAndStoreAgentLog<T>(
+export async function withStoredLog<T>(
   id: string,
   { agentLogs }: Pick<Store, 'agentLogs'>,
-  retryIfUnavailable: RetryIfUnavailable,
+  retrying: RetryIfUnavailable,
   run: (onLog: (readLogTail: () => string) => void) => Promise<T>,
 ): Promise<T> {
-  const earlier = (await retryIfUnavailable(() => agentLogs.get(id))) ?? '';
+  const earlier = (await retrying(() => agentLogs.get(id))) ?? '';
   const before = earlier === '' || earlier.endsWith('\n') ? earlier : `${earlier}\n`;
   let readLogTail = (): string => '';
   let saved = '';
@@ -36,6 +36,6 @@ export async function runAndStoreAgentLog<T>(
     clearInterval(timer);
     await saving;
     // The turn counts even if its log cannot be stored.
-    await retryIfUnavailable(saveLog).catch(() => undefined);
+    await retrying(saveLog).catch(() => undefined);
   }
 }

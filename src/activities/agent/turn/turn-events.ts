@@ -29,7 +29,7 @@ interface TurnEventsOptions {
   readonly secret: string | undefined;
   readonly workspace: string;
   readonly deps: AgentDeps;
-  readonly retryIfUnavailable: RetryIfUnavailable;
+  readonly retrying: RetryIfUnavailable;
   /** Fires when the program has ended and reads no more answers. */
   readonly gone: AbortSignal;
   /** Missing if no program runs that could receive new instructions. */
@@ -63,31 +63,29 @@ export class TurnEvents {
   }
 
   async handleEvent(event: TurnEvent): Promise<DecisionLine | undefined> {
-    const { agent, workspace, deps, retryIfUnavailable } = this.options;
+    const { agent, workspace, deps, retrying } = this.options;
     switch (event.type) {
       case 'proposal':
-        return retryIfUnavailable(async () => this.addNewPlans(await this.submitAndEnforceOutcome(event)));
+        return retrying(async () => this.addNewPlans(await this.submitProposal(event)));
       case 'heartbeat':
         // The event only shows that the agent is alive.
         break;
       case 'error':
         this.lastError = event.message;
-        await this.updateAgentAndEnforceStop((changing) =>
-          changing.applyReportedError(event.errorType, event.message, this.outputs),
-        );
+        await this.updateAgent((changing) => changing.applyReportedError(event.errorType, event.message, this.outputs));
         break;
       case 'confidence':
-        await this.updateAgentAndEnforceStop((changing) => changing.applyConfidence(event.value, event.about));
+        await this.updateAgent((changing) => changing.applyConfidence(event.value, event.about));
         break;
       case 'finding':
-        await this.updateAgentAndEnforceStop((changing) => changing.askOrFailAfterFinding(event));
+        await this.updateAgent((changing) => changing.handleFinding(event));
         break;
       case 'plan':
         this.plan = event.plan;
         await this.recordFact('agent.event', { event: 'plan', plan: event.plan });
         break;
       case 'output': {
-        const kept = await retryIfUnavailable(() => storeOutput(event, agent, workspace, deps));
+        const kept = await retrying(() => storeOutput(event, agent, workspace, deps));
         this.outputs.push(`${kept.name} (${kept.checksum})`);
         await this.recordFact('output.recorded', kept);
       }
@@ -96,9 +94,9 @@ export class TurnEvents {
   }
 
   /** Changes the agent's record, and ends the turn if the change stops the agent. */
-  async updateAgentAndEnforceStop(change: (changing: AgentLifecycle) => void): Promise<AgentRecord> {
-    const { id, deps, retryIfUnavailable } = this.options;
-    const after = await retryIfUnavailable(() =>
+  async updateAgent(change: (changing: AgentLifecycle) => void): Promise<AgentRecord> {
+    const { id, deps, retrying } = this.options;
+    const after = await retrying(() =>
       deps.store.agents.update(id, (changing) => {
         change(changing);
       }),
@@ -111,14 +109,14 @@ export class TurnEvents {
   async recordOutcomeReceivedByAgent({ proposal, clarifiedPlans = [] }: DecisionLine): Promise<void> {
     const draftId = this.drafts.get(proposal);
     if (draftId === undefined && clarifiedPlans.length === 0) return;
-    await this.updateAgentAndEnforceStop((changing) => {
-      changing.recordInstructionsAndResume(clarifiedPlans.map(({ id }) => id));
+    await this.updateAgent((changing) => {
+      changing.receiveInstructions(clarifiedPlans.map(({ id }) => id));
       if (draftId !== undefined) changing.agent = markOutcomeReceived(changing.agent, draftId);
     });
   }
 
   async recordFact(type: LedgerEntryType, body: JsonObject): Promise<void> {
-    const { agent, deps, retryIfUnavailable } = this.options;
+    const { agent, deps, retrying } = this.options;
     const { runId, stage } = agent.spec;
     const { workflowExecution, activityId, attempt } = Context.current().info;
     this.recorded += 1;
@@ -130,7 +128,7 @@ export class TurnEvents {
       time: new Date().toISOString(),
       body: { stage: stage.name, phase: agent.phase, ...body },
     };
-    await retryIfUnavailable(() => deps.store.ledger.append([fact]));
+    await retrying(() => deps.store.ledger.append([fact]));
   }
 
   /** Ends the turn and starts a new round if all who rejected a draft have requested changes. */
@@ -154,7 +152,7 @@ export class TurnEvents {
    * Judges a proposal and waits for its outcome. If the proposal ends the agent or the turn, the program is stopped
    * immediately.
    */
-  private async submitAndEnforceOutcome(proposal: ProposalEvent): Promise<DecisionLine | undefined> {
+  private async submitProposal(proposal: ProposalEvent): Promise<DecisionLine | undefined> {
     const { id, agent, secret = Context.current().info.workflowExecution?.runId, planId, deps, gone } = this.options;
     const { store } = deps;
     const submitProposalWithId = (proposalId: string): Promise<ProposalAnswer> =>
@@ -177,7 +175,7 @@ export class TurnEvents {
       this.drafts.set(proposal.id, answer.draftId);
       const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
       if (decision?.outcome === 'expired' && (await wouldTimeoutCancelRun([answer.draftId], store))) {
-        await this.updateAgentAndEnforceStop((changing) => changing.markAsFailing(NOBODY_DECIDED));
+        await this.updateAgent((changing) => changing.markAsFailing(NOBODY_DECIDED));
       }
       if (decision?.outcome === 'rejected' && hasRounds(agent)) await this.returnWork(answer.draftId);
       return decision;

@@ -14,7 +14,7 @@ import { redactSecrets } from '../../../policy/secrets.ts';
 import { createFailure } from '../../../failures.ts';
 import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { createWorkspaceIfMissing } from '../agent-user.ts';
+import { ensureWorkspace } from '../agent-user.ts';
 import { digestProtectedPaths } from '../baseline.ts';
 import { injectDueFault } from '../chaos.ts';
 import { runCodingTurn } from '../coding/turn.ts';
@@ -28,9 +28,9 @@ import { prepareAgentForTurn } from './begin-turn.ts';
 import type { PriorQuestion } from './begin-turn.ts';
 import type { AgentWork } from './agent-work.ts';
 import { findLatestPlanForAgent, Redirections } from './clarified-plans.ts';
-import { askOverseerAgentIfStuck } from './overseer.ts';
+import { consultOverseer } from './overseer.ts';
 import { runAgentProgram } from './run-agent-program.ts';
-import { runAndStoreAgentLog } from './stored-log.ts';
+import { withStoredLog } from './stored-log.ts';
 import { TurnEvents } from './turn-events.ts';
 import type { RetryIfUnavailable } from './turn-events.ts';
 
@@ -44,17 +44,17 @@ export interface TurnInput extends PriorQuestion {
 export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, work: AgentWork): Promise<AgentRecord> {
   const { store } = deps;
   const { phase, secret } = input;
-  const retryIfUnavailable: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !work.signal.aborted, step);
-  await retryIfUnavailable(() => askOverseerAgentIfStuck(id, deps, work));
-  const head = await retryIfUnavailable(() => store.ledger.getLastEntry());
-  const { agent: begun, clarified } = await retryIfUnavailable(() => prepareAgentForTurn(id, input, deps));
+  const retrying: RetryIfUnavailable = (step) => retryWhileUnavailable(() => !work.signal.aborted, step);
+  await retrying(() => consultOverseer(id, deps, work));
+  const head = await retrying(() => store.ledger.getLastEntry());
+  const { agent: begun, clarified } = await retrying(() => prepareAgentForTurn(id, input, deps));
   // The approvers have decided about a finding that had paused the run. Repeated signals have no effect.
   if (begun.findings.length > 0 && input.asked !== undefined)
-    await retryIfUnavailable(() => signalRunToContinue(begun.spec.runId, store));
+    await retrying(() => signalRunToContinue(begun.spec.runId, store));
   const agent = isAgentWorking(begun) ? await injectDueFault(id, begun, begun.phase, store, work.signal) : begun;
   // The agent has ended, or an earlier attempt completed the turn and only its result was lost.
   if (!isAgentWorking(agent) || agent.phase !== phase || agent.hasWorked) return agent;
-  if (findSpentBudget(agent) !== undefined) return retryIfUnavailable(() => store.agents.update(id, askAboutBudget));
+  if (findSpentBudget(agent) !== undefined) return retrying(() => store.agents.update(id, askAboutBudget));
   const redirections = new Redirections(agent, store, head?.position);
   const { outcome, plan, error } = await runTurnProgram(
     id,
@@ -64,15 +64,15 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
     secret,
     deps,
     work,
-    retryIfUnavailable,
+    retrying,
   );
   const baseline = await digestProtectedPaths(agent.spec);
   // Instructions that arrive just before the program ends also need another turn.
   const isRedirected =
     outcome.status === 'done' &&
     agent.spec.stage.agent.repeatable &&
-    (await retryIfUnavailable(() => redirections.hasNewPlans()));
-  return retryIfUnavailable(async () => {
+    (await retrying(() => redirections.hasNewPlans()));
+  return retrying(async () => {
     const after = await store.agents.update(id, (changing) => {
       const { waitsFor } = changing.agent.program ?? NOT_STARTED;
       changing.agent = markProgramEnded(changing.agent);
@@ -80,7 +80,7 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
       // A reviewer has returned the work during this turn.
       if (isRedirected || changing.agent.round !== agent.round) return;
       const repeated = wasKilledFromOutside(outcome) ? markKilled(changing.agent) : undefined;
-      if (outcome.status === 'done') changing.applyPlanFinishWorkOrFail(phase, plan);
+      if (outcome.status === 'done') changing.endTurn(phase, plan);
       else if (repeated !== undefined) changing.agent = repeated;
       else if (error !== undefined && wasKilledFromOutside(outcome) && waitsFor.length > 0)
         changing.endTurnAfterProgramDeath(waitsFor, error);
@@ -99,15 +99,15 @@ async function runTurnProgram(
   secret: string | undefined,
   deps: AgentDeps,
   work: AgentWork,
-  retryIfUnavailable: RetryIfUnavailable,
+  retrying: RetryIfUnavailable,
 ): Promise<{ readonly outcome: AgentTurnOutcome; readonly plan: Plan | undefined; readonly error?: string }> {
   const { spec } = agent;
   const agentSpec = spec.stage.agent;
-  const workspace = await retryIfUnavailable(() => createWorkspaceIfMissing(spec, deps));
-  const { tier } = await retryIfUnavailable(() => deps.store.trust.get(agentSpec.id));
+  const workspace = await retrying(() => ensureWorkspace(spec, deps));
+  const { tier } = await retrying(() => deps.store.trust.get(agentSpec.id));
   const gone = new AbortController();
   const own = findLatestPlanForAgent(clarified, agentSpec.id, spec.stage.name);
-  const options = { id, agent, secret, workspace, deps, retryIfUnavailable, gone: gone.signal, redirections };
+  const options = { id, agent, secret, workspace, deps, retrying, gone: gone.signal, redirections };
   const events = new TurnEvents({ ...options, ...omitUndefined({ planId: own?.id }) });
   const program = {
     id,
@@ -120,14 +120,14 @@ async function runTurnProgram(
     // Agents that cannot restart receive new instructions with the answer to their next proposal.
     shouldRestartForInstructions: () => (agentSpec.repeatable ? redirections.hasNewPlans() : Promise.resolve(false)),
     onViolation: (...broken: Parameters<AgentLifecycle['applyViolation']>) =>
-      events.updateAgentAndEnforceStop((changing) => changing.applyViolation(...broken)),
+      events.updateAgent((changing) => changing.applyViolation(...broken)),
     onRefusedLine: (refusal: Refusal) => events.recordFact('message.refused', { ...refusal }),
     onEvent: (event: TurnEvent) => events.handleEvent(event),
     onAnswered: (answer: DecisionLine) => events.recordOutcomeReceivedByAgent(answer),
   };
-  const outcome = await runAndStoreAgentLog(id, deps.store, retryIfUnavailable, async (onLog) => {
+  const outcome = await withStoredLog(id, deps.store, retrying, async (onLog) => {
     // Recorded before the start, so that the program is never started twice after a crash.
-    await retryIfUnavailable(() =>
+    await retrying(() =>
       deps.store.agents.update(id, (changing) => {
         changing.agent = markProgramStarted(changing.agent);
       }),

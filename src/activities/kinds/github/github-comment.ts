@@ -3,7 +3,7 @@ import { BUILT_IN_UNDO } from '../../../contract/dispatch/kinds.ts';
 import { Text } from '../../../contract/text.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';
 import type { BuiltInDefinition } from '../kind.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
+import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import { createProviderApi } from '../../../lib/http/api.ts';
 import type { ProviderApi } from '../../../lib/http/api.ts';
 import { isRepoAllowed, Repo } from './settings.ts';
@@ -54,7 +54,7 @@ export const githubComment: BuiltInDefinition<z.infer<typeof Target>, z.infer<ty
     if (github === undefined) return { failed: NO_TOKEN };
     const what = `Comment on ${target.repo}#${target.issue}`;
     const body = { body: prependMarker(payload.body, draft.id) };
-    const sent = await sendAndCatchNotSentErrors(what, () =>
+    const sent = await sendEffect(what, () =>
       github.request(getCommentsPath(target), { method: 'POST', body, headers: GITHUB, signal }),
     );
     if ('failed' in sent) return sent;

@@ -9,7 +9,7 @@ import { currentAction } from '../../../policy/dispatch/draft-state.ts';
 import type { LookUpResult } from '../define-kind.ts';
 import type { BuiltInDefinition, EffectContext } from '../kind.ts';
 import { parseSafeUrl } from '../../../lib/http/answer.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
+import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import type { ProviderApi } from '../../../lib/http/api.ts';
 import { explainNoPullRequest, NO_TOKEN, openGitHub } from './access.ts';
 import { Repo } from './settings.ts';
@@ -45,7 +45,7 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
     const what = `Pull request in ${repo}`;
     const post = (isDraft: boolean) => {
       const body = { head, base, title: payload.title, body: prependMarker(payload.body, draft.id), draft: isDraft };
-      return sendAndCatchNotSentErrors(what, () =>
+      return sendEffect(what, () =>
         github.request(`/repos/${repo}/pulls`, { method: 'POST', body, headers: GITHUB, signal }),
       );
     };

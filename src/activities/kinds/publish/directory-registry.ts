@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { sha256Hex } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { errorMessage, Name } from '../../../contract/text.ts';
-import { writeAndFlushFile } from '../../../lib/durable-file.ts';
+import { writeDurably } from '../../../lib/durable-file.ts';
 import type { LookupResult, Publication, Registry, PublicationQuery } from './registry.ts';
 
 // Published files are readable for all users.
@@ -35,7 +35,7 @@ export function createDirectoryRegistry(root: string, registry: string): Registr
     const { name, version } = sought;
     const goal = getVersionFolder(sought);
     if (!(await doesPathExist(goal))) return { absent: `The registry ${registry} has no ${name} ${version}.` };
-    const metadata = await readMetadataIfValid(goal);
+    const metadata = await tryReadMetadata(goal);
     if (metadata?.draftId === sought.draftId && metadata.digest === sought.digest)
       return { ours: createReceipt(goal, metadata) };
     const taken =
@@ -48,16 +48,16 @@ export function createDirectoryRegistry(root: string, registry: string): Registr
   async function replaceStagingFolder(publication: Publication, staging: string, metadata: Metadata): Promise<void> {
     await rm(staging, { recursive: true, force: true });
     await mkdir(staging, { recursive: true });
-    await writeAndFlushFile(path.join(staging, publication.file), publication.bytes, FILE_MODE);
-    await writeAndFlushFile(path.join(staging, 'metadata.json'), `${JSON.stringify(metadata, null, 2)}\n`, FILE_MODE);
+    await writeDurably(path.join(staging, publication.file), publication.bytes, FILE_MODE);
+    await writeDurably(path.join(staging, 'metadata.json'), `${JSON.stringify(metadata, null, 2)}\n`, FILE_MODE);
   }
 
   return {
     findPublication,
 
-    async explainIfUnpublishable(publication) {
+    async explainRefusal(publication) {
       try {
-        await requireWritableFolderOrParent(getPackageFolder(publication));
+        await requireWritable(getPackageFolder(publication));
         return undefined;
       } catch (error) {
         return `Cannot publish to ${registry}: ${errorMessage(error)}`;
@@ -104,7 +104,7 @@ async function doesPathExist(place: string): Promise<boolean> {
     await lstat(place);
     return true;
   } catch (error) {
-    if (getErrorCodeOrEmpty(error) === 'ENOENT' || getErrorCodeOrEmpty(error) === 'ENOTDIR') return false;
+    if (errorCodeOf(error) === 'ENOENT' || errorCodeOf(error) === 'ENOTDIR') return false;
     throw error;
   }
 }
@@ -112,12 +112,12 @@ async function doesPathExist(place: string): Promise<boolean> {
 /**
  * Throws if the folder is not writable. If it does not exist, the nearest existing folder above it must be writable.
  */
-async function requireWritableFolderOrParent(folder: string): Promise<void> {
+async function requireWritable(folder: string): Promise<void> {
   const found = await stat(folder).catch((error: unknown) => {
-    if (getErrorCodeOrEmpty(error) === 'ENOENT' || getErrorCodeOrEmpty(error) === 'ENOTDIR') return undefined;
+    if (errorCodeOf(error) === 'ENOENT' || errorCodeOf(error) === 'ENOTDIR') return undefined;
     throw error;
   });
-  if (found === undefined) return requireWritableFolderOrParent(path.dirname(folder));
+  if (found === undefined) return requireWritable(path.dirname(folder));
   if (!found.isDirectory()) throw new Error(`${folder} is a file, not a folder; move it away.`);
   await access(folder, constants.W_OK | constants.X_OK).catch((cause: unknown) => {
     throw new Error(
@@ -127,7 +127,7 @@ async function requireWritableFolderOrParent(folder: string): Promise<void> {
   });
 }
 
-function getErrorCodeOrEmpty(error: unknown): string {
+function errorCodeOf(error: unknown): string {
   return error instanceof Error && 'code' in error ? String(error.code) : '';
 }
 
@@ -136,7 +136,7 @@ function createReceipt(folder: string, metadata: Metadata): JsonObject {
   return { url: pathToFileURL(path.join(folder, file)).href, name, version, digest, size };
 }
 
-async function readMetadataIfValid(folder: string): Promise<Metadata | undefined> {
+async function tryReadMetadata(folder: string): Promise<Metadata | undefined> {
   try {
     return Metadata.parse(JSON.parse(await readFile(path.join(folder, 'metadata.json'), 'utf8')));
   } catch {

@@ -5,7 +5,7 @@ import { z } from 'zod';
 import { JsonObject } from '../../../contract/json.ts';
 import { parseJsonWithUniqueNames } from '../../../contract/strict-json.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
+import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import type { ExecutionResult } from '../define-kind.ts';
 import { createProviderApi } from '../../../lib/http/api.ts';
 import type { ProviderApi } from '../../../lib/http/api.ts';
@@ -41,10 +41,10 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
   let found: Packument | undefined;
 
   return {
-    explainIfUnpublishable: async (publication) =>
+    explainRefusal: async (publication) =>
       validateScopeAndSize(publication, registry) ?? (await validatePackageManifest(publication, registry.url)),
 
-    async describeConfiguredTagAndStaging({ bytes, name, version }) {
+    async describeSettings({ bytes, name, version }) {
       const { tag } = readPublishConfig(await readManifestFromTarball(bytes), registry.url);
       const installs =
         tag &&
@@ -57,7 +57,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
 
     async findPublication(sought) {
       const { name, version, bytes, digest, draftId } = sought;
-      found = await fetchPackageMetadataIfExists(name, label, api, signal);
+      found = await fetchPackageMetadata(name, label, api, signal);
       const { versions } = found;
       // npm cannot stage the first version of a package.
       if (registry.isStaged && versions === undefined && sought.hasBegun !== true) {
@@ -66,9 +66,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
         };
       }
       if (versions === undefined || !Object.hasOwn(versions, version)) {
-        const staged = registry.isStaged
-          ? await findStagedVersionIfReachable(sought, registry.url, api, signal)
-          : undefined;
+        const staged = registry.isStaged ? await findStagedVersion(sought, registry.url, api, signal) : undefined;
         return staged ?? { absent: `${label} has no ${name} ${version}.` };
       }
       if (bytes === undefined)
@@ -90,7 +88,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
       const what = `Publishing ${name} ${version} to ${label}`;
       const manifest = await readManifestFromTarball(publication.bytes);
       const settings = readPublishConfig(manifest, registry.url);
-      const { 'dist-tags': tags } = found ?? (await fetchPackageMetadataIfExists(name, label, api, signal));
+      const { 'dist-tags': tags } = found ?? (await fetchPackageMetadata(name, label, api, signal));
       const body = createPublishDocument(
         publication,
         manifest,
@@ -100,7 +98,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
       );
       const path = registry.isStaged ? `/-/stage/package${toPackageUrlPath(name)}` : toPackageUrlPath(name);
       const method = registry.isStaged ? 'POST' : 'PUT';
-      const sent = await sendAndCatchNotSentErrors(what, () => api.request(path, { method, body, signal }));
+      const sent = await sendEffect(what, () => api.request(path, { method, body, signal }));
       if ('failed' in sent) return sent;
       const { status, said, data } = sent.answer;
       if (registry.isStaged && (status === 200 || status === 201)) {
@@ -112,12 +110,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
       }
       if (registry.isStaged && status === 409) {
         // The staged version may be from this request, if a proxy sent the request twice.
-        const staged = await findStagedVersionIfReachable(
-          { ...publication, hasBegun: true },
-          registry.url,
-          api,
-          signal,
-        );
+        const staged = await findStagedVersion({ ...publication, hasBegun: true }, registry.url, api, signal);
         if (staged !== undefined) return 'ours' in staged ? { happened: staged.ours } : { failed: staged.taken };
         throw new Error(
           `${what} may have happened: the registry reported a conflict (409, ${said}). If it happened, the version waits for the approval of a maintainer. List such versions with "npm stage list ${name}".`,
@@ -154,7 +147,7 @@ const StagedVersions = z.object({ items: z.array(StagedVersion) });
  * Finds a version that waits for approval by its maintainers. Returns undefined if there is none, or if the token may
  * not list them.
  */
-async function findStagedVersionIfReachable(
+async function findStagedVersion(
   sought: PublicationQuery,
   registryUrl: string,
   api: ProviderApi,
@@ -187,7 +180,7 @@ function toPublishResultAfterConflict(lookup: LookupResult, refusal: ExecutionRe
 }
 
 /** Returns the current data of a package in the registry, or an empty object if the package does not exist. */
-async function fetchPackageMetadataIfExists(
+async function fetchPackageMetadata(
   name: string,
   label: string,
   api: ProviderApi,

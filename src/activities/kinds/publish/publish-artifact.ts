@@ -45,17 +45,15 @@ export const publishArtifact: BuiltInDefinition<z.infer<typeof Target>, z.infer<
   confirmation: ({ version }) => version,
   provider: ({ registry }) => registry,
   async check(context) {
-    const prepared = await checkAndPreparePublication(context);
+    const prepared = await preparePublication(context);
     return 'unseen' in prepared ? prepared.unseen : 'fault' in prepared ? prepared.fault : undefined;
   },
   async inspect(context) {
-    const prepared = await checkAndPreparePublication(context);
-    return 'registry' in prepared
-      ? prepared.registry.describeConfiguredTagAndStaging?.(prepared.publication)
-      : undefined;
+    const prepared = await preparePublication(context);
+    return 'registry' in prepared ? prepared.registry.describeSettings?.(prepared.publication) : undefined;
   },
   async execute(context) {
-    const prepared = await checkAndPreparePublication(context);
+    const prepared = await preparePublication(context);
     if ('fault' in prepared) return { failed: prepared.fault };
     if ('unseen' in prepared)
       return { failed: `Nothing was published, because the registry cannot be read: ${prepared.unseen}` };
@@ -97,7 +95,7 @@ type PublicationCheck =
   | { readonly unseen: string };
 
 /** Checks the validation, the bytes, the registry and existing versions, in this order. Changes nothing. */
-async function checkAndPreparePublication(context: Context): Promise<PublicationCheck> {
+async function preparePublication(context: Context): Promise<PublicationCheck> {
   const { target, settings, signal } = context;
   const unvalidated = await explainMissingValidation(context);
   if (unvalidated !== undefined) return { fault: unvalidated };
@@ -106,7 +104,7 @@ async function checkAndPreparePublication(context: Context): Promise<Publication
   const registry = openConfiguredRegistry(target.registry, settings, signal);
   if (typeof registry === 'string') return { fault: registry };
   const publication = { ...toPublicationQuery(context), bytes: stored.bytes };
-  const misfit = await registry.explainIfUnpublishable(publication);
+  const misfit = await registry.explainRefusal(publication);
   if (misfit !== undefined) return { fault: misfit };
   const found = await registry
     .findPublication(publication)

@@ -29,9 +29,9 @@ export type LookupResult = { readonly ours: JsonObject } | { readonly taken: str
 /** A registry of package versions. Each version is published once and never replaced. */
 export interface Registry {
   /** Returns why a publication is invalid and what to do, or undefined if it is valid. */
-  explainIfUnpublishable(publication: Publication): Promise<string | undefined>;
+  explainRefusal(publication: Publication): Promise<string | undefined>;
   /** Returns what approvers should know about the content of a valid publication. */
-  describeConfiguredTagAndStaging?(publication: Publication): Promise<string | undefined>;
+  describeSettings?(publication: Publication): Promise<string | undefined>;
   /** Looks up a version. Throws if the registry cannot be read. */
   findPublication(sought: PublicationQuery): Promise<LookupResult>;
   /** Publishes a new version completely or not at all. Errors mean an unknown outcome. */

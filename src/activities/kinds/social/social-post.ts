@@ -4,11 +4,11 @@ import { BUILT_IN_UNDO } from '../../../contract/dispatch/kinds.ts';
 import type { Draft } from '../../../contract/dispatch/draft.ts';
 import { Name, Text } from '../../../contract/text.ts';
 import type { ExecutorSettings, BuiltInDefinition } from '../kind.ts';
-import { requireCertainRefusal, sendAndCatchNotSentErrors } from '../refusal.ts';
+import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import { createProviderApi } from '../../../lib/http/api.ts';
 import type { SocialAccount } from './accounts.ts';
 import { countMastodonCharacters } from './countable-text.ts';
-import { trimAndNormalizeNewlines, lookUpUniquePost, createPostReceipt } from './witness.ts';
+import { normalizeText, lookUpUniquePost, createPostReceipt } from './witness.ts';
 
 const Target = z.strictObject({ network: z.enum(['mastodon']), account: Name });
 type Target = z.infer<typeof Target>;
@@ -44,7 +44,7 @@ export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
     // For one hour, the instance returns the same status for the same key. This adds to the protection by the claim.
     const key = createHash('sha256').update(`mandate:draft:${draft.id}`).digest('hex');
     const headers = { 'idempotency-key': key };
-    const sent = await sendAndCatchNotSentErrors(what, () =>
+    const sent = await sendEffect(what, () =>
       mastodon.request('/api/v1/statuses', { method: 'POST', body: { status: payload.text }, headers, signal }),
     );
     if ('failed' in sent) return sent;
@@ -67,15 +67,13 @@ export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
     if ('unknown' in seen) return seen;
     // Queried after the status was found, so the claim of the attempt that created it exists. Claims use the executor's
     // clock, and the status uses the clock of the instance, which may be ahead.
-    const others = await store.claims.listOpenOrSettledSince({
+    const others = await store.claims.listRecent({
       kind: draft.kind,
       since: getTimeBeforeExecution(2 * SKEW_MS),
     });
     const twin = others.find(
       ({ draftId, signed, settlement }) =>
-        draftId !== draft.id &&
-        settlement?.outcome !== 'completed_with_error' &&
-        isSamePostOrUnreadable(post, signed?.draft),
+        draftId !== draft.id && settlement?.outcome !== 'completed_with_error' && mayBeSamePost(post, signed?.draft),
     );
     if (twin === undefined) return seen;
     return {
@@ -85,16 +83,14 @@ export const socialPost: BuiltInDefinition<Target, z.infer<typeof Payload>> = {
 };
 
 /** Returns whether another draft may have created the same post. An unreadable draft may have. */
-function isSamePostOrUnreadable(
+function mayBeSamePost(
   { network, account, text }: Target & { readonly text: string },
   other: Draft | undefined,
 ): boolean {
   const { data: target = { network, account } } = Target.safeParse(other?.target);
   const { data: payload = { text } } = Payload.safeParse(other?.payload);
   return (
-    target.network === network &&
-    target.account === account &&
-    trimAndNormalizeNewlines(payload.text) === trimAndNormalizeNewlines(text)
+    target.network === network && target.account === account && normalizeText(payload.text) === normalizeText(text)
   );
 }
 

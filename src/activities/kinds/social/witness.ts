@@ -48,7 +48,7 @@ export async function lookUpUniquePost(mastodon: ProviderApi, post: Post, signal
       z.object({ text: z.string() }),
       signal,
     );
-    if (trimAndNormalizeNewlines(source.text) === trimAndNormalizeNewlines(post.text)) ours.push(status);
+    if (normalizeText(source.text) === normalizeText(post.text)) ours.push(status);
   }
   const [found, another] = ours;
   if (found === undefined) {
@@ -89,6 +89,6 @@ async function requestData<Answer>(
 }
 
 /** Normalizes a text for comparison, because Mastodon removes white space around it. */
-export function trimAndNormalizeNewlines(text: string): string {
+export function normalizeText(text: string): string {
   return text.replaceAll('\r\n', '\n').trim();
 }

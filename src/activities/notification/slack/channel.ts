@@ -13,7 +13,7 @@ import {
 import type { SlackContent } from '../slack-webhook.ts';
 import { createSlackApi, SlackRefusal } from './web-api.ts';
 import type { SlackAnswer, SlackSetting } from './web-api.ts';
-import { BUTTONS, forwardAnswerOrAskReason } from './interaction.ts';
+import { BUTTONS, handleInteraction } from './interaction.ts';
 
 const ANSWERED_WITHIN_MS = 20_000;
 const MAX_LINE = 600;
@@ -31,11 +31,7 @@ export function createSlackChannel(setting: SlackSetting): Channel {
   const accounts = new Map<string, string>();
 
   /** Returns false if the message was deleted or can no longer be edited. */
-  const updateMessageIfPossible = async (
-    messageId: string,
-    content: SlackContent,
-    signal: AbortSignal,
-  ): Promise<boolean> => {
+  const tryUpdateMessage = async (messageId: string, content: SlackContent, signal: AbortSignal): Promise<boolean> => {
     const [place, ts] = messageId.split('/');
     try {
       await call('chat.update', { channel: place, ts, ...content, parse: 'none' }, signal);
@@ -66,7 +62,7 @@ export function createSlackChannel(setting: SlackSetting): Channel {
     async send(message, signal) {
       const { to, previousMessageId, summary } = message;
       const content = mention(sharedChannel === undefined ? [] : to, createMessageContent(message));
-      if (previousMessageId === undefined || !(await updateMessageIfPossible(previousMessageId, content, signal))) {
+      if (previousMessageId === undefined || !(await tryUpdateMessage(previousMessageId, content, signal))) {
         const place = sharedChannel ?? to[0]?.address;
         return requireMessageId(await call('chat.postMessage', { channel: place, ...content, ...NO_LINKS }, signal));
       }
@@ -100,17 +96,16 @@ export function createSlackChannel(setting: SlackSetting): Channel {
       return reconnectUntilAborted({
         onTrouble,
         signal,
-        async connectAndReadAnswers(onWell) {
+        async readAnswers(onWell) {
           const { readSocketUntilClosed } = await import('./socket.ts');
           const within = AbortSignal.any([signal, AbortSignal.timeout(ANSWERED_WITHIN_MS)]);
           const { url: socketUrl = '' } = await openConnection('apps.connections.open', {}, within);
-          const forwardOrAskReason = (payload: unknown): Promise<void> =>
-            forwardAnswerOrAskReason(payload, { call, onAnswer });
+          const onInteraction = (payload: unknown): Promise<void> => handleInteraction(payload, { call, onAnswer });
           const onHello = (connections: number): void => {
             onWell();
             warnOfOthers(connections);
           };
-          await readSocketUntilClosed(socketUrl, { onHello, onPayload: forwardOrAskReason, onTrouble, signal });
+          await readSocketUntilClosed(socketUrl, { onHello, onPayload: onInteraction, onTrouble, signal });
         },
       });
     },

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Verdict } from '../../../contract/approval/terms.ts';
-import { parseJsonOrUndefined } from '../../../lib/http/api.ts';
+import { tryParseJson } from '../../../lib/http/api.ts';
 import type { Answer } from '../channel.ts';
 import type { SlackCall } from './web-api.ts';
 
@@ -48,15 +48,12 @@ export interface InteractionHandler {
  * Handles an interaction from Socket Mode or a signed request. A button decides or opens a dialog; the dialog decides
  * with a reason. The caller must acknowledge the interaction to Slack afterwards.
  */
-export async function forwardAnswerOrAskReason(
-  payload: unknown,
-  { call, onAnswer }: InteractionHandler,
-): Promise<void> {
+export async function handleInteraction(payload: unknown, { call, onAnswer }: InteractionHandler): Promise<void> {
   const receivedAt = new Date();
   const submission = Submission.safeParse(payload).data;
   if (submission !== undefined) {
     const { user, view } = submission;
-    const asked = Asked.safeParse(parseJsonOrUndefined(view.private_metadata)).data;
+    const asked = Asked.safeParse(tryParseJson(view.private_metadata)).data;
     const reason = view.state.values['reason']?.['reason']?.value?.trim();
     if (asked === undefined) return;
     return onAnswer({ ...asked, id: view.id, from: user.id, reason: reason === '' ? undefined : reason, receivedAt });

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { ping, WebSocket } from 'undici';
 import type { Dispatcher } from 'undici';
 import { z } from 'zod';
-import { parseJsonOrUndefined } from '../../../lib/http/api.ts';
+import { tryParseJson } from '../../../lib/http/api.ts';
 import { createProxyAgent } from '../../../lib/http/proxy.ts';
 
 const PING_EVERY_MS = 20_000;
@@ -47,7 +47,7 @@ export async function readSocketUntilClosed(
     if ((message as { readonly websocket?: unknown }).websocket === socket) isAlive = true;
   };
   const handleSocketMessage = async (text: string): Promise<void> => {
-    const envelope = Envelope.safeParse(parseJsonOrUndefined(text)).data;
+    const envelope = Envelope.safeParse(tryParseJson(text)).data;
     if (envelope?.type === 'hello') onHello(envelope.num_connections ?? 1);
     if (envelope?.type === 'disconnect') stopReading();
     if (envelope?.envelope_id === undefined) return;

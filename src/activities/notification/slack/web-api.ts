@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import { parseRetryAfterSeconds } from '../../../lib/http/answer.ts';
-import { parseJsonOrUndefined, sendHttpRequest } from '../../../lib/http/api.ts';
+import { tryParseJson, sendHttpRequest } from '../../../lib/http/api.ts';
 import { TryLater, Undeliverable } from '../channel.ts';
 
 export interface SlackSetting {
@@ -75,7 +75,7 @@ export function createSlackApi(url: string, token: string): SlackCall {
         `Slack received too many calls of ${method}. Mandate tries again later.`,
         parseRetryAfterSeconds(header('retry-after'), Date.now()) ?? 1,
       );
-    const answer = SlackAnswer.safeParse(parseJsonOrUndefined(text)).data;
+    const answer = SlackAnswer.safeParse(tryParseJson(text)).data;
     if (answer === undefined) throw new Error(`Slack answered ${method} with ${status}.`);
     if (answer.ok) return answer;
     const refusal = new SlackRefusal(method, answer.error ?? 'unknown_error');

@@ -31,7 +31,7 @@ export function addHooks(text: string, hooks: readonly JsonHook[], isFlat: boole
 /** Returns settings without Mandate's hooks, or undefined if nothing else is left. */
 export function removeHooks(text: string, hooks: readonly JsonHook[], addition?: Addition): string | undefined {
   const [mark, settings] = splitByteOrderMark(text);
-  const reverted = revertAdditionIfUnchanged(settings, addition) ?? settings;
+  const reverted = revertAddition(settings, addition) ?? settings;
   // The text before an update has an older hook.
   const rest = hooks.reduce((changed, { event }) => removeOwnHooks(changed, event), reverted);
   const isEmpty = rest !== reverted && /^\s*\{\s*(?:"version": 1\s*)?\}\s*$/.test(rest);
@@ -70,7 +70,7 @@ function setValue(text: string, path: JSONPath, value: unknown): string {
  * Restores the text that the hook replaced, with its original formatting. Returns undefined if that text has changed
  * since, or if the result would be invalid.
  */
-function revertAdditionIfUnchanged(text: string, addition: Addition | undefined): string | undefined {
+function revertAddition(text: string, addition: Addition | undefined): string | undefined {
   if (addition === undefined || addition.before === null) return undefined;
   const { before, after } = addition;
   const shorter = Math.min(before.length, after.length);

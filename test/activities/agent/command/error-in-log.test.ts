@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { findErrorAndLastLines } from '../../../../src/activities/agent/command/error-in-log.ts';
+import { excerptLog } from '../../../../src/activities/agent/command/error-in-log.ts';
 
 const ORDER = 'The order 1017 is not in the shop';
 
@@ -96,26 +96,26 @@ shop.OrderMissing: ${ORDER}
 
 describe("the error in a program's log", () => {
   it.each(LOGS)('is found: %s', (_, log, error) => {
-    expect(findErrorAndLastLines(log).error).toBe(error);
+    expect(excerptLog(log).error).toBe(error);
   });
 
   it('is ignored if many lines follow it', () => {
     const log = `Error: busy, trying again\n    at x.js:1:1\n${'working\n'.repeat(30)}not closed: no`;
 
-    expect(findErrorAndLastLines(log)).toEqual({ lastLines: [...Array<string>(4).fill('working'), 'not closed: no'] });
+    expect(excerptLog(log)).toEqual({ lastLines: [...Array<string>(4).fill('working'), 'not closed: no'] });
   });
 
   it('is missing if no line looks like an error, and the last lines are returned', () => {
-    expect(findErrorAndLastLines(`begins\nsh: 1: publish: not found\n`)).toEqual({
+    expect(excerptLog(`begins\nsh: 1: publish: not found\n`)).toEqual({
       lastLines: ['begins', 'sh: 1: publish: not found'],
     });
-    expect(findErrorAndLastLines('')).toEqual({ lastLines: [] });
+    expect(excerptLog('')).toEqual({ lastLines: [] });
   });
 
   it('is found quickly in any output', () => {
     const started = performance.now();
     for (const part of ['Error', ' ', '^', 'a:1:in ', '"', '\n ', 'x.', "thread '", '    at x\n']) {
-      findErrorAndLastLines(part.repeat(65_536 / part.length));
+      excerptLog(part.repeat(65_536 / part.length));
     }
     expect(performance.now() - started).toBeLessThan(5_000);
   });

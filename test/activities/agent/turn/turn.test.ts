@@ -24,7 +24,7 @@ describeOnSqlite('a turn of an agent', (fresh) => {
     await store.agents.getOrCreate(ID, { run: 'run-1', agent: agent.id }, () => openedAgent(anAgentInput({ agent })));
     await store.agents.update(ID, (changing) => {
       changing.enterPhase('PREFLIGHT');
-      changing.enterExecuteUnlessPlanRequired();
+      changing.beginWork();
     });
     const tries = { change: 0, append: 0 };
     const awayAtFirst = <T>(what: keyof typeof tries, work: () => Promise<T>): Promise<T> => {

@@ -97,16 +97,16 @@ export type GrantedStandingApproval = Omit<
 export const MANDATE_GRANT = 'mandate_grant';
 
 /** A standing approval with the approvers who must grant it. */
-export const GrantInput = z.strictObject({
+export const StandingApprovalInput = z.strictObject({
   mandate: StandingApproval,
   /** This person cannot decide the request, unless the rule allows it. */
   requester: PrincipalId,
   approval: ApprovalSettings,
 });
-export type GrantInput = z.infer<typeof GrantInput>;
-export type GrantRequest = z.input<typeof GrantInput>;
+export type StandingApprovalInput = z.infer<typeof StandingApprovalInput>;
+export type GrantRequest = z.input<typeof StandingApprovalInput>;
 
-export function createGrantAction({ id, scope, maxUses, expiresAt, reason }: StandingApproval): Action {
+export function standingApprovalAction({ id, scope, maxUses, expiresAt, reason }: StandingApproval): Action {
   return { kind: MANDATE_GRANT, target: { mandate: id }, payload: { scope, maxUses, expiresAt, reason } };
 }
 
@@ -140,7 +140,7 @@ export const GrantOutcome = z.object({
 export type GrantOutcome = Readonly<z.infer<typeof GrantOutcome>>;
 
 /** How a withdrawn request for a standing approval ended; `pending` if it is still open. */
-export type GrantRequestStatus = GrantOutcome['status'] | 'taken_back';
+export type StandingRequestStatus = GrantOutcome['status'] | 'taken_back';
 
 /** Fixed approvers for all standing approvals, in place of those that a request names. */
 export const StandingApprovalApprovers = ApprovalSettings.pick({ approvers: true, rule: true });

@@ -1,7 +1,7 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { StandingApprovalScope } from '../../../src/contract/grant.ts';
-import { matchesGlob, matchesTarget } from '../../../src/policy/grant/target-pattern.ts';
+import { StandingApprovalScope } from '../../../src/contract/standing-approval.ts';
+import { matchesGlob, matchesTarget } from '../../../src/policy/standing-approval/target-pattern.ts';
 
 describe('a pattern of a target', () => {
   it.each([

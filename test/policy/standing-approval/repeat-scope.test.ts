@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import type { InboxItem } from '../../../src/contract/approval/request.ts';
-import { createRepeatScopeIfAllowed } from '../../../src/policy/grant/repeat-scope.ts';
+import { findRepeatScope } from '../../../src/policy/standing-approval/repeat-scope.ts';
 
 const ACTION = { kind: 'github_comment', target: { repo: 'acme/site', issue: 7 }, payload: { body: 'Hello' } };
 
@@ -14,7 +14,7 @@ function allowed(overrides: Partial<InboxItem> = {}) {
     needs: { approvals: 1 },
     votes: [],
   };
-  return createRepeatScopeIfAllowed({ ...item, ...overrides } as unknown as InboxItem);
+  return findRepeatScope({ ...item, ...overrides } as unknown as InboxItem);
 }
 
 describe('an approval may hold for the same again', () => {

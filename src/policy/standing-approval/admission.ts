@@ -3,29 +3,33 @@ import type { ApprovalRequest, ApprovalRequestInput, ApprovalResult } from '../.
 import { isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
 import {
   ANY_REVERSIBLE_KIND,
-  createGrantAction,
+  standingApprovalAction,
   StandingApproval,
   MANDATE_GRANT,
   getRequestedStandingApproval,
-} from '../../contract/grant.ts';
-import type { GrantInput, GrantOutcome, StandingApprovalApprovers } from '../../contract/grant.ts';
+} from '../../contract/standing-approval.ts';
+import type {
+  StandingApprovalInput,
+  GrantOutcome,
+  StandingApprovalApprovers,
+} from '../../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
-import { truncateAndSanitizeTitle } from '../../contract/text.ts';
+import { toValidTitle } from '../../contract/text.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
 import { standingApprovalText } from './coverage.ts';
 
 /** The longest life of a standing approval, so that it is reviewed once a year. */
-export const MAX_MANDATE_DAYS = 366;
+export const MAX_STANDING_DAYS = 366;
 
 /** Returns why the expiry of a standing approval is invalid, or undefined. */
 export function validateExpiry({ expiresAt }: Pick<StandingApproval, 'expiresAt'>, nowMs: number): string | undefined {
   const lifeMs = Date.parse(expiresAt) - nowMs;
   if (lifeMs <= 0) return `mandate.expiresAt: must be in the future, given ${expiresAt}`;
-  if (lifeMs > MAX_MANDATE_DAYS * 86_400_000) {
-    return `mandate.expiresAt: must be at most ${MAX_MANDATE_DAYS} days away, given ${expiresAt}`;
+  if (lifeMs > MAX_STANDING_DAYS * 86_400_000) {
+    return `mandate.expiresAt: must be at most ${MAX_STANDING_DAYS} days away, given ${expiresAt}`;
   }
   return undefined;
 }
@@ -34,7 +38,7 @@ export function validateExpiry({ expiresAt }: Pick<StandingApproval, 'expiresAt'
  * Returns why these people cannot be asked about a standing approval, or undefined. The agents that it covers do not
  * decide about it.
  */
-export function validateApproversAreNotCovered(
+export function validateImpartiality(
   { scope }: Pick<StandingApproval, 'scope'>,
   { approvers, escalation }: Pick<ApprovalSettings, 'approvers' | 'escalation'>,
 ): string | undefined {
@@ -51,13 +55,17 @@ export function validateApproversAreNotCovered(
 }
 
 /** Returns why no decision could grant a standing approval, or undefined. Members of groups are resolved later. */
-export function validateGrantApprovalSettings({ mandate, requester, approval }: GrantInput): string | undefined {
+export function validateApprovalSettings({
+  mandate: standingApproval,
+  requester,
+  approval,
+}: StandingApprovalInput): string | undefined {
   const { approvers, rule } = approval;
   const fault = validateApprovalRequest({
     ...approval,
     requester,
     irreversible: true,
-    action: createGrantAction(mandate),
+    action: standingApprovalAction(standingApproval),
   });
   if (fault === undefined) return undefined;
   if (fault.error !== 'UnsatisfiableQuorum') return `approval.${fault.message}`;
@@ -66,12 +74,16 @@ export function validateGrantApprovalSettings({ mandate, requester, approval }: 
 }
 
 /** Builds the request that asks people for a standing approval. */
-export function createGrantRequest({ mandate, requester, approval }: GrantInput): ApprovalRequestInput {
+export function standingApprovalRequest({
+  mandate: standingApproval,
+  requester,
+  approval,
+}: StandingApprovalInput): ApprovalRequestInput {
   return {
     ...omitUndefined(approval),
-    title: approval.title ?? standingApprovalTitle(mandate),
+    title: approval.title ?? standingApprovalTitle(standingApproval),
     requester,
-    action: createGrantAction(mandate),
+    action: standingApprovalAction(standingApproval),
   };
 }
 
@@ -80,7 +92,7 @@ export function createGrantRequest({ mandate, requester, approval }: GrantInput)
  * operator has configured the approvers, the requester only chooses the timeout. Other levels, channels or texts could
  * make the decision easier.
  */
-export function prepareGrantRequest(
+export function prepareStandingRequest(
   request: ApprovalRequest,
   requestId: string,
   configuredApprovers: StandingApprovalApprovers | undefined,
@@ -89,20 +101,20 @@ export function prepareGrantRequest(
   const given = getRequestedStandingApproval(request.action);
   const read = StandingApproval.safeParse(given);
   if (!read.success) return { refused: `mandate.${summarizeIssues(read.error, given)}` };
-  const { data: mandate } = read;
+  const { data: standingApproval } = read;
   // Two requests about one standing approval could grant it twice.
-  if (mandate.id !== requestId)
+  if (standingApproval.id !== requestId)
     return {
-      refused: `The request id must be ${mandate.id}, the id of the requested standing approval, not ${requestId}.`,
+      refused: `The request id must be ${standingApproval.id}, the id of the requested standing approval, not ${requestId}.`,
     };
-  const unknown = mandate.scope.kinds.find((kind) => kind !== ANY_REVERSIBLE_KIND && !isKnownKind(kind));
+  const unknown = standingApproval.scope.kinds.find((kind) => kind !== ANY_REVERSIBLE_KIND && !isKnownKind(kind));
   if (unknown !== undefined) {
     return { refused: `mandate.scope.kinds: must be one of ${listKindNames().join(', ')}, given "${unknown}"` };
   }
   const asked = overrideApprovalTerms(request, configuredApprovers);
-  const expired = validateExpiry(mandate, nowMs);
+  const expired = validateExpiry(standingApproval, nowMs);
   if (expired !== undefined) return { refused: expired };
-  const refusal = validateApproversAreNotCovered(mandate, asked);
+  const refusal = validateImpartiality(standingApproval, asked);
   if (refusal !== undefined) {
     return {
       refused:
@@ -113,8 +125,8 @@ export function prepareGrantRequest(
   }
   return {
     ...asked,
-    title: configuredApprovers === undefined ? request.title : standingApprovalTitle(mandate),
-    run: standingApprovalLedgerRun(mandate.id),
+    title: configuredApprovers === undefined ? request.title : standingApprovalTitle(standingApproval),
+    run: standingApprovalLedgerRun(standingApproval.id),
   };
 }
 
@@ -141,14 +153,14 @@ export function overrideApprovalTerms(
  */
 export function grantedStandingApproval({ status, action, endedAtMs }: Ended): StandingApproval | undefined {
   if (status !== 'approved' || action.kind !== MANDATE_GRANT) return undefined;
-  const mandate = StandingApproval.safeParse(getRequestedStandingApproval(action)).data;
-  return mandate && validateExpiry(mandate, endedAtMs) === undefined ? mandate : undefined;
+  const standingApproval = StandingApproval.safeParse(getRequestedStandingApproval(action)).data;
+  return standingApproval && validateExpiry(standingApproval, endedAtMs) === undefined ? standingApproval : undefined;
 }
 
 type End = Pick<GrantOutcome, 'status' | 'grantedBy' | 'error'>;
 
 /** Converts the end of a request into the result of its standing approval. */
-export function toGrantResult({ status, action, endedAt, decisions }: ApprovalResult): End {
+export function toStandingResult({ status, action, endedAt, decisions }: ApprovalResult): End {
   const filterDecisionsByVerdict = (verdict: string): typeof decisions =>
     decisions.filter((each) => each.verdict === verdict);
   switch (status) {
@@ -195,6 +207,6 @@ interface Ended {
   readonly endedAtMs: number;
 }
 
-function standingApprovalTitle(mandate: StandingApproval): string {
-  return truncateAndSanitizeTitle(`Standing approval: ${standingApprovalText(mandate)}`);
+function standingApprovalTitle(standingApproval: StandingApproval): string {
+  return toValidTitle(`Standing approval: ${standingApprovalText(standingApproval)}`);
 }

@@ -7,7 +7,7 @@ import type { Json, JsonObject } from '../../contract/json.ts';
 export function matchesTarget(patterns: Readonly<Record<string, string>>, target: JsonObject): boolean {
   return Object.entries(patterns).every(([name, pattern]) => {
     const text = Object.hasOwn(target, name) ? toComparableText(target[name]) : undefined;
-    return text !== undefined && normalizeIfHttpUrl(text) === text && matchesGlob(pattern, text);
+    return text !== undefined && normalizeUrl(text) === text && matchesGlob(pattern, text);
   });
 }
 
@@ -36,7 +36,7 @@ export function matchesGlob(pattern: string, text: string): boolean {
  * Returns a web address in its normalised form, with resolved dot segments and an ASCII host name. People and patterns
  * can only judge this form. A missing slash after the host makes no difference. Other texts stay unchanged.
  */
-export function normalizeIfHttpUrl(text: string): string {
+export function normalizeUrl(text: string): string {
   if (!URL.canParse(text)) return text;
   const { protocol, href } = new URL(text);
   return /^https?:$/.test(protocol) && href !== `${text}/` ? href : text;

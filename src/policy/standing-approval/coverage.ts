@@ -1,7 +1,11 @@
 import type { Action } from '../../contract/action.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { ANY_REVERSIBLE_KIND } from '../../contract/grant.ts';
-import type { StandingApproval, StandingApprovalRecord, StandingApprovalScope } from '../../contract/grant.ts';
+import { ANY_REVERSIBLE_KIND } from '../../contract/standing-approval.ts';
+import type {
+  StandingApproval,
+  StandingApprovalRecord,
+  StandingApprovalScope,
+} from '../../contract/standing-approval.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { matchesTarget } from './target-pattern.ts';
 
@@ -20,19 +24,23 @@ export interface CoverageQuery {
 export type Coverage = { readonly ok: true } | { readonly ok: false; readonly reason: string };
 
 // Standing approvals never cover requests for standing approvals.
-const ABOUT_MANDATES = /^mandate_/;
+const OWN_KINDS = /^mandate_/;
 
 /**
  * Returns whether a standing approval covers an action at `nowMs`. Refuses everything that is not clearly in its scope.
  */
-export function checkCoverage(mandate: StandingApprovalRecord, question: CoverageQuery, nowMs: number): Coverage {
+export function checkCoverage(
+  standingApproval: StandingApprovalRecord,
+  question: CoverageQuery,
+  nowMs: number,
+): Coverage {
   const reason =
-    findLapseReason(mandate, question, nowMs) ??
+    findLapseReason(standingApproval, question, nowMs) ??
     findExclusionReason(question) ??
-    findScopeMismatch(mandate.scope, question);
+    findScopeMismatch(standingApproval.scope, question);
   return reason === undefined
     ? { ok: true }
-    : { ok: false, reason: `standing approval ${mandate.id} does not apply: ${reason}` };
+    : { ok: false, reason: `standing approval ${standingApproval.id} does not apply: ${reason}` };
 }
 
 /** Describes a standing approval in one line: `github_comment to repo=acme/* by packer, amount at most 250.00`. */
@@ -46,11 +54,11 @@ export function standingApprovalText({ scope }: Pick<StandingApproval, 'scope'>)
 }
 
 function findLapseReason(
-  mandate: StandingApprovalRecord,
+  standingApproval: StandingApprovalRecord,
   { used = false }: CoverageQuery,
   nowMs: number,
 ): string | undefined {
-  const { withdrawnAt, withdrawnBy, withdrawnBecause, expiresAt, uses, maxUses } = mandate;
+  const { withdrawnAt, withdrawnBy, withdrawnBecause, expiresAt, uses, maxUses } = standingApproval;
   if (withdrawnAt !== null) return `${withdrawnBy} withdrew the approval at ${withdrawnAt}: ${withdrawnBecause}`;
   // The condition also refuses an invalid time.
   if (!(nowMs < Date.parse(expiresAt))) return `the approval expired at ${expiresAt}`;
@@ -60,7 +68,7 @@ function findLapseReason(
 
 function findExclusionReason({ action, nonDelegable }: CoverageQuery): string | undefined {
   if (nonDelegable.length > 0) return `a standing approval cannot cover restricted effects: ${nonDelegable.join(', ')}`;
-  if (ABOUT_MANDATES.test(action.kind)) return 'a standing approval cannot cover requests for standing approvals';
+  if (OWN_KINDS.test(action.kind)) return 'a standing approval cannot cover requests for standing approvals';
   return undefined;
 }
 

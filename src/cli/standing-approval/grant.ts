@@ -5,17 +5,17 @@ import { MandateError } from '../../client/error.ts';
 import { readConfig } from '../../config/config.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
 import { BuiltInKind } from '../../contract/dispatch/kinds.ts';
-import type { StandingApproval } from '../../contract/grant.ts';
-import { MAX_MANDATE_DAYS } from '../../policy/grant/admission.ts';
-import { standingApprovalText } from '../../policy/grant/coverage.ts';
+import type { StandingApproval } from '../../contract/standing-approval.ts';
+import { MAX_STANDING_DAYS } from '../../policy/standing-approval/admission.ts';
+import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
-import { formatLocalAndRelativeTime, parsePositiveDurationToMs } from '../times.ts';
-import { getVerifiedOrLocalRequester } from '../access/requester.ts';
+import { withMandate } from '../access/session.ts';
+import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
+import { resolveRequester } from '../access/requester.ts';
 import { parseStandingApproval, parsePositiveInteger } from './grant-options.ts';
-import type { GrantOptions } from './grant-options.ts';
+import type { StandingApprovalOptions } from './grant-options.ts';
 
 interface ApproverOptions {
   readonly approver?: readonly string[];
@@ -24,13 +24,13 @@ interface ApproverOptions {
   readonly escalate?: readonly string[];
 }
 
-interface AskOptions extends GrantOptions, ApproverOptions {
+interface AskOptions extends StandingApprovalOptions, ApproverOptions {
   readonly as?: string;
   readonly wait?: boolean;
   readonly json?: boolean;
 }
 
-export function addRequestStandingApprovalCommand(program: Command): void {
+export function addGrantCommand(program: Command): void {
   program
     .command('grant')
     .description('request a standing approval')
@@ -47,7 +47,7 @@ export function addRequestStandingApprovalCommand(program: Command): void {
     .requiredOption('--max-uses <n>', 'allow at most this number of actions')
     .requiredOption(
       '--expires <when>',
-      `end the approval after a duration such as 12h or 7d, or at a time in ISO 8601; at most ${MAX_MANDATE_DAYS} days ahead`,
+      `end the approval after a duration such as 12h or 7d, or at a time in ISO 8601; at most ${MAX_STANDING_DAYS} days ahead`,
     )
     .requiredOption('--reason <text>', 'show this purpose to the approvers')
     .option(
@@ -81,27 +81,27 @@ In patterns, * matches text without / ? # @ : \\ and white space, and ** at the 
 
 Exit codes: 0 requested (with --wait: granted), 3 refused (with --wait: not granted)`,
     )
-    .action(requestStandingApprovalAndPrint);
+    .action(askForStandingApproval);
 }
 
-async function requestStandingApprovalAndPrint(options: AskOptions): Promise<void> {
-  const requester = await getVerifiedOrLocalRequester(options.as);
-  const approval = parseApprovalOptionsWithDefaults(options);
+async function askForStandingApproval(options: AskOptions): Promise<void> {
+  const requester = await resolveRequester(options.as);
+  const approval = parseApprovalOptions(options);
   const id = newId();
   const wanted: StandingApproval = { id, ...parseStandingApproval(options, Date.now()) };
-  await withExistingServerStartedIfNeeded(async (mandate) => {
+  await withMandate(async (mandate) => {
     const started = await mandate.grant({ mandate: wanted, requester, approval });
-    if (options.wait === true) return printGrantState(options, wanted, await started.result());
+    if (options.wait === true) return printRequestState(options, wanted, await started.result());
     const state = await started.fetchOutcome().catch((error: unknown) => {
-      if (error instanceof MandateError && error.type === 'NoWorker') return createGrantStateWithoutWorker(id);
+      if (error instanceof MandateError && error.type === 'NoWorker') return stateWithoutWorker(id);
       throw error;
     });
-    return printGrantState(options, wanted, state);
+    return printRequestState(options, wanted, state);
   });
 }
 
 /** Returns the state before a worker has opened the request, whose id is that of the standing approval. */
-function createGrantStateWithoutWorker(id: string): GrantState {
+function stateWithoutWorker(id: string): StandingRequestState {
   return {
     mandateId: id,
     requestId: id,
@@ -110,12 +110,16 @@ function createGrantStateWithoutWorker(id: string): GrantState {
   };
 }
 
-type GrantState = { readonly mandateId: string; readonly status: string; readonly requestId?: string } & {
+type StandingRequestState = { readonly mandateId: string; readonly status: string; readonly requestId?: string } & {
   readonly grantedBy?: readonly string[];
   readonly error?: string;
 };
 
-function printGrantState({ json = false }: AskOptions, standingApproval: StandingApproval, outcome: GrantState): void {
+function printRequestState(
+  { json = false }: AskOptions,
+  standingApproval: StandingApproval,
+  outcome: StandingRequestState,
+): void {
   const { mandateId, status, requestId, grantedBy, error } = outcome;
   printAnswer(
     json,
@@ -130,7 +134,7 @@ function printGrantState({ json = false }: AskOptions, standingApproval: Standin
         ['id', mandateId],
         ['allows', escapeControls(standingApprovalText(standingApproval))],
         ['uses', String(standingApproval.maxUses)],
-        ['expires', formatLocalAndRelativeTime(standingApproval.expiresAt)],
+        ['expires', formatMoment(standingApproval.expiresAt)],
         ['status', escapeControls(error === undefined ? status : `${status}: ${error}`)],
         ['granted by', grantedBy && escapeControls(grantedBy.join(', '))],
         ['decide with', status === 'pending' && requestId !== undefined ? `mandate approve ${requestId}` : undefined],
@@ -140,7 +144,7 @@ function printGrantState({ json = false }: AskOptions, standingApproval: Standin
 }
 
 /** Returns the approvers from the command line or the configuration file. */
-export function parseApprovalOptionsWithDefaults({
+export function parseApprovalOptions({
   approver = [],
   quorum,
   timeout,
@@ -152,7 +156,7 @@ export function parseApprovalOptionsWithDefaults({
     ...(escalate.length > 0 && { escalation: parseEscalation(escalate) }),
   };
   if (approver.length > 0) return { approvers: approver.map(parseApprover), ...rule };
-  const configured = readConfig(process.env).mandateApprovers;
+  const configured = readConfig(process.env).standingApprovers;
   if (configured === undefined) {
     throw usageError(
       '--approver is missing. Use --approver PERSON or --approver group:NAME, or set approvals.mandates in the configuration file.',

@@ -1,9 +1,9 @@
 import type { Command } from 'commander';
-import type { GrantRequestStatus } from '../../contract/grant.ts';
-import { withdrawOrCancelStandingApproval } from '../../activities/withdraw-standing-approval.ts';
+import type { StandingRequestStatus } from '../../contract/standing-approval.ts';
+import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { readConfig } from '../../config/config.ts';
-import type { StandingApprovalRecord, WithdrawalOutcome } from '../../contract/grant.ts';
-import { standingApprovalText } from '../../policy/grant/coverage.ts';
+import type { StandingApprovalRecord, WithdrawalOutcome } from '../../contract/standing-approval.ts';
+import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
@@ -11,8 +11,8 @@ import { getApiAccessRequiringToken } from '../access/api.ts';
 import { requireOperator } from '../access/operator.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { withExistingServerStartedIfNeeded } from '../access/session.ts';
-import { formatLocalAndRelativeTime, formatLocalTime } from '../times.ts';
+import { withMandate } from '../access/session.ts';
+import { formatMoment, formatLocalTime } from '../times.ts';
 import { withStoreOrApi, withExistingStore } from '../access/store.ts';
 
 interface WithdrawOptions {
@@ -21,9 +21,9 @@ interface WithdrawOptions {
   readonly json?: boolean;
 }
 
-type MandateState = 'live' | 'used_up' | 'expired' | 'withdrawn';
+type StandingApprovalState = 'live' | 'used_up' | 'expired' | 'withdrawn';
 
-export function addListStandingApprovalsCommand(program: Command): void {
+export function addMandatesCommand(program: Command): void {
   program
     .command('mandates')
     .description('list standing approvals')
@@ -33,7 +33,7 @@ export function addListStandingApprovalsCommand(program: Command): void {
     .action(printStandingApprovals);
 }
 
-export function addWithdrawStandingApprovalCommand(program: Command): void {
+export function addWithdrawCommand(program: Command): void {
   program
     .command('withdraw')
     .description('revoke a standing approval immediately')
@@ -46,16 +46,16 @@ export function addWithdrawStandingApprovalCommand(program: Command): void {
       '\nExample:\n  mandate withdraw Q-zCyviofqJKaZ_DDCSiutsH --reason "the campaign is over"\n\n' +
         'Exit codes: 0 withdrawn, 1 the request for the approval is still open, because no worker answered, 3 already withdrawn or never granted',
     )
-    .action(withdrawOrCancelStandingApprovalAndPrint);
+    .action(runWithdrawal);
 }
 
 /** Cancels the request for a standing approval. Returns undefined if there is none. */
-async function cancelGrantRequestIfServerExists(mandateId: string): Promise<GrantRequestStatus | undefined> {
+async function tryCancelRequest(mandateId: string): Promise<StandingRequestStatus | undefined> {
   try {
-    return await withExistingServerStartedIfNeeded(async (_mandate, environment) => {
+    return await withMandate(async (_mandate, environment) => {
       if (environment.source === 'api') return undefined;
-      const { cancelGrantRequestIfExists } = await import('../../client/grant.ts');
-      return cancelGrantRequestIfExists(environment.client, mandateId);
+      const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
+      return cancelStandingRequest(environment.client, mandateId);
     });
   } catch (error) {
     if (error instanceof CommandError && error.type === 'NothingHere') return undefined;
@@ -66,17 +66,20 @@ async function cancelGrantRequestIfServerExists(mandateId: string): Promise<Gran
 async function printStandingApprovals({ all = false, json = false }: { all?: boolean; json?: boolean }): Promise<void> {
   const now = new Date().toISOString();
   const found = await withStoreOrApi(({ standingApprovals }) => standingApprovals.list(all ? {} : { liveAt: now }));
-  const mandates = found.map((mandate) => ({ ...mandate, state: getApprovalState(mandate, now) }));
+  const mandates = found.map((standingApproval) => ({
+    ...standingApproval,
+    state: getApprovalState(standingApproval, now),
+  }));
   printAnswer(json, mandates, () =>
     formatTable(
       ['id', 'allows', 'uses', 'expires', 'granted by', 'state'],
-      mandates.map((mandate) => [
-        mandate.id,
-        standingApprovalText(mandate),
-        `${mandate.uses} of ${mandate.maxUses}`,
-        formatLocalAndRelativeTime(mandate.expiresAt),
-        mandate.grantedBy.join(', '),
-        approvalStateText(mandate, mandate.state),
+      mandates.map((standingApproval) => [
+        standingApproval.id,
+        standingApprovalText(standingApproval),
+        `${standingApproval.uses} of ${standingApproval.maxUses}`,
+        formatMoment(standingApproval.expiresAt),
+        standingApproval.grantedBy.join(', '),
+        approvalStateText(standingApproval, standingApproval.state),
       ]),
       all
         ? 'No standing approvals. See how to request a standing approval: mandate grant --help'
@@ -85,10 +88,7 @@ async function printStandingApprovals({ all = false, json = false }: { all?: boo
   );
 }
 
-async function withdrawOrCancelStandingApprovalAndPrint(
-  id: string,
-  { reason: why, as, json = false }: WithdrawOptions,
-): Promise<void> {
+async function runWithdrawal(id: string, { reason: why, as, json = false }: WithdrawOptions): Promise<void> {
   if (why === undefined)
     throw usageError('--reason is missing. Give a reason for the audit log, such as: --reason "the campaign is over"', {
       field: 'reason',
@@ -103,14 +103,14 @@ async function withdrawOrCancelStandingApprovalAndPrint(
             permissionNeededToWithdraw(person, granted),
           );
           const withdrawal = { id, by, reason, time: new Date().toISOString() };
-          return withdrawOrCancelStandingApproval(withdrawal, store, cancelGrantRequestIfServerExists);
+          return withdrawStandingApproval(withdrawal, store, tryCancelRequest);
         })
       : await (await import('../../client/api-client.ts')).createApiCaller(api)(
           'withdraw',
           { mandateId: id },
           { reason },
         );
-  if (ended === undefined) throw createUnknownStandingApprovalError(id);
+  if (ended === undefined) throw unknownApprovalError(id);
   printWithdrawal(id, ended, json);
 }
 
@@ -141,7 +141,7 @@ function describeWithdrawalOutcome(id: string, ended: WithdrawalOutcome): [exitC
   }
 }
 
-function createUnknownStandingApprovalError(id: string): CommandError {
+function unknownApprovalError(id: string): CommandError {
   return new CommandError(
     'UnknownMandate',
     `Standing approval ${quoteInvalidValue(id)} not found. List all with: mandate mandates --all`,
@@ -156,7 +156,7 @@ function createUnknownStandingApprovalError(id: string): CommandError {
 function getApprovalState(
   { withdrawnAt, expiresAt, uses, maxUses }: StandingApprovalRecord,
   now: string,
-): MandateState {
+): StandingApprovalState {
   if (withdrawnAt !== null) return 'withdrawn';
   if (expiresAt <= now) return 'expired';
   return uses >= maxUses ? 'used_up' : 'live';
@@ -164,7 +164,7 @@ function getApprovalState(
 
 function approvalStateText(
   { withdrawnAt, withdrawnBy, withdrawnBecause }: StandingApprovalRecord,
-  state: MandateState,
+  state: StandingApprovalState,
 ): string {
   if (state !== 'withdrawn' || withdrawnAt === null) return state.replace('_', ' ');
   return `withdrawn by ${escapeControls(withdrawnBy ?? '')} at ${formatLocalTime(withdrawnAt)}: ${escapeControls(withdrawnBecause ?? '')}`;

@@ -1,7 +1,7 @@
 import { isCalendarDay } from '../../contract/date.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
-import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/grant.ts';
+import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/standing-approval.ts';
 import { listFaults } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
@@ -11,7 +11,7 @@ import { parseKindOption } from '../kind-option.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 
 /** The options that describe a standing approval. */
-export interface GrantOptions {
+export interface StandingApprovalOptions {
   readonly kind: readonly string[];
   readonly target: readonly string[];
   readonly agent: readonly string[];
@@ -23,7 +23,7 @@ export interface GrantOptions {
 }
 
 /** Returns a standing approval. Throws a usage error that names the invalid option. */
-export function parseStandingApproval(options: GrantOptions, nowMs: number): Omit<StandingApproval, 'id'> {
+export function parseStandingApproval(options: StandingApprovalOptions, nowMs: number): Omit<StandingApproval, 'id'> {
   const { kind, target, agent, run, maxUses, expires, reason, maxAmount = [] } = options;
   const terms = {
     scope: {
@@ -34,7 +34,7 @@ export function parseStandingApproval(options: GrantOptions, nowMs: number): Omi
       maxAmounts: Object.assign({}, ...maxAmount.map((text) => parseNameValuePairs('max-amount', text))) as object,
     },
     maxUses: parsePositiveInteger('max-uses', maxUses),
-    expiresAt: parseTimeOrDuration('expires', expires, nowMs),
+    expiresAt: parseExpiry('expires', expires, nowMs),
     reason,
   };
   const read = Terms.safeParse(terms);
@@ -88,7 +88,7 @@ function parseNameValuePairs(option: Option, text: string, separator?: RegExp): 
 }
 
 /** Returns a time in UTC from a time, or from a duration that starts now. */
-export function parseTimeOrDuration(option: 'expires' | 'until', text: string, nowMs: number): string {
+export function parseExpiry(option: 'expires' | 'until', text: string, nowMs: number): string {
   const length = parsePositiveDurationToMs(text);
   const isTime = /^\d{4}-\d{2}-\d{2}T.*(Z|[+-]\d{2}:\d{2})$/.test(text) && !Number.isNaN(Date.parse(text));
   if (isTime && !isCalendarDay(text.slice(0, 10)))

@@ -1,6 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { isKnownKind } from '../../contract/dispatch/kinds.ts';
-import type { StandingApprovalScope } from '../../contract/grant.ts';
+import type { StandingApprovalScope } from '../../contract/standing-approval.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 import { TargetPattern } from '../../contract/target-pattern.ts';
 import { findActionReversibility } from '../approval/request-undo.ts';
@@ -14,7 +14,7 @@ export const REPEAT_LIMITS = { uses: 5, hours: 8 } as const;
  * people must decide each time: for irreversible and restricted actions, for actions outside an agent's run, and if one
  * approver is not enough.
  */
-export function createRepeatScopeIfAllowed(item: InboxItem): StandingApprovalScope | undefined {
+export function findRepeatScope(item: InboxItem): StandingApprovalScope | undefined {
   const { action, context, runId, needs, votes, requestId, workflowId } = item;
   // Other programs can name any agent, and execute the approved action themselves.
   if (workflowId !== actionWorkflowId(requestId)) return undefined;

@@ -2,21 +2,21 @@ import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { truncate } from '../../contract/truncate.ts';
 
 /** A non-delegable effect and the text that shows it. */
-export interface Finding {
+export interface Restriction {
   readonly class: NonDelegable;
   readonly why: string;
 }
 
 /** The restricted effects of a text that will be executed, as far as the text shows them. */
 export interface Classification {
-  readonly findings: readonly Finding[];
+  readonly findings: readonly Restriction[];
   /** Parts whose effect is unknown. A person must check them. */
   readonly unreadable: readonly string[];
 }
 
 const LONGEST_WHY = 300;
 
-export function createFinding(restrictedClass: NonDelegable, why: string): Finding {
+export function restriction(restrictedClass: NonDelegable, why: string): Restriction {
   return {
     class: restrictedClass,
     why: why.length > LONGEST_WHY ? `${truncate(why, LONGEST_WHY - 3)}...` : why,
@@ -24,10 +24,10 @@ export function createFinding(restrictedClass: NonDelegable, why: string): Findi
 }
 
 /** Returns the classes of the findings without duplicates. */
-export function listRestrictedClasses(findings: readonly Finding[]): readonly NonDelegable[] {
+export function listRestrictedClasses(findings: readonly Restriction[]): readonly NonDelegable[] {
   return [...new Set(findings.map((each) => each.class))];
 }
 
-export function removeDuplicateFindings(findings: readonly Finding[]): readonly Finding[] {
+export function uniqueMatches(findings: readonly Restriction[]): readonly Restriction[] {
   return [...new Map(findings.map((each) => [`${each.class} ${each.why}`, each])).values()];
 }

@@ -4,17 +4,17 @@ import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ApprovalResult } from '../contract/approval/request.ts';
 import { digestOf } from '../contract/canonical.ts';
-import { GrantInput } from '../contract/grant.ts';
-import type { GrantOutcome, GrantRequest, GrantRequestStatus } from '../contract/grant.ts';
+import { StandingApprovalInput } from '../contract/standing-approval.ts';
+import type { GrantOutcome, GrantRequest, StandingRequestStatus } from '../contract/standing-approval.ts';
 import { approvalWorkflowId } from '../contract/ids.ts';
 import { isOpen } from '../policy/approval/request-status.ts';
 import {
-  toGrantResult,
-  validateApproversAreNotCovered,
+  toStandingResult,
+  validateImpartiality,
   validateExpiry,
-  validateGrantApprovalSettings,
-  createGrantRequest,
-} from '../policy/grant/admission.ts';
+  validateApprovalSettings,
+  standingApprovalRequest,
+} from '../policy/standing-approval/admission.ts';
 import { lookUpRequest } from './approval/look-up-request.ts';
 import { startApprovalRequest } from './approval/request.ts';
 import { MandateError, parseInput } from './error.ts';
@@ -38,34 +38,34 @@ export async function requestStandingApproval(
   grantRequest: GrantRequest,
   token?: string,
 ): Promise<StartedGrant> {
-  const input = parseGrantRequest(grantRequest);
+  const input = parseStandingRequest(grantRequest);
   const { id } = input.mandate;
-  const request = createGrantRequest(input);
+  const request = standingApprovalRequest(input);
   const mandate = { mandateId: id, digest: digestOf(request.action) };
   const asked = await startApprovalRequest(client, request, id, token);
 
   const waitForOutcome = async (): Promise<GrantOutcome> => ({
     ...mandate,
     requestId: id,
-    ...toGrantResult(await asked.result()),
+    ...toStandingResult(await asked.result()),
   });
-  const fetchGrantOutcome = async (): Promise<GrantOutcome> => {
+  const awaitOutcome = async (): Promise<GrantOutcome> => {
     const item = await lookUpRequest(client, id);
     requireSameAction(item, mandate.digest);
     return isOpen(item) ? { ...mandate, requestId: id, status: 'pending' } : waitForOutcome();
   };
-  const toRefusedOutcomeOrThrow = (error: unknown): GrantOutcome => {
+  const toRefusedOutcome = (error: unknown): GrantOutcome => {
     if (!(error instanceof MandateError) || error.type !== 'InvalidRequest') throw error;
     // No approver was asked.
     return { ...mandate, status: 'refused', error: error.message };
   };
-  const fetchOutcome = (): Promise<GrantOutcome> => fetchGrantOutcome().catch(toRefusedOutcomeOrThrow);
+  const fetchOutcome = (): Promise<GrantOutcome> => awaitOutcome().catch(toRefusedOutcome);
   return {
     mandateId: id,
     workflowId: asked.workflowId,
     fetchOutcome,
     state: fetchOutcome,
-    result: () => waitForOutcome().catch(toRefusedOutcomeOrThrow),
+    result: () => waitForOutcome().catch(toRefusedOutcome),
   };
 }
 
@@ -76,11 +76,11 @@ const ENDED_WITHIN_MS = 15_000;
  * Cancels a pending request for a standing approval and returns how it ended; earlier decisions count. Returns
  * `pending` if no worker responded in time, and undefined if there is no such request.
  */
-export async function cancelGrantRequestIfExists(
+export async function cancelStandingRequest(
   client: Client,
   mandateId: string,
   withinMs = ENDED_WITHIN_MS,
-): Promise<GrantRequestStatus | undefined> {
+): Promise<StandingRequestStatus | undefined> {
   const handle = client.workflow.getHandle(approvalWorkflowId(mandateId));
   try {
     // Temporal also accepts this call for ended workflows.
@@ -88,7 +88,7 @@ export async function cancelGrantRequestIfExists(
     const late = sleep(withinMs, undefined, { ref: false });
     const result = (await Promise.race([handle.result(), late])) as ApprovalResult | undefined;
     if (result === undefined) return 'pending';
-    return result.status === 'cancelled' ? 'taken_back' : toGrantResult(result).status;
+    return result.status === 'cancelled' ? 'taken_back' : toStandingResult(result).status;
   } catch (error) {
     if (error instanceof WorkflowNotFoundError) return undefined;
     if (!(error instanceof WorkflowFailedError)) throw error;
@@ -98,13 +98,11 @@ export async function cancelGrantRequestIfExists(
 }
 
 /** Rejects invalid requests before anything starts. */
-function parseGrantRequest(request: GrantRequest): GrantInput {
-  const input = parseInput(GrantInput, request);
+function parseStandingRequest(request: GrantRequest): StandingApprovalInput {
+  const input = parseInput(StandingApprovalInput, request);
   const { mandate, approval } = input;
   const refusal =
-    validateExpiry(mandate, Date.now()) ??
-    validateApproversAreNotCovered(mandate, approval) ??
-    validateGrantApprovalSettings(input);
+    validateExpiry(mandate, Date.now()) ?? validateImpartiality(mandate, approval) ?? validateApprovalSettings(input);
   if (refusal !== undefined) throw new MandateError('InvalidInput', refusal);
   return input;
 }

@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
 import { ApprovalRequest } from '../../../src/contract/approval/request.ts';
 import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
-import { StandingApprovalApprovers } from '../../../src/contract/grant.ts';
+import { StandingApprovalApprovers } from '../../../src/contract/standing-approval.ts';
 import { ApprovalSettings } from '../../../src/contract/run/pipeline.ts';
 import {
-  prepareGrantRequest,
+  prepareStandingRequest,
   grantedStandingApproval,
-  createGrantRequest,
-} from '../../../src/policy/grant/admission.ts';
+  standingApprovalRequest,
+} from '../../../src/policy/standing-approval/admission.ts';
 import { aMandate } from '../../support/mandates.ts';
 
 const NOW = Date.parse('2026-03-01T12:00:00.000Z');
@@ -24,13 +24,13 @@ const approval = ApprovalSettings.parse({
   channels: ['log'],
   priority: 'P3',
 });
-const wanted = createGrantRequest({ mandate, requester: 'gus', approval });
+const wanted = standingApprovalRequest({ mandate, requester: 'gus', approval });
 
 const admitted = (
   request: ApprovalRequestInput,
   configured?: StandingApprovalApprovers,
-): ReturnType<typeof prepareGrantRequest> =>
-  prepareGrantRequest(ApprovalRequest.parse(request), mandate.id, configured, NOW);
+): ReturnType<typeof prepareStandingRequest> =>
+  prepareStandingRequest(ApprovalRequest.parse(request), mandate.id, configured, NOW);
 
 it('where the operator says who is asked about mandates, a requester has a say in nothing but how long', () => {
   const configured = StandingApprovalApprovers.parse({

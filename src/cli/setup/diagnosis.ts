@@ -1,5 +1,5 @@
 /** The result of one check of `mandate doctor`. */
-export interface Finding {
+export interface Diagnosis {
   readonly check: string;
   readonly status: 'ok' | 'warn' | 'fail';
   readonly detail: string;
@@ -8,7 +8,7 @@ export interface Finding {
 }
 
 /** A result without the name of its check. */
-export type CheckOutcome = Omit<Finding, 'check'>;
+export type CheckOutcome = Omit<Diagnosis, 'check'>;
 
 export function passedCheck(detail: string): CheckOutcome {
   return { status: 'ok', detail };
