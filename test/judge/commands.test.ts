@@ -187,6 +187,8 @@ describe('other spellings of listed commands', () => {
   expectVerdicts({
     allow: String.raw`
       ./mvnw clean verify
+      mvn -pl deploy test
+      mvn install -P deploy
       ./gradlew build publishToMavenLocal
       gcloud config configurations delete old
       rails db:migrate`,
@@ -202,6 +204,7 @@ describe('other spellings of listed commands', () => {
       gsutil -m rb gs://shop`,
     ask: String.raw`
       ./mvnw -B clean deploy
+      mvn -pl deploy deploy
       ./gradlew clean :lib:publish
       docker image push acme/shop
       gcloud beta run deploy shop

@@ -16,6 +16,7 @@ it('denies commands only if they lose files that are changed or new', () => {
     'git restore a.js',
     'git reset --hard main',
     'git rm -f a.js',
+    'git rm b.js && git restore a.js',
   ];
   expect(listMisjudged(project, 'allow', restoring)).toEqual([]);
   expect(listMisjudged(project, 'deny', ['git clean -fd', 'git reset --hard origin/unknown'])).toEqual([]);
@@ -80,6 +81,10 @@ it('protects settings that git cannot restore, and no other untracked files', ()
     'echo A=1 > .env',
     'cp .env.example .env',
     'git clean -fdX node_modules .env',
+    'test -f .env && cp .env.example .env',
+    '! [ -f .env ] || echo A=1 > .env',
+    'if [[ -e .env ]]; then cp .env.example .env; fi',
+    'if [ ! -f .env ]; then true; else cp .env.example .env; fi',
   ];
   expect(listMisjudged(project, 'allow', losing)).toEqual([]);
   expect(write()).toBe('allow');
@@ -89,6 +94,10 @@ it('protects settings that git cannot restore, and no other untracked files', ()
     'rm -r notes .env.ci',
     'echo A=1 >> .env',
     '[ -f .env ] || cp .env.example .env',
+    '[[ ! -f .env ]] && cp .env.example .env',
+    'test -f .env && echo exists || cp .env.example .env',
+    'if ! test -f .env; then cp .env.example .env; fi',
+    'if [ -f .env ]; then cp .env .env.bak; fi; cp .env.example .env',
     'cp -n .env.example .env',
     'sed s/1/2/ .env > .env.tmp && mv .env.tmp .env',
   ];

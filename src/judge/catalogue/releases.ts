@@ -11,7 +11,7 @@ export const RELEASES: readonly Entry[] = [
       'cargo|uv|poetry|hatch|flit|pdm|vsce|ovsx|lerna|changeset|nx|jsr|deno publish',
       'twine upload',
       'gem push|yank',
-      'mvn|mvnw ** deploy|deploy:deploy*|release:perform',
+      ['mvn|mvnw', /(?: \S+)*(?<! (?:-pl|--projects|-P|-f|-rf)) (?:deploy(?::deploy\S*)?|release:perform)(?= |$)/],
       'gradle|gradlew ** publish|*:publish|publishPlugins|publishToSonatype|publishToMavenCentral ! -m',
       'dotnet nuget push',
       'dart|flutter pub publish',

@@ -53,7 +53,8 @@ export function trackGitCommand(command: GitCommand, folder: string, scope: Scop
       trackStash(command, folder, checkout, scope);
       return;
     case 'rm':
-      if (!checkout.isNew && !command.has('-n', '--dry-run')) unsave(checkout);
+      // The files stay, and git no longer knows them.
+      if (!checkout.isNew && command.has('--cached') && !command.has('-n', '--dry-run')) unsave(checkout);
       return;
     default:
   }

@@ -1,5 +1,5 @@
 import { forEachChild } from 'unbash';
-import type { Case, Function as ShellFunction, SyntaxNode } from 'unbash';
+import type { Case, Function as ShellFunction, SyntaxNode, Word } from 'unbash';
 import { toGlobRegExpSource } from '../glob.ts';
 import { expandToText } from './expand.ts';
 import type { Substitution } from './expand.ts';
@@ -38,4 +38,57 @@ export function isForkBomb({ name, body }: ShellFunction): boolean {
     return found;
   };
   return startsItself(body, false);
+}
+
+/** A test whether a file exists, such as `[ ! -f .env ]`. */
+interface FileTest {
+  readonly file: Word;
+  readonly isNegated: boolean;
+}
+
+const EXISTS = /^-[efs]$/;
+
+/**
+ * Simulates commands that run only after a test has succeeded, or only after it has failed. If that result means that a
+ * file exists, the test does not protect the file from them.
+ */
+export function simulateAfterTest(
+  test: SyntaxNode | undefined,
+  hasSucceeded: boolean,
+  scope: Scope,
+  simulate: () => string,
+): string {
+  const found = readFileTest(test);
+  if (found === undefined || found.isNegated === hasSucceeded) return simulate();
+  const path = scope.resolvePath(found.file.value);
+  const wasTested = scope.effects.tested.delete(path);
+  const printed = simulate();
+  if (wasTested) scope.effects.tested.add(path);
+  return printed;
+}
+
+function readFileTest(node: SyntaxNode | undefined, isNegated = false): FileTest | undefined {
+  switch (node?.type) {
+    case 'CompoundList':
+      return readFileTest(node.commands.at(-1), isNegated);
+    case 'Statement':
+      return readFileTest(node.command, isNegated);
+    case 'Pipeline':
+      return readFileTest(node.commands.at(-1), isNegated !== node.prefixes.some(({ type }) => type === 'Negation'));
+    case 'TestCommand':
+      return readFileTest(node.expression, isNegated);
+    case 'TestNot':
+      return readFileTest(node.operand, !isNegated);
+    case 'TestUnary':
+      return EXISTS.test(node.operator) ? { file: node.operand, isNegated } : undefined;
+    case 'Command': {
+      const words = node.args.flatMap((arg) => (arg.type === 'Word' ? [arg] : []));
+      const hasNot = words[0]?.value === '!';
+      const [operator, file] = words.slice(hasNot ? 1 : 0);
+      const isTest = /^(?:test|\[)$/.test(node.name?.value ?? '') && EXISTS.test(operator?.value ?? '');
+      return isTest && file !== undefined ? { file, isNegated: isNegated !== hasNot } : undefined;
+    }
+    default:
+      return undefined;
+  }
 }

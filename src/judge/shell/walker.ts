@@ -10,7 +10,7 @@ import type {
 } from 'unbash';
 import { findWrappedCommands, findCarriedCommands } from './carriers.ts';
 import type { NestedCommand } from './carriers.ts';
-import { isForkBomb, selectCaseItems } from './branches.ts';
+import { isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';
 import type { Files } from './files.ts';
@@ -117,7 +117,12 @@ export class ScriptSimulator {
       case 'Statement':
         return this.#simulateNode(node.command, node.background === true ? scope.fork() : scope, input);
       case 'AndOr':
-        return this.#simulateNodes(node.commands, scope, input);
+        return joinTexts(node.commands, (command, index) => {
+          const simulate = (): string => this.#simulateNode(command, scope, input);
+          const operator = node.operators[index - 1];
+          const isGuarded = index > 0 && operator === node.operators[0];
+          return isGuarded ? simulateAfterTest(node.commands[0], operator === '&&', scope, simulate) : simulate();
+        });
       case 'Pipeline': {
         const isAlone = node.commands.length === 1;
         let given = input;
@@ -135,17 +140,15 @@ export class ScriptSimulator {
         return this.#simulateNode(node.body, scope.fork(), input);
       case 'BraceGroup':
         return this.#simulateNode(node.body, scope, input);
-      case 'If':
-        return this.#simulateNodes(
-          [
-            node.clause,
-            node.then,
-            ...node.elif.flatMap(({ clause, then }) => [clause, then]),
-            ...(node.else ? [node.else] : []),
-          ],
-          scope,
-          input,
+      case 'If': {
+        const simulate = (nodes: readonly SyntaxNode[]): string => this.#simulateNodes(nodes, scope, input);
+        const rest = [...node.elif.flatMap(({ clause, then }) => [clause, then]), ...(node.else ? [node.else] : [])];
+        return limitText(
+          simulate([node.clause]) +
+            simulateAfterTest(node.clause, true, scope, () => simulate([node.then])) +
+            simulateAfterTest(node.clause, false, scope, () => simulate(rest)),
         );
+      }
       case 'For':
       case 'Select': {
         const values = node.wordlist?.flatMap((word) => expandWord(word, scope, this.#substitution));
