@@ -16,7 +16,9 @@ import { dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createHookCommand } from '../../src/cli/agent/setup/hook-script.ts';
+import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
+import { fakeCondaManager } from '../support/fake-programs.ts';
 
 const CLAUDE = '.claude/settings.local.json';
 const SETTINGS = '{\n    // mine\n    "permissions": { "allow": ["Bash(ls)"] },\n    "hooks": { "Stop": [] }\n}';
@@ -105,6 +107,18 @@ function message(command: string): string {
   const call = { tool_name: 'Bash', tool_input: { command }, hook_event_name: 'PreToolUse' };
   return JSON.stringify({ session_id: 's1', cwd: project, ...call, a_new_field: [1] });
 }
+
+it('installs the Temporal server once, so that the first call that asks does not wait for it', async () => {
+  await fakeCondaManager(join(root, 'bin'), 'micromamba');
+  const [closedPort] = await findFreePorts(1);
+  const env = { ...environment(), HTTPS_PROXY: `http://127.0.0.1:${closedPort}` };
+  const init = () => spawnSync(process.execPath, [program, 'init', '--yes'], { cwd: project, env }).status;
+
+  expect([init(), init()]).toEqual([0, 0]);
+
+  expect(readFileSync(join(root, 'bin', 'installs.log'), 'utf8')).toMatch(/^micromamba create .*\n$/);
+  expect(Object.keys(files())).toContainEqual(expect.stringMatching(/^home\/.*mandate\/.*\/temporal$/));
+});
 
 it('adds a hook for each client, changes nothing the second time, and restores each file exactly', () => {
   const before = files();
