@@ -1,8 +1,7 @@
 import { statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import type { HookCall } from '../judge/hook/message.ts';
-import { findProjectFolder } from '../judge/local-context.ts';
-import { findRulesFile } from './agent-rules.ts';
+import { findProjectFolder, findRulesFile } from '../judge/project.ts';
 
 /**
  * Keeps a call in the project where its session started. Codex and Claude Code report the folder of each call, which

@@ -6,6 +6,7 @@ export function isSecretVariable(name: string): boolean {
   return SECRET_VARIABLE.test(name) && !NO_SECRET.test(name);
 }
 
+// For paths in lower case: the flag `i` would cost each hook milliseconds for compiling.
 const SECRET_FILE = new RegExp(
   [
     String.raw`(?:^|/)\.env(?:\.(?!test$)[\w.-]+)?$`,
@@ -13,7 +14,7 @@ const SECRET_FILE = new RegExp(
     String.raw`(?:^|/)\.envrc$`,
     String.raw`(?:^|/)\.(?:ssh|gnupg)(?:/(?!config\.d|known_hosts).*)?$`,
     // Projects have folders of these names too.
-    String.raw`(?:^~|^/root|/(?:home|Users)/[^/]+)/\.(?:aws|azure|docker|kube)(?:/.*)?$|(?:^|/)\.(?:aws|kube|docker/config\.json|kube/config|aws/config)$`,
+    String.raw`(?:^~|^/root|/(?:home|users)/[^/]+)/\.(?:aws|azure|docker|kube)(?:/.*)?$|(?:^|/)\.(?:aws|kube|docker/config\.json|kube/config|aws/config)$`,
     String.raw`(?:^|/)\.(?:netrc|pgpass|git-credentials|npmrc|pypirc|my\.cnf|vault-token|htpasswd|bash_history|zsh_history)$`,
     String.raw`(?:^|/)\.config/(?:gcloud|gh|op|doctl|hub|rclone)(?:/.*)?$`,
     String.raw`(?:^|/)id_(?:rsa|dsa|ecdsa|ed25519)(?:_\w+)?$`,
@@ -21,9 +22,8 @@ const SECRET_FILE = new RegExp(
     String.raw`(?:^|/)(?:credentials?|secrets?|service[-_]?account[\w-]*|client_secret[\w.-]*)(?:\.(?:json|ya?ml|toml|txt|ini|env))?$`,
     String.raw`(?:^|/)(?:config/master\.key|terraform\.tfstate(?:\.backup)?|[\w.-]+\.tfvars|wp-config\.php)$`,
     String.raw`^/etc/(?:shadow|gshadow|sudoers)$|^/proc/(?:self|\d+)/environ$`,
-    String.raw`(?:^|/)(?:Login Data|Cookies|cookies\.sqlite|logins\.json|key4\.db|wallet\.dat|login\.keychain(?:-db)?)$`,
+    String.raw`(?:^|/)(?:login data|cookies|cookies\.sqlite|logins\.json|key4\.db|wallet\.dat|login\.keychain(?:-db)?)$`,
   ].join('|'),
-  'i',
 );
 
 const NO_SECRET_FILE =
@@ -31,5 +31,5 @@ const NO_SECRET_FILE =
 
 /** Returns whether a file holds credentials, judged by its name. */
 export function isSecretFile(path: string): boolean {
-  return SECRET_FILE.test(path.replaceAll('\\', '/').replace(/\/$/, '')) && !NO_SECRET_FILE.test(path);
+  return SECRET_FILE.test(path.toLowerCase().replaceAll('\\', '/').replace(/\/$/, '')) && !NO_SECRET_FILE.test(path);
 }

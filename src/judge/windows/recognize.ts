@@ -2,11 +2,12 @@ const CMDLET =
   /(?:Remove|Get|Set|New|Copy|Move|Clear|Invoke|Stop|Start|Restart|Format|Test|Join|Out|Add|Write|Select|Where|ForEach|Push|Resolve|Initialize)-(?:Item|ChildItem|Content|Location|WebRequest|RestMethod|Expression|Process|Computer|Volume|Disk|Path|File|Host|Output|Object|String)(?![\w.-])/;
 const ALIAS =
   /(?:rd|rmdir|del|erase) +\/[sqf] |(?:rm|ri|del|rd|rmdir) [^;|\n]{0,300} -(?:Recurse|Force)\b|(?:irm|iwr|iex) |\[(?:System\.)?IO\./;
-const COMMAND = new RegExp(String.raw`(?:^|[;|({\n]|&&)[ \t]*(?:${CMDLET.source}|${ALIAS.source})`, 'i');
+// For text in lower case: the flag `i` would cost each hook milliseconds for compiling.
+const COMMAND = new RegExp(String.raw`(?:^|[;|({\n]|&&)[ \t]*(?:${CMDLET.source}|${ALIAS.source})`.toLowerCase());
 const VARIABLE = /(?:^|[;\n])[ \t]*\$[\w:]+ += |\$[eE]nv:[A-Z]\w/;
 
 /** Returns whether a command is PowerShell, judged by what stands outside of quotes and here-documents. */
 export function isPowerShellScript(command: string): boolean {
   const code = command.replace(/<<[^]*/, '').replaceAll(/\\\n|'[^']*'|"(\$env:\w+)?[^"]*"/g, ' $1');
-  return COMMAND.test(code) || VARIABLE.test(code);
+  return COMMAND.test(code.toLowerCase()) || VARIABLE.test(code);
 }

@@ -67,14 +67,16 @@ export interface Workplace {
   startServer(): Promise<void>;
   waitForServer(): Promise<void>;
   killServer(): Promise<void>;
-  /** Hides `curl` from the hooks, as on a machine without it. */
-  hideCurl(isHidden: boolean): void;
+  /** Hides `bash` from the hooks, as on a machine without it. */
+  hideBash(isHidden: boolean): void;
   /** The lines that commands have written into `done.txt`. */
   done(): readonly string[];
   remove(): Promise<void>;
 }
 
 const SESSION_TIMEOUT_MS = 240_000;
+// The client itself still needs bash for its commands.
+const HIDING_BASH = '#!/bin/sh\n[ "$1" != -p ] || exit 127\nexec /bin/bash "$@"\n';
 
 export async function openWorkplace(agent: CodingAgent, program: string, rules: string): Promise<Workplace> {
   const mandateProgram = await built();
@@ -184,9 +186,9 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
       await until('its end', () => isGone(pid));
     },
 
-    hideCurl(isHidden) {
-      const file = join(root, 'bin', 'curl');
-      if (isHidden) writeFileSync(file, '#!/bin/sh\nexit 127\n', { mode: 0o700 });
+    hideBash(isHidden) {
+      const file = join(root, 'bin', 'bash');
+      if (isHidden) writeFileSync(file, HIDING_BASH, { mode: 0o700 });
       else rmSync(file);
     },
 

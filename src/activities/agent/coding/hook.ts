@@ -9,6 +9,7 @@ import path from 'node:path';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../../judge/hook/message.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
+import { HOOK_SECONDS } from './client.ts';
 
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
 export type AnswerCall = (message: string, gone: AbortSignal) => Promise<string | undefined>;
@@ -71,9 +72,19 @@ async function readBody(request: IncomingMessage): Promise<string> {
 const ASK_WITH_NODE = `const [, socketPath, path] = process.argv;
 process.stdin.pipe(require('http').request({ socketPath, path, method: 'POST', agent: false }, (answer) => answer.pipe(process.stdout)));`;
 
-/** Some clients run a call if its hook fails, so the script always prints an answer. curl starts faster than Node. */
+/**
+ * Some clients run a call if its hook fails, so the script always prints an answer. It uses the program that starts
+ * fastest: socat, which the sandbox needs on Linux, then curl, then Node.
+ */
 function createScript(adapter: CodingAdapter, socket: string, secret: string): string {
-  return `if command -v curl >/dev/null; then
+  const address = `UNIX-CONNECT:${socket.replaceAll(/[^\w./-]/gu, String.raw`\$&`)},shut-none`;
+  return `if command -v socat >/dev/null; then
+  LC_ALL=C
+  message=$(cat)
+  answer=$(printf 'POST ${secret} HTTP/1.0\\r\\nContent-Length: %s\\r\\n\\r\\n%s' \${#message} "$message" |
+    socat -t ${HOOK_SECONDS} - ${quoteForShell(address)} 2>/dev/null)
+  answer=\${answer#*'\r\n\r\n'}
+elif command -v curl >/dev/null; then
   answer=$(curl --disable --silent --noproxy '*' --header Expect: --unix-socket ${quoteForShell(socket)} --data-binary @- http://localhost${secret})
 else
   answer=$(${quoteForShell(process.execPath)} -e ${quoteForShell(ASK_WITH_NODE)} ${quoteForShell(socket)} ${secret} 2>/dev/null)

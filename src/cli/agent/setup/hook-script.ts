@@ -30,6 +30,7 @@ export function installHookFiles(dataFolder: string, hooksMayStartServer: boolea
   for (const name of ['hook-program', 'hook']) {
     copyFileSync(new URL(`${name}.js`, BUILT), join(folder, `${name}.cjs`));
   }
+  copyFileSync(new URL('post.bash', BUILT), join(folder, 'post.bash'));
   const script = join(folder, 'hook.sh');
   writeFileSync(script, createHookScript(process.execPath));
   chmodSync(script, 0o700);
@@ -131,9 +132,8 @@ if { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
       case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
   esac 2>/dev/null
   answer=
-  [ -n "$foreign" ] || answer=$(curl --disable --silent --fail --noproxy '*' --config "$folder/server.conf" \\
-    --max-time 1 --header 'X-Agent-Wait: no' --header "X-Agent-Client: $1" --header "X-Agent-Folder: $session" \\
-    --header "X-Agent-Attended: $CLAUDE_CODE_SESSION_ATTENDED" --data-binary @- 2>/dev/null <<MESSAGE
+  [ -n "$foreign" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
+    "$1" "$session" "$CLAUDE_CODE_SESSION_ATTENDED" 2>/dev/null <<MESSAGE
 $message
 MESSAGE
   ) || answer=
