@@ -1,7 +1,9 @@
 import { readConfig } from '../config/config.ts';
 import { replaceConfiguredKindNames } from '../config/kind-names.ts';
+import { findClosestName } from '../contract/closest-name.ts';
 import { isKnownKind, listKindNames } from '../contract/dispatch/kinds.ts';
 import type { Kind } from '../contract/dispatch/kinds.ts';
+import { isToolPattern, toToolSubject } from '../contract/dispatch/subject.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { usageError } from './errors.ts';
 
@@ -11,11 +13,24 @@ export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllo
   if (isKnownKind(text) || otherAllowed.includes(text)) return text;
   const allowed = [...listKindNames(), ...otherAllowed];
   throw usageError(
-    `--${option} ${quoteInvalidValue(text)} is not a kind of action. Use one of: ${allowed.join(', ')}`,
+    `--${option} ${quoteInvalidValue(text)} is not a kind of action. Use one of: ${allowed.join(', ')}${option === 'tool' ? `; for an agent's tool, use tool:NAME` : ''}`,
     {
       field: option,
       given: text,
       allowed,
     },
   );
+}
+
+/** Reads `--tool`: a kind, or an agent's tool. A name that resembles a kind needs the prefix `tool:`. */
+export function parseToolOption(text: string): string {
+  replaceConfiguredKindNames(readConfig(process.env));
+  const subject = toToolSubject(text.replace(/^tool:/, ''));
+  const isTool = text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
+  if (!isTool) return parseKindOption('tool', text);
+  if (isToolPattern(subject) && !subject.endsWith('*')) return subject;
+  throw usageError(`--tool ${quoteInvalidValue(text)} is invalid: name one kind of action or one tool, such as refund.`, {
+    field: 'tool',
+    given: text,
+  });
 }

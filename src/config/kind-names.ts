@@ -3,6 +3,7 @@ import { AGENT_PROMOTION } from '../contract/agent/trust.ts';
 import { BuiltInKind, REPLACEABLE_KINDS, setConfiguredKinds } from '../contract/dispatch/kinds.ts';
 import type { Kind } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
+import { isToolPattern } from '../contract/dispatch/subject.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT } from '../contract/standing-approval.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import { IRREVERSIBLE } from '../policy/approval/approval-rules.ts';
@@ -10,6 +11,8 @@ import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts'
 
 // Kinds of Mandate's own requests, and the name of an approval rule.
 const RESERVED: readonly string[] = [AGENT_PROMOTION, MANDATE_GRANT, 'gate', 'plan', IRREVERSIBLE];
+
+const TOOLS = "or tool:NAME for an agent's tool";
 
 /** Registers the names of the configured kinds in a process that executes no actions and needs no modules. */
 export function replaceConfiguredKindNames({ kinds }: Pick<Sections, 'kinds'>): void {
@@ -45,8 +48,11 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
   const known: readonly string[] = [...BuiltInKind.options, ...names];
   for (const name of Object.keys(approvals.rules)) {
     const allowed = [IRREVERSIBLE, ...known];
-    if (!allowed.includes(name))
-      addIssueAtPath(['approvals', 'rules', name], `${name} is not a kind of action; allowed: ${allowed.join(', ')}`);
+    if (!allowed.includes(name) && !isToolPattern(name))
+      addIssueAtPath(
+        ['approvals', 'rules', name],
+        `${name} is not a kind of action; allowed: ${allowed.join(', ')}, ${TOOLS}`,
+      );
   }
   const cooldowns = [
     [['hardening', 'cooldown'], hardening?.cooldown],
@@ -54,8 +60,11 @@ export function validateKindNames({ kinds, approvals, hardening, trust }: Sectio
   ] as const;
   for (const [path, cooldown] of cooldowns) {
     for (const tool of Object.keys(cooldown?.byTool ?? {})) {
-      if (!known.includes(tool))
-        addIssueAtPath([...path, 'byTool', tool], `${tool} is not a kind of action; allowed: ${known.join(', ')}`);
+      if (!known.includes(tool) && !isToolPattern(tool))
+        addIssueAtPath(
+          [...path, 'byTool', tool],
+          `${tool} is not a kind of action; allowed: ${known.join(', ')}, ${TOOLS}`,
+        );
     }
   }
   for (const [tier, opened] of Object.entries(trust.tiers)) {

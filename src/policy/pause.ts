@@ -41,7 +41,7 @@ export function pauseKey(target: PauseTarget): string {
       return EXECUTORS;
     case 'tool': {
       if (target.tool === undefined) return ALL_KINDS;
-      return `tool/${target.tool}${target.agent === undefined ? '' : `/agent/${target.agent}`}`;
+      return `tool/${encodeURIComponent(target.tool)}${target.agent === undefined ? '' : `/agent/${target.agent}`}`;
     }
   }
 }
@@ -50,13 +50,13 @@ export function pauseKey(target: PauseTarget): string {
 export function parsePauseKey(key: string): PauseTarget | undefined {
   if (key === EXECUTORS) return { scope: 'executors' };
   if (key === ALL_KINDS) return { scope: 'tool' };
-  // Names of runs and agents may contain slashes; names of tools may not.
+  // Names of runs and agents may contain slashes; those of tools are encoded.
   const [, scope, name = ''] = /^(run|agent|tool)\/(.*)$/s.exec(key) ?? [];
   if (scope === 'run') return { scope, run: name };
   if (scope === 'agent') return { scope, agent: name };
   if (scope !== 'tool') return undefined;
   const [, tool = name, agent] = /^([^/]*)\/agent\/(.*)$/s.exec(name) ?? [];
-  return { scope, tool, agent };
+  return { scope, tool: decodeURIComponent(tool), agent };
 }
 
 /** Returns a short text for a target, such as `run 5062745219882361` or `webhook by agent packer`. */
@@ -107,7 +107,7 @@ export function resumeCommand(target: PauseTarget | { readonly scope: 'everythin
       return `mandate resume --agent ${quoteIdForShell(target.agent)}`;
     case 'tool': {
       if (target.tool === undefined) return 'mandate limits resume';
-      return `mandate resume --tool ${target.tool}${target.agent === undefined ? '' : ` --agent ${quoteIdForShell(target.agent)}`}`;
+      return `mandate resume --tool ${quoteIdForShell(target.tool)}${target.agent === undefined ? '' : ` --agent ${quoteIdForShell(target.agent)}`}`;
     }
   }
 }

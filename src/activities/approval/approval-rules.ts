@@ -2,12 +2,15 @@ import type { Action } from '../../contract/action.ts';
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
 import { EscalationLevelInput } from '../../contract/approval/terms.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../contract/dispatch/kinds.ts';
+import { isToolSubject, toToolSubject } from '../../contract/dispatch/subject.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT, StandingApprovalScope } from '../../contract/standing-approval.ts';
 import type { Operators } from '../../contract/run/order.ts';
 import {
   isRoutingUpdateWithoutRule,
   minimumRuleFor,
+  minimumRuleForCall,
   isConfidenceTooLow,
   findRuleViolation,
 } from '../../policy/approval/approval-rules.ts';
@@ -99,13 +102,15 @@ export function applyTimingRules(request: ApprovalRequest, approvalRules: Minimu
 
 /** A standing approval must satisfy the rules of every kind that it covers. Otherwise it would bypass them. */
 function findRulesForAction(
-  { kind, payload }: Action,
+  { kind, target, payload }: Action,
   irreversible: boolean,
   rules: MinimumApprovalRules,
 ): MinimumApprovalRule[] {
+  if (kind === TOOL_CALL) return [minimumRuleForCall(rules, { kind, target })];
   const isStandingApproval = kind === MANDATE_GRANT;
   const granted = isStandingApproval ? listCoveredKinds(payload['scope']) : [];
-  return [kind, ...granted].map((each) => {
+  const tools = granted.includes(TOOL_CALL) ? listCoveredTools(payload['scope'], rules) : [];
+  return [kind, ...granted, ...tools].map((each) => {
     const undo = getReversibility(each);
     // A standing approval can be withdrawn. The kinds that it covers decide whether its actions can be undone.
     const isFinal = irreversible && !isStandingApproval;
@@ -120,6 +125,12 @@ function listCoveredKinds(scope: unknown): readonly string[] {
   return listKindNames().filter(
     (kind) => kinds.includes(kind) || (isFullyReversible(kind) && kinds.includes(ANY_REVERSIBLE_KIND)),
   );
+}
+
+/** Returns the subjects of the tools in a scope. A pattern counts as covering every tool that has a rule. */
+function listCoveredTools(scope: unknown, rules: MinimumApprovalRules): readonly string[] {
+  const tools = StandingApprovalScope.safeParse(scope).data?.targets.map(({ tool = '*' }) => tool) ?? ['*'];
+  return tools.some((tool) => tool.includes('*')) ? Object.keys(rules).filter(isToolSubject) : tools.map(toToolSubject);
 }
 
 function listAllApproverIds({ approvers, escalation }: ApprovalTerms): string[] {

@@ -65,6 +65,7 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
   const effect = {
     draftId,
     kind,
+    target: input.action.target,
     agent,
     time,
     mandate,

@@ -1,6 +1,7 @@
 import type { Config } from '../../config/config.ts';
 import type { ApiAccess } from '../../client/api-client.ts';
 import type { InputOf } from '../../contract/api.ts';
+import { includesSubject } from '../../contract/dispatch/subject.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { NO_REASON } from '../../policy/pause.ts';
 import type { CallsTarget } from '../../policy/pause.ts';
@@ -55,7 +56,7 @@ export async function createRecordsAccessOverApi(api: ApiAccess): Promise<Record
     limits: {
       async listActiveLimits({ agent, tools }) {
         const views = await call('limits', {}, { agent });
-        return views.filter(({ tool }) => tool === null || tools.includes(tool));
+        return views.filter(({ tool }) => tool === null || includesSubject(tools, tool));
       },
       resetLimits: async ({ tool, agent, reason }) =>
         void (await call('orderLimits', {}, { order: 'reset', tool, agent, reason })),

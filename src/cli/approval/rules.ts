@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isFullyReversible, listKindNames } from '../../contract/dispatch/kinds.ts';
+import { isToolSubject } from '../../contract/dispatch/subject.ts';
 import {
   isRoutingUpdateWithoutRule,
   minimumRuleFor,
@@ -36,6 +37,9 @@ async function printApprovalRules({ json = false }: { json?: boolean }): Promise
   const { approvalRules } = config;
   const actions = [
     ...listKindNames().map((kind) => ({ kind, reversible: isFullyReversible(kind) })),
+    ...Object.keys(approvalRules)
+      .filter(isToolSubject)
+      .map((kind) => ({ kind, reversible: false })),
     { kind: ANY_OTHER, reversible: false },
   ];
   const lines: RuleLine[] = actions.map((action) => ({

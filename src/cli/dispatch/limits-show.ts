@@ -1,11 +1,10 @@
 import { readConfig } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
-import type { Kind } from '../../contract/dispatch/kinds.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
-import { parseKindOption } from '../kind-option.ts';
+import { parseToolOption } from '../kind-option.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatDuration, formatAge } from '../times.ts';
 import { withStoreOrApi } from '../access/store.ts';
@@ -39,7 +38,7 @@ export interface ChoiceOptions {
 }
 
 export interface Choice {
-  readonly tool: Kind | undefined;
+  readonly tool: string | undefined;
   readonly agent: string | undefined;
 }
 
@@ -50,7 +49,7 @@ export function parseLimitTarget({ tool, agent }: ChoiceOptions): Choice {
       given: agent,
     });
   }
-  return { tool: tool === undefined ? undefined : parseKindOption('tool', tool), agent: agent?.trim() };
+  return { tool: tool === undefined ? undefined : parseToolOption(tool), agent: agent?.trim() };
 }
 
 function limitsText(layers: readonly LimitView[]): string {

@@ -1,7 +1,16 @@
 import { z } from 'zod';
 import { KnownPersonOrGroup, MAX_APPROVERS, APPROVAL_TIMEOUT_SECONDS } from '../../contract/approval/terms.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { findBuiltIn, Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
+import {
+  isHookCall,
+  isToolPattern,
+  isToolSubject,
+  listMatchingNames,
+  subjectOf,
+} from '../../contract/dispatch/subject.ts';
+import type { Aimed } from '../../contract/dispatch/subject.ts';
 import { createSecondsSchema } from '../../contract/duration.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { advanceRequest } from './deadline.ts';
@@ -49,9 +58,17 @@ export const WrittenRule = z
     }
   });
 
-/** The name of the rule for irreversible actions. Other rules have the names of kinds. */
+/** The name of the rule for irreversible actions. Other rules have the names of kinds and tools. */
 export const IRREVERSIBLE = 'irreversible';
-const Written = z.record(Kind, WrittenRule);
+const Written = z.record(
+  z
+    .string()
+    .refine(
+      (name) => Kind.safeParse(name).success || isToolPattern(name),
+      'a rule must have the name of a kind of action (lower-case letters, digits, _ and -), or tool:NAME for a tool',
+    ),
+  WrittenRule,
+);
 
 /** The approval rules of the configuration file, by kind and for irreversible actions. */
 export const MinimumApprovalRules = Written.superRefine((rules, context) => {
@@ -107,10 +124,27 @@ export function minimumRuleFor(
   rules: MinimumApprovalRules,
   { kind, reversible }: { readonly kind: string; readonly reversible: boolean },
 ): MinimumApprovalRule {
+  if (kind === TOOL_CALL || isToolSubject(kind))
+    return combineRules(rules, [...listMatchingNames(Object.keys(rules), kind), TOOL_CALL, IRREVERSIBLE]);
   const own = findRuleByName(rules, kind) ?? NO_RULE;
   // Its executor only opens a pull request that a completed push names, and the push had to satisfy the rules.
   if (reversible || findBuiltIn(kind) === 'github_pull_request') return own;
   return combineToStricterRule(own, findRuleByName(rules, IRREVERSIBLE) ?? SOMEBODY);
+}
+
+/**
+ * Returns the requirements for a call of a tool. Only configured rules count, since the rules file may allow a call. A
+ * hook's call falls only under the rules that name its tool.
+ */
+export function minimumRuleForCall(rules: MinimumApprovalRules, call: Aimed): MinimumApprovalRule {
+  const kind = subjectOf(call);
+  return isHookCall(call)
+    ? combineRules(rules, listMatchingNames(Object.keys(rules), kind))
+    : minimumRuleFor(rules, { kind, reversible: false });
+}
+
+function combineRules(rules: MinimumApprovalRules, names: readonly string[]): MinimumApprovalRule {
+  return names.flatMap((name) => findRuleByName(rules, name) ?? []).reduce(combineToStricterRule, NO_RULE);
 }
 
 /**

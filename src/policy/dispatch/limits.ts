@@ -1,4 +1,6 @@
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import { includesSubject, isToolSubject, listMatchingNames } from '../../contract/dispatch/subject.ts';
 import {
   createClosedBreaker,
   admitCall,
@@ -105,14 +107,11 @@ export function recordCallResult(
 
 /** Resets the cooldown and circuit breaker of one kind, or everything. */
 export function resetLimiter(state: LimiterState, kind?: string): LimiterState {
-  if (kind !== undefined) {
-    return updateKindState(state, kind, {
-      grantedAtMs: null,
-      breaker: createClosedBreaker(getBreakerVersion(state, kind) + 1),
-    });
-  }
-  const free = { ...state, hourMs: [], effectsMs: [], thermalUntilMs: null };
-  return Object.keys(state.tools).reduce<LimiterState>((next, name) => resetLimiter(next, name), free);
+  const names = Object.keys(state.tools).filter((name) => kind === undefined || includesSubject([kind], name));
+  const resetTool = (next: LimiterState, name: string): LimiterState =>
+    updateKindState(next, name, { grantedAtMs: null, breaker: createClosedBreaker(getBreakerVersion(next, name) + 1) });
+  if (kind !== undefined) return [...new Set([kind, ...names])].reduce(resetTool, state);
+  return names.reduce(resetTool, { ...state, hourMs: [], effectsMs: [], thermalUntilMs: null });
 }
 
 /**
@@ -132,7 +131,14 @@ export function removeExpiredEntries({ state, limits }: Limiter, nowMs: number):
 export function cooldownSeconds(limits: Limits | undefined, kind: string): number {
   if (!limits?.cooldown) return 0;
   const { byTool, seconds: general } = limits.cooldown;
-  return (Object.hasOwn(byTool, kind) ? byTool[kind] : undefined) ?? general;
+  const [name = TOOL_CALL] = isToolSubject(kind) ? listMatchingNames(Object.keys(byTool), kind) : [kind];
+  return (Object.hasOwn(byTool, name) ? byTool[name] : undefined) ?? general;
+}
+
+/** Returns the limits for a call of a coding agent's hook: only a cooldown that names its tool. */
+export function selectHookLimits(limits: Limits | undefined, kind: string): Limits | undefined {
+  if (!limits?.cooldown || listMatchingNames(Object.keys(limits.cooldown.byTool), kind).length === 0) return undefined;
+  return { cooldown: limits.cooldown, hourlyCap: null, breaker: null, thermal: null };
 }
 
 /** Returns the end of a kind's cooldown, or undefined if the kind was never used. */

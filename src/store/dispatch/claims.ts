@@ -1,5 +1,8 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts';
+import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
+import type { Aimed } from '../../contract/dispatch/subject.ts';
+import { selectHookLimits } from '../../policy/dispatch/limits.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns } from './claim.ts';
 import type { Claim, ClaimRequest, Settlement } from './claim.ts';
@@ -8,7 +11,7 @@ import type { Tables } from '../database/tables.ts';
 import { useStandingApproval } from '../standing-approvals.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
 import { requestRateLimitPermit, pauseProvider, settleRateLimitPermit } from './permits.ts';
-import type { ProviderPause, LimitTerms } from './permits.ts';
+import type { ProviderPause, LimitTerms, PermitRequest } from './permits.ts';
 import { findEffectStop } from '../run/stops.ts';
 import type { Stop } from '../run/stops.ts';
 
@@ -63,18 +66,11 @@ export async function claimEffect(
   request: ClaimRequest,
   { limits, perAgent, attestations, mandate }: ClaimTerms,
 ): Promise<ClaimResult> {
-  const { draftId, kind: tool, provider, agent, time } = request;
-  const stop = await findEffectStop(tx, request);
+  const { draftId, time } = request;
+  const aimed = { ...request, target: request.signed.draft.target };
+  const stop = await findEffectStop(tx, aimed);
   if (stop !== undefined) return { claimed: false, why: 'stopped', stop };
-  const permit = await requestRateLimitPermit(database, tx, {
-    limits,
-    perAgent,
-    tool,
-    provider,
-    agent,
-    lease: draftId,
-    now: time,
-  });
+  const permit = await requestRateLimitPermit(database, tx, toPermitRequest(aimed, { limits, perAgent }));
   if (permit.answer.kind !== 'granted') {
     return { claimed: false, why: 'limited', answer: permit.answer, alerts: permit.alerts };
   }
@@ -83,8 +79,20 @@ export async function claimEffect(
     throw new PreventedClaim({ claimed: false, why: 'attestation_used' });
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
   if (mandate !== undefined && use === undefined) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
-  if (database.kind === 'postgresql') await requireUnstopped(database, tx, request);
+  if (database.kind === 'postgresql') await requireUnstopped(database, tx, aimed);
   return { claimed: true, alerts: permit.alerts, ...(use === undefined ? {} : { use }) };
+}
+
+function toPermitRequest(
+  effect: Aimed & Pick<ClaimRequest, 'draftId' | 'provider' | 'agent' | 'time'>,
+  { limits, perAgent }: LimitTerms,
+): PermitRequest {
+  const { draftId: lease, provider, agent, time: now } = effect;
+  const tool = subjectOf(effect);
+  const terms = isHookCall(effect)
+    ? { limits: selectHookLimits(limits, tool), perAgent: selectHookLimits(perAgent, tool) }
+    : { limits, perAgent };
+  return { ...terms, tool, provider, agent, lease, now };
 }
 
 /**
@@ -97,16 +105,20 @@ export async function restoreClaim(
   request: ClaimRequest,
   { limits, perAgent, attestations, mandate }: ClaimTerms,
 ): Promise<{ readonly use: StandingApprovalUse | undefined } | undefined> {
-  const { draftId, kind: tool, provider, agent, time } = request;
+  const { draftId, time, signed } = request;
   if ((await selectClaims(tx).where('draftId', '=', draftId).executeTakeFirst()) !== undefined) return undefined;
-  await requestRateLimitPermit(database, tx, { limits, perAgent, tool, provider, agent, lease: draftId, now: time });
+  await requestRateLimitPermit(
+    database,
+    tx,
+    toPermitRequest({ ...request, target: signed.draft.target }, { limits, perAgent }),
+  );
   await tx.insertInto('effect_claims').values(toClaimRow(request)).execute();
   await tryMarkingEachAttestationUsed(tx, attestations, draftId, time);
   return { use: mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time) };
 }
 
 /** An effect with a known outcome whose claim was lost. */
-export interface PastEffect extends Pick<ClaimRequest, 'draftId' | 'kind' | 'agent' | 'time'> {
+export interface PastEffect extends Aimed, Pick<ClaimRequest, 'draftId' | 'agent' | 'time'> {
   readonly outcome: 'success' | 'failure';
   readonly mandate?: string | undefined;
 }
@@ -115,11 +127,12 @@ export interface PastEffect extends Pick<ClaimRequest, 'draftId' | 'kind' | 'age
 export async function countLostEffect(
   database: Database,
   tx: Transaction<Tables>,
-  { draftId, kind: tool, agent, time, outcome, mandate }: PastEffect,
+  effect: PastEffect,
   terms: LimitTerms,
 ): Promise<void> {
+  const { draftId, time, outcome, mandate } = effect;
   if ((await selectClaims(tx).where('draftId', '=', draftId).executeTakeFirst()) !== undefined) return;
-  const { answer } = await requestRateLimitPermit(database, tx, { ...terms, tool, agent, lease: draftId, now: time });
+  const { answer } = await requestRateLimitPermit(database, tx, toPermitRequest(effect, terms));
   if (answer.kind === 'granted')
     await settleRateLimitPermit(database, tx, { ...terms, lease: draftId, outcome, now: time });
   if (mandate !== undefined) await useStandingApproval(tx, mandate, draftId, time);
@@ -129,7 +142,11 @@ export async function countLostEffect(
  * An operator's stop may have succeeded while the claim waited for a lock. Every stop writes to the ledger, so the
  * ledger's lock prevents another stop until the claim is committed. As in settlements, this lock is taken last.
  */
-async function requireUnstopped(database: Database, tx: Transaction<Tables>, claim: ClaimRequest): Promise<void> {
+async function requireUnstopped(
+  database: Database,
+  tx: Transaction<Tables>,
+  claim: ClaimRequest & Aimed,
+): Promise<void> {
   await database.lockLedger(tx);
   const stop = await findEffectStop(tx, claim);
   if (stop !== undefined) throw new PreventedClaim({ claimed: false, why: 'stopped', stop });

@@ -1,5 +1,7 @@
 import type { Kysely } from 'kysely';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { LayerView, LimitView } from '../../contract/dispatch/limits.ts';
+import { includesSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { describeLimiter } from '../../policy/dispatch/limiter-view.ts';
@@ -59,14 +61,17 @@ export function createLimitControls(database: Database): Limiters {
       return database.read(async (db) => {
         const chosen = agent === undefined ? undefined : toAgentScope(agent);
         const rows = await db.selectFrom('limiters').select('scope').execute();
-        const paused = (await listPauseLayers(db)).filter(({ tool: kind }) => kind === null || kinds.includes(kind));
+        const paused = (await listPauseLayers(db)).filter(({ tool }) => tool === null || includesSubject(kinds, tool));
         const known = new Set([...rows, ...paused].map(({ scope }) => scope));
         const agents = [...known].filter((scope) => scope !== ALL).sort();
         const scopes = [ALL, ...(chosen === undefined ? agents : [chosen])];
         const states = await readLimiterStates(db, scopes);
         const layers = scopes.flatMap((scope) => {
           const limiter = { limits: scope === ALL ? limits : perAgent, state: getLimiterState(states, scope) };
-          const views = describeLimiter(limiter, kinds, nowMs).map((view) => ({ scope, ...view }));
+          const used = Object.keys(limiter.state.tools).filter((tool) => includesSubject(kinds, tool));
+          // Each tool has its own layers, so their kind has none.
+          const shown = [...new Set([...kinds, ...used])].filter((tool) => tool !== TOOL_CALL);
+          const views = describeLimiter(limiter, shown, nowMs).map((view) => ({ scope, ...view }));
           return [
             ...paused.filter((pause) => pause.scope === scope),
             ...(scope === ALL || scope === chosen ? views : views.filter(isDelayingCalls)),

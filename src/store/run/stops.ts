@@ -1,5 +1,7 @@
 import { sql } from 'kysely';
 import type { Kysely } from 'kysely';
+import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
+import type { Aimed } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { pauseKey, resumeCommand } from '../../policy/pause.ts';
@@ -42,25 +44,37 @@ interface StopRow {
 interface StopSubject {
   readonly run: string;
   readonly agent: string;
-  /** The tool of an effect. */
+  /** The kind and the target of an effect. */
   readonly kind?: string | undefined;
+  readonly target?: Aimed['target'];
+}
+
+type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PauseTarget];
+
+/** Returns the pauses that would hold an effect, the widest first. Only those that name it hold the call of a hook. */
+function listPauseTargets({ run, agent, kind, target }: StopSubject): NamedTarget[] {
+  const effect = kind === undefined ? undefined : { kind, target };
+  const isHook = effect !== undefined && isHookCall(effect);
+  const tools = effect === undefined ? [] : new Set([...(isHook ? [] : [effect.kind]), subjectOf(effect)]);
+  const general: NamedTarget[] = [
+    ['executor', { scope: 'executors' }],
+    ['tool', { scope: 'tool' }],
+  ];
+  return [
+    ...(isHook ? [] : general),
+    ['run', { scope: 'run', run }],
+    ['agent', { scope: 'agent', agent }],
+    ...[...tools].flatMap((tool): NamedTarget[] => [
+      ['tool', { scope: 'tool', tool }],
+      ['tool', { scope: 'tool', tool, agent }],
+    ]),
+  ];
 }
 
 /** Returns the most severe stop: a revocation, then a finding, then the widest pause, then an overdue request. */
 export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): Promise<Stop | undefined> {
-  const { run, agent, kind } = subject;
-  const targets: readonly (readonly [Extract<Stop, { kind: 'paused' }>['what'], PauseTarget])[] = [
-    ['executor', { scope: 'executors' }],
-    ['tool', { scope: 'tool' }],
-    ['run', { scope: 'run', run }],
-    ['agent', { scope: 'agent', agent }],
-    ...(kind === undefined
-      ? []
-      : ([
-          ['tool', { scope: 'tool', tool: kind }],
-          ['tool', { scope: 'tool', tool: kind, agent }],
-        ] as const)),
-  ];
+  const { run } = subject;
+  const targets = listPauseTargets(subject);
   const rows = await readStopRows(db, subject, [EFFECTS_PAUSE, ...targets.map(([, target]) => pauseKey(target))]);
   if (rows.some(({ what }) => what === 'revoked')) return { kind: 'revoked' };
   const finding = rows.find(({ what }) => what === 'finding');
