@@ -26,11 +26,15 @@ export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllo
 export function parseToolOption(text: string): string {
   replaceConfiguredKindNames(readConfig(process.env));
   const subject = toToolSubject(text.replace(/^tool:/, ''));
-  const isTool = text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
+  const isTool =
+    text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
   if (!isTool) return parseKindOption('tool', text);
   if (isToolPattern(subject) && !subject.endsWith('*')) return subject;
-  throw usageError(`--tool ${quoteInvalidValue(text)} is invalid: name one kind of action or one tool, such as refund.`, {
-    field: 'tool',
-    given: text,
-  });
+  throw usageError(
+    `--tool ${quoteInvalidValue(text)} is invalid: name one kind of action or one tool, such as refund.`,
+    {
+      field: 'tool',
+      given: text,
+    },
+  );
 }

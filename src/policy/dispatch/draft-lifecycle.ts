@@ -1,3 +1,4 @@
+import { subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Deferral, DispatchOutcome, DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { LimitAlert } from '../../contract/dispatch/limits.ts';
@@ -247,7 +248,7 @@ export class DraftLifecycle {
   }
 
   addLimitAlertNotifications(alerts: readonly LimitAlert[]): void {
-    const { kind } = this.name;
+    const kind = subjectOf(this.draft.request.action);
     for (const each of alerts) this.addNotification(each, kind, LIMIT_MESSAGES[each](kind), {});
   }
 
