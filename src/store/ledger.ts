@@ -18,28 +18,6 @@ import type { Database, LedgerPlace } from './database/database.ts';
 import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 
-export interface Ledger {
-  /**
-   * Appends facts in order, all or none, and returns their entries. Returns the existing entry of a fact that was
-   * appended before.
-   * @throws InvalidFact if a fact does not match its schema, or has the entry id of another type or run.
-   */
-  append(facts: readonly LedgerFact[]): Promise<LedgerEntry[]>;
-  /**
-   * Returns entries in order, of one run, agent or type or of all, after a position (default: 0), at most `limit`
-   * (default: no limit). With `beforePosition`, returns the last entries before it, the latest first.
-   */
-  listEntries(query?: EntriesQuery): Promise<LedgerEntry[]>;
-  /** Returns all entries in order, of one run or of all, and reads them page by page. */
-  streamEntries(run?: string): AsyncIterable<LedgerEntry>;
-  /** Returns the last entry, or undefined if the ledger is empty. */
-  getLastEntry(): Promise<LedgerEntry | undefined>;
-  /** Returns the first entry, whose hash identifies a database and its backups. */
-  getFirstEntry(): Promise<LedgerEntry | undefined>;
-  /** Calls `listener` with the ledger entries of this process after their commit. */
-  setLocalEntryListener(listener: (entries: readonly LedgerEntry[]) => void): void;
-}
-
 interface EntriesQuery {
   readonly run?: string | undefined;
   readonly agent?: string | undefined;
@@ -60,7 +38,9 @@ export class InvalidFact extends Error {
   override readonly name = 'InvalidFact';
 }
 
-export function createLedger(database: Database): Ledger {
+export type Ledger = ReturnType<typeof createLedger>;
+
+export function createLedger(database: Database) {
   const listEntries = async (wanted: EntriesQuery = {}): Promise<LedgerEntry[]> => {
     const { run, agent, type, fields = {}, afterPosition = 0, beforePosition, limit } = wanted;
     const rows = await database.read((db) => {
@@ -92,22 +72,36 @@ export function createLedger(database: Database): Ledger {
   // Appends wait for each other anyway. Waiting here keeps them from occupying connections.
   const limitToOne = pLimit(1);
   return {
-    setLocalEntryListener: (listen) => database.setLocalEntryListener(listen),
-    async append(facts) {
+    /** Calls `listener` with the ledger entries of this process after their commit. */
+    setLocalEntryListener: (listen: (entries: readonly LedgerEntry[]) => void): void =>
+      database.setLocalEntryListener(listen),
+    /**
+     * Appends facts in order, all or none, and returns their entries. Returns the existing entry of a fact that was
+     * appended before.
+     * @throws InvalidFact if a fact does not match its schema, or has the entry id of another type or run.
+     */
+    async append(facts: readonly LedgerFact[]): Promise<LedgerEntry[]> {
       const valid = facts.map(toValidFact);
       return limitToOne(() => database.write((tx) => appendValidFacts(database, tx, valid)));
     },
+    /**
+     * Returns entries in order, of one run, agent or type or of all, after a position (default: 0), at most `limit`
+     * (default: no limit). With `beforePosition`, returns the last entries before it, the latest first.
+     */
     listEntries,
-    async *streamEntries(run) {
+    /** Returns all entries in order, of one run or of all, and reads them page by page. */
+    async *streamEntries(run?: string): AsyncIterable<LedgerEntry> {
       for (let page = await listEntries({ run, limit: PAGE }); page.length > 0;) {
         yield* page;
         page = await listEntries({ run, limit: PAGE, afterPosition: page.at(-1)?.position });
       }
     },
-    async getFirstEntry() {
+    /** Returns the first entry, whose hash identifies a database and its backups. */
+    async getFirstEntry(): Promise<LedgerEntry | undefined> {
       return (await listEntries({ limit: 1 }))[0];
     },
-    async getLastEntry() {
+    /** Returns the last entry, or undefined if the ledger is empty. */
+    async getLastEntry(): Promise<LedgerEntry | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('ledger').selectAll().orderBy('position', 'desc').limit(1).executeTakeFirst(),
       );

@@ -10,41 +10,14 @@ import { createGlobalStops } from './run/global-stop.ts';
 /** A completed workflow whose result is missing in the database. */
 export type LostWorkflow = Omit<Tables['lost_workflows'], 'acceptedAt'>;
 
-/** Records the missing results of a restored database, and stops everything until an operator accepts them. */
-export interface Recovery {
-  /**
-   * Returns the time until which the database contains all results of a namespace, by the clock of the Temporal server.
-   * Undefined before the first comparison.
-   */
-  getComparedUntil(namespace: string): Promise<string | undefined>;
-  /** Returns which of these workflows are open in the database, and which are missing. */
-  classifyWorkflows(workflowIds: readonly string[]): Promise<{
-    readonly open: ReadonlySet<string>;
-    readonly missing: ReadonlySet<string>;
-  }>;
-  /**
-   * Saves the result of a comparison. Stops everything and notifies operators while results are missing that no
-   * operator has accepted.
-   */
-  saveComparison(comparison: {
-    namespace: string;
-    until: string | undefined;
-    lost: readonly LostWorkflow[];
-  }): Promise<void>;
-  /** Returns the workflows that no operator has accepted, in the order in which they ended. */
-  listUnacceptedLostWorkflows(): Promise<LostWorkflow[]>;
-  acceptLostWorkflow(id: string): Promise<void>;
-  /** Stops everything if the ledger lacks an entry that this process has seen. */
-  guardLedger(): Promise<void>;
-}
-
 /** The author of the global stop after a restore. */
 export const SET_BACK_BY = 'mandate';
 
 const BATCH = 500;
 const SEE = 'List the missing results of runs and requests with: mandate restored';
 
-export function createDatabaseRestoreGuard(database: Database, notices: Notifications): Recovery {
+/** Records the missing results of a restored database, and stops everything until an operator accepts them. */
+export function createDatabaseRestoreGuard(database: Database, notices: Notifications) {
   database.setRestoreHandler((unchecked) => stopEverythingAfterRestore(unchecked, notices));
 
   const readUnacceptedLostWorkflows = (): Promise<LostWorkflow[]> =>
@@ -59,14 +32,22 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
     );
 
   return {
-    async getComparedUntil(namespace) {
+    /**
+     * Returns the time until which the database contains all results of a namespace, by the clock of the Temporal server.
+     * Undefined before the first comparison.
+     */
+    async getComparedUntil(namespace: string): Promise<string | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('comparisons').select('comparedUntil').where('namespace', '=', namespace).executeTakeFirst(),
       );
       return row?.comparedUntil;
     },
 
-    async classifyWorkflows(workflowIds) {
+    /** Returns which of these workflows are open in the database, and which are missing. */
+    async classifyWorkflows(workflowIds: readonly string[]): Promise<{
+      readonly open: ReadonlySet<string>;
+      readonly missing: ReadonlySet<string>;
+    }> {
       const open = new Set<string>();
       const missing = new Set(workflowIds);
       for (let start = 0; start < workflowIds.length; start += BATCH) {
@@ -90,7 +71,19 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
       return { open, missing };
     },
 
-    async saveComparison({ namespace, until, lost: found }) {
+    /**
+     * Saves the result of a comparison. Stops everything and notifies operators while results are missing that no
+     * operator has accepted.
+     */
+    async saveComparison({
+      namespace,
+      until,
+      lost: found,
+    }: {
+      namespace: string;
+      until: string | undefined;
+      lost: readonly LostWorkflow[];
+    }): Promise<void> {
       const isNew = await database.write(async (tx) => {
         if (until !== undefined) {
           await tx
@@ -118,14 +111,16 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
         await stopEverythingAfterRestore(database, notices);
     },
 
+    /** Returns the workflows that no operator has accepted, in the order in which they ended. */
     listUnacceptedLostWorkflows: readUnacceptedLostWorkflows,
 
-    async acceptLostWorkflow(id) {
+    async acceptLostWorkflow(id: string): Promise<void> {
       const acceptedAt = new Date().toISOString();
       await database.write((tx) => tx.updateTable('lost_workflows').set({ acceptedAt }).where('id', '=', id).execute());
     },
 
-    guardLedger: () => database.write((tx) => checkLastSeen(database, tx)),
+    /** Stops everything if the ledger lacks an entry that this process has seen. */
+    guardLedger: (): Promise<void> => database.write((tx) => checkLastSeen(database, tx)),
   };
 }
 

@@ -16,22 +16,6 @@ export interface StandingApprovalWithdrawal {
   readonly time: string;
 }
 
-export interface StandingApprovals {
-  get(id: string): Promise<StandingApprovalRecord | undefined>;
-  /** Returns all standing approvals, or those that are valid at `liveAt`, ordered by expiry. */
-  list(query?: { readonly liveAt?: string }): Promise<StandingApprovalRecord[]>;
-  /**
-   * Ends a standing approval immediately: no draft uses it after this returns. Only the first withdrawal is recorded;
-   * `first` is true for it. Returns undefined if the standing approval does not exist.
-   */
-  withdraw(
-    withdrawal: StandingApprovalWithdrawal,
-  ): Promise<{ readonly mandate: StandingApprovalRecord; readonly first: boolean } | undefined>;
-  /** Records who withdrew a standing approval before it was granted. */
-  recordWithdrawalBeforeGrant(withdrawal: StandingApprovalWithdrawal): Promise<void>;
-  findUsedStandingApprovalId(draftId: string): Promise<string | undefined>;
-}
-
 /** The number of uses, including this one, and the maximum. */
 export interface StandingApprovalUse {
   readonly uses: number;
@@ -83,14 +67,15 @@ export async function useStandingApproval(
   return first.length === 0 ? undefined : { uses: used.uses, of: used.maxUses };
 }
 
-export function createStandingApprovals(database: Database): StandingApprovals {
+export function createStandingApprovals(database: Database) {
   return {
-    async get(id) {
+    async get(id: string): Promise<StandingApprovalRecord | undefined> {
       const row = await database.read((db) => selectStandingApprovals(db).where('id', '=', id).executeTakeFirst());
       return row && toStandingApproval(row);
     },
 
-    async list({ liveAt } = {}) {
+    /** Returns all standing approvals, or those that are valid at `liveAt`, ordered by expiry. */
+    async list({ liveAt }: { liveAt?: string } = {}): Promise<StandingApprovalRecord[]> {
       const found = await database.read((db) =>
         selectStandingApprovals(db)
           .$if(liveAt !== undefined, (query) =>
@@ -106,7 +91,13 @@ export function createStandingApprovals(database: Database): StandingApprovals {
       return found.map(toStandingApproval);
     },
 
-    async withdraw(withdrawal) {
+    /**
+     * Ends a standing approval immediately: no draft uses it after this returns. Only the first withdrawal is recorded;
+     * `first` is true for it. Returns undefined if the standing approval does not exist.
+     */
+    async withdraw(
+      withdrawal: StandingApprovalWithdrawal,
+    ): Promise<{ readonly mandate: StandingApprovalRecord; readonly first: boolean } | undefined> {
       const { id, by, reason, time } = withdrawal;
       return database.write(async (tx) => {
         const [withdrawn] = await tx
@@ -127,10 +118,11 @@ export function createStandingApprovals(database: Database): StandingApprovals {
       });
     },
 
-    recordWithdrawalBeforeGrant: (withdrawal) =>
+    /** Records who withdrew a standing approval before it was granted. */
+    recordWithdrawalBeforeGrant: (withdrawal: StandingApprovalWithdrawal): Promise<void> =>
       database.write((tx) => appendFacts(database, tx, [createWithdrawalFact(withdrawal, 'taken-back')])),
 
-    async findUsedStandingApprovalId(draftId) {
+    async findUsedStandingApprovalId(draftId: string): Promise<string | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('mandate_uses').select('mandate').where('draftId', '=', draftId).executeTakeFirst(),
       );

@@ -23,21 +23,21 @@ export interface AgentTotals {
   readonly actions: Readonly<Partial<Record<DraftStatus, number>>>;
 }
 
-export interface AgentActions {
-  /** Lists the actions of an agent in a period, the latest first. */
-  listActions(query: {
-    readonly agent: string;
-    readonly period: Period;
-    readonly limit: number;
-    /** The last action of the previous page. */
-    readonly after?: { readonly at: string; readonly requestId: string } | undefined;
-  }): Promise<AgentAction[]>;
-  countActivity(query: { readonly agent: string; readonly period: Period }): Promise<AgentTotals>;
-}
-
-export function createAgentActionQueries(database: Database): AgentActions {
+export function createAgentActionQueries(database: Database) {
   return {
-    async listActions({ agent, period, limit, after = { at: period.to, requestId: '' } }) {
+    /** Lists the actions of an agent in a period, the latest first. */
+    async listActions({
+      agent,
+      period,
+      limit,
+      after = { at: period.to, requestId: '' },
+    }: {
+      agent: string;
+      period: Period;
+      limit: number;
+      /** The last action of the previous page. */
+      after?: { at: string; requestId: string } | undefined;
+    }): Promise<AgentAction[]> {
       const { rows } = await database.read((db) =>
         sql<{ at: string; state: string }>`
           select acted.at, requests.state from (
@@ -50,7 +50,7 @@ export function createAgentActionQueries(database: Database): AgentActions {
       return rows.map(({ at, state }) => ({ at, state: JSON.parse(state) as RequestState }));
     },
 
-    countActivity: ({ agent, period }) =>
+    countActivity: ({ agent, period }: { agent: string; period: Period }): Promise<AgentTotals> =>
       database.read(async (db) => {
         const { rows } = await sql<{ status: DraftStatus; count: number | string }>`
           select requests.status, count(*) as count from (${selectActionsInPeriod(agent, period)}) as acted

@@ -19,28 +19,6 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
   readonly id: string;
 }
 
-export interface CodingAgentSessions {
-  list(query: AgentSessionsQuery): Promise<AgentSession[]>;
-  get(sessionId: string): Promise<AgentSession | undefined>;
-  /** Adds allowed calls to the counts of their sessions. Creates missing sessions. */
-  addAllowedCallCounts(calls: readonly AllowedCalls[]): Promise<void>;
-  /** Records a call in the ledger and counts it. */
-  recordCall(call: RecordedCall): Promise<void>;
-  /** Marks a session as ended. Its next call reopens it. */
-  markEnded(sessionId: string, time: string): Promise<void>;
-  getStatus(sessionId: string): Promise<SessionStatus>;
-  /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
-  beginWait(sessionId: string, requestId: string, waitsUntil: string): Promise<void>;
-  endWait(sessionId: string, requestId: string): Promise<void>;
-  /** Saves that a session no longer waits for a decision, so that it receives the decision later. */
-  saveRequestToReportLater(sessionId: string, requestId: string): Promise<void>;
-  /**
-   * Removes requests whose decisions the session receives now. Returns the removed ids, so that each decision is
-   * reported only once.
-   */
-  takeRequestsToReport(sessionId: string, requestIds: readonly string[]): Promise<string[]>;
-}
-
 /** The information that a session needs before each call and at the end of a turn. */
 export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
@@ -56,9 +34,11 @@ export const EVERYTHING = '*';
 
 const NONE = { allowed: 0, denied: 0, asked: 0, approved: 0 };
 
-export function createCodingAgentSessions(database: Database): CodingAgentSessions {
+export type CodingAgentSessions = ReturnType<typeof createCodingAgentSessions>;
+
+export function createCodingAgentSessions(database: Database) {
   return {
-    async list({ limit, after }) {
+    async list({ limit, after }: AgentSessionsQuery): Promise<AgentSession[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('agent_sessions')
@@ -76,14 +56,15 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
       return rows.map(toCodingAgentSession);
     },
 
-    async get(sessionId) {
+    async get(sessionId: string): Promise<AgentSession | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('agent_sessions').selectAll().where('id', '=', sessionId).executeTakeFirst(),
       );
       return row && toCodingAgentSession(row);
     },
 
-    addAllowedCallCounts: (calls) =>
+    /** Adds allowed calls to the counts of their sessions. Creates missing sessions. */
+    addAllowedCallCounts: (calls: readonly AllowedCalls[]): Promise<void> =>
       database.write((tx) =>
         addSessionCallCounts(
           tx,
@@ -91,17 +72,21 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
         ),
       ),
 
-    recordCall: (call) => database.write((tx) => recordCodingAgentCallOnce(database, tx, call)),
+    /** Records a call in the ledger and counts it. */
+    recordCall: (call: RecordedCall): Promise<void> =>
+      database.write((tx) => recordCodingAgentCallOnce(database, tx, call)),
 
-    async markEnded(sessionId, endedAt) {
+    /** Marks a session as ended. Its next call reopens it. */
+    async markEnded(sessionId: string, endedAt: string): Promise<void> {
       await database.write((tx) =>
         tx.updateTable('agent_sessions').set({ endedAt }).where('id', '=', sessionId).execute(),
       );
     },
 
-    getStatus: (sessionId) => database.read((db) => readSessionStatus(db, sessionId)),
+    getStatus: (sessionId: string): Promise<SessionStatus> => database.read((db) => readSessionStatus(db, sessionId)),
 
-    beginWait: (session, requestId, waitsUntil) =>
+    /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
+    beginWait: (session: string, requestId: string, waitsUntil: string): Promise<void> =>
       database.write(async (tx) => {
         await tx.deleteFrom('waiting_calls').where('waitsUntil', '<', new Date().toISOString()).execute();
         await tx
@@ -111,13 +96,14 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
           .execute();
       }),
 
-    async endWait(session, requestId) {
+    async endWait(session: string, requestId: string): Promise<void> {
       await database.write((tx) =>
         tx.deleteFrom('waiting_calls').where('requestId', '=', requestId).where('session', '=', session).execute(),
       );
     },
 
-    async saveRequestToReportLater(session, requestId) {
+    /** Saves that a session no longer waits for a decision, so that it receives the decision later. */
+    async saveRequestToReportLater(session: string, requestId: string): Promise<void> {
       await database.write((tx) =>
         tx
           .insertInto('awaited_requests')
@@ -127,7 +113,11 @@ export function createCodingAgentSessions(database: Database): CodingAgentSessio
       );
     },
 
-    async takeRequestsToReport(session, requestIds) {
+    /**
+     * Removes requests whose decisions the session receives now. Returns the removed ids, so that each decision is
+     * reported only once.
+     */
+    async takeRequestsToReport(session: string, requestIds: readonly string[]): Promise<string[]> {
       if (requestIds.length === 0) return [];
       const rows = await database.write((tx) =>
         tx

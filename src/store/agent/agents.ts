@@ -16,53 +16,25 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { createAgentActionQueries } from './actions.ts';
-import type { AgentActions } from './actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
 
 /** The agents of runs, by workflow id. Each change is saved with its ledger facts in one transaction. */
-export interface Agents extends AgentActions {
-  /**
-   * Returns the record of an agent, or creates it. `createAgent` receives the agent's records from other stages of the
-   * run, and its tier and revocation.
-   */
-  getOrCreate(
-    id: string,
-    agent: { readonly run: string; readonly agent: string },
-    createAgent: (others: readonly AgentRecord[], trust: AgentTrust) => AgentLifecycle,
-  ): Promise<AgentRecord>;
-  /** Changes an agent. `updateAgent` may run more than once, so it must not have side effects. */
-  update(id: string, updateAgent: (changing: AgentLifecycle) => void): Promise<AgentRecord>;
-  /**
-   * Judges a proposal and saves the answer. A repeated proposal id gets the saved answer. `judgeProposal` may run more
-   * than once, so it must not have side effects.
-   */
-  judgeProposalOnce(
-    id: string,
-    proposal: ProposalEvent,
-    judgeProposal: (
-      agent: AgentRecord,
-      earlierProposals: number,
-      trust: AgentTrust,
-    ) => JudgedProposal & { readonly changed?: AgentLifecycle },
-  ): Promise<ProposalAnswer>;
-  get(id: string): Promise<AgentRecord | undefined>;
-  findAcceptedDispatchRequest(draftId: string): Promise<DispatchRequest | undefined>;
-  /** Returns the agent that proposed a draft, or undefined if the draft did not come from an agent. */
-  findProposingAgent(draftId: string): Promise<AgentRecord | undefined>;
-  /** Returns the results of all proposals, or only of those with this action digest, in no particular order. */
-  listProposalResults(id: string, digest?: string): Promise<ProposalResult[]>;
-  /** Returns the workflows of an agent that have not ended. */
-  listActiveStageWorkflowIds(agent: string): Promise<string[]>;
-  /** Returns the status of all accepted drafts. A draft without a request counts as cancelled. */
-  listProposedDrafts(id: string): Promise<ProposedDraft[]>;
-}
+export type Agents = ReturnType<typeof createAgents>;
 
-export function createAgents(database: Database): Agents {
+export function createAgents(database: Database) {
   return {
     ...createAgentActionQueries(database),
 
-    getOrCreate: (id, { run, agent }, createAgent) =>
+    /**
+     * Returns the record of an agent, or creates it. `createAgent` receives the agent's records from other stages of the
+     * run, and its tier and revocation.
+     */
+    getOrCreate: (
+      id: string,
+      { run, agent }: { run: string; agent: string },
+      createAgent: (others: readonly AgentRecord[], trust: AgentTrust) => AgentLifecycle,
+    ): Promise<AgentRecord> =>
       database.write(async (tx) => {
         const current = await lockAgentRow(database, tx, id);
         if (current !== undefined) return current.agent;
@@ -87,7 +59,8 @@ export function createAgents(database: Database): Agents {
         return created.agent;
       }),
 
-    update(id, updateAgent) {
+    /** Changes an agent. `updateAgent` may run more than once, so it must not have side effects. */
+    update(id: string, updateAgent: (changing: AgentLifecycle) => void): Promise<AgentRecord> {
       // Detects that the transaction is repeated after a successful commit whose response was lost.
       const changeId = randomUUID();
       return database.write(async (tx) => {
@@ -99,7 +72,19 @@ export function createAgents(database: Database): Agents {
       });
     },
 
-    judgeProposalOnce: (id, proposal, judgeProposal) =>
+    /**
+     * Judges a proposal and saves the answer. A repeated proposal id gets the saved answer. `judgeProposal` may run more
+     * than once, so it must not have side effects.
+     */
+    judgeProposalOnce: (
+      id: string,
+      proposal: ProposalEvent,
+      judgeProposal: (
+        agent: AgentRecord,
+        earlierProposals: number,
+        trust: AgentTrust,
+      ) => JudgedProposal & { readonly changed?: AgentLifecycle },
+    ): Promise<ProposalAnswer> =>
       database.write(async (tx) => {
         const current = await requireAgentRow(database, tx, id);
         const digest = digestOf(proposal.action);
@@ -138,21 +123,22 @@ export function createAgents(database: Database): Agents {
         return answer;
       }),
 
-    async get(id) {
+    async get(id: string): Promise<AgentRecord | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('agents').select('state').where('id', '=', id).executeTakeFirst(),
       );
       return row && (JSON.parse(row.state) as AgentRecord);
     },
 
-    async findAcceptedDispatchRequest(draftId) {
+    async findAcceptedDispatchRequest(draftId: string): Promise<DispatchRequest | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('proposals').select('request').where('draftId', '=', draftId).executeTakeFirst(),
       );
       return row === undefined || row.request === null ? undefined : (JSON.parse(row.request) as DispatchRequest);
     },
 
-    async findProposingAgent(draftId) {
+    /** Returns the agent that proposed a draft, or undefined if the draft did not come from an agent. */
+    async findProposingAgent(draftId: string): Promise<AgentRecord | undefined> {
       const row = await database.read((db) =>
         db
           .selectFrom('proposals')
@@ -164,7 +150,8 @@ export function createAgents(database: Database): Agents {
       return row && (JSON.parse(row.state) as AgentRecord);
     },
 
-    async listProposalResults(id, digest) {
+    /** Returns the results of all proposals, or only of those with this action digest, in no particular order. */
+    async listProposalResults(id: string, digest?: string): Promise<ProposalResult[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('proposals')
@@ -182,7 +169,8 @@ export function createAgents(database: Database): Agents {
       });
     },
 
-    async listActiveStageWorkflowIds(agent) {
+    /** Returns the workflows of an agent that have not ended. */
+    async listActiveStageWorkflowIds(agent: string): Promise<string[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('agents')
@@ -194,7 +182,8 @@ export function createAgents(database: Database): Agents {
       return rows.map(({ id }) => id);
     },
 
-    async listProposedDrafts(id) {
+    /** Returns the status of all accepted drafts. A draft without a request counts as cancelled. */
+    async listProposedDrafts(id: string): Promise<ProposedDraft[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('proposals')

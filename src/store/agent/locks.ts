@@ -7,24 +7,13 @@ import type { Tables } from '../database/tables.ts';
  * Locks on tasks. `holder` is the workflow id of an agent. Expiry uses the database's clock, so that clock skew does
  * not matter.
  */
-export interface Locks {
-  /**
-   * Acquires or renews the lock on a task, and returns its holder. A lock is free after its expiry, or when the run of
-   * its holder has ended.
-   */
-  acquire(lock: { readonly task: string; readonly holder: string; readonly seconds: number }): Promise<string>;
-  /** Returns whether another holder has a lock on the task that has expired. */
-  hasExpired(lock: { readonly task: string; readonly holder: string }): Promise<boolean>;
-  /**
-   * Removes the expiry of the holder's locks, because no program renews them now. The locks are released when the agent
-   * ends.
-   */
-  keepUntilAgentEnds(holder: string): Promise<void>;
-}
-
-export function createTaskLocks(database: Database): Locks {
+export function createTaskLocks(database: Database) {
   return {
-    acquire: ({ task, holder, seconds }) =>
+    /**
+     * Acquires or renews the lock on a task, and returns its holder. A lock is free after its expiry, or when the run of
+     * its holder has ended.
+     */
+    acquire: ({ task, holder, seconds }: { task: string; holder: string; seconds: number }): Promise<string> =>
       database.write(async (tx) => {
         const { rows } = await sql<{ holder: string }>`
           insert into locks (task, holder, until) values (${task}, ${holder}, ${sqlNowPlusSeconds(database, seconds)})
@@ -39,7 +28,8 @@ export function createTaskLocks(database: Database): Locks {
         return has?.holder ?? '';
       }),
 
-    async hasExpired({ task, holder }) {
+    /** Returns whether another holder has a lock on the task that has expired. */
+    async hasExpired({ task, holder }: { task: string; holder: string }): Promise<boolean> {
       const expired = await database.read((db) =>
         db
           .selectFrom('locks')
@@ -52,7 +42,11 @@ export function createTaskLocks(database: Database): Locks {
       return expired !== undefined;
     },
 
-    keepUntilAgentEnds: (holder) =>
+    /**
+     * Removes the expiry of the holder's locks, because no program renews them now. The locks are released when the agent
+     * ends.
+     */
+    keepUntilAgentEnds: (holder: string): Promise<void> =>
       database.write(async (tx) => {
         await tx.updateTable('locks').set({ until: null }).where('holder', '=', holder).execute();
         const agent = await tx.selectFrom('agents').select('status').where('id', '=', holder).executeTakeFirst();

@@ -1,15 +1,9 @@
 import type { Database } from '../database/database.ts';
 
 /** Logs of agents, one per stage, by workflow id. */
-export interface AgentLogs {
-  save(id: string, log: string): Promise<void>;
-  /** Returns undefined if the agent has no log. */
-  get(id: string): Promise<string | undefined>;
-}
-
-export function createAgentLogs(database: Database): AgentLogs {
+export function createAgentLogs(database: Database) {
   return {
-    async save(id, log) {
+    async save(id: string, log: string): Promise<void> {
       const row = { id, log: JSON.stringify(log) };
       await database.write((tx) =>
         tx
@@ -20,7 +14,8 @@ export function createAgentLogs(database: Database): AgentLogs {
       );
     },
 
-    async get(id) {
+    /** Returns undefined if the agent has no log. */
+    async get(id: string): Promise<string | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('agent_logs').select('log').where('id', '=', id).executeTakeFirst(),
       );

@@ -15,24 +15,12 @@ export interface AuthenticatedAgentOrder extends Pick<AgentOrder, 'agent' | 'ord
 }
 
 /** Tiers and revocations of agents, by agent id. */
-export interface Trust {
-  get(agent: string): Promise<AgentTrust>;
-  /** Lists agents that have run, were promoted or were revoked, ordered by id. */
-  listAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<AgentTrust[]>;
-  readTrackRecord(agent: string): Promise<TrackRecord>;
-  /**
-   * Revokes an agent and its promotion, or reinstates the agent, unless it was revoked after the order. After this
-   * returns, a revoked agent starts nothing. Returns false if nothing changed, or if another call has already applied
-   * the order.
-   */
-  setRevoked(order: AuthenticatedAgentOrder): Promise<boolean>;
-}
-
-export function createTrust(database: Database): Trust {
+export function createTrust(database: Database) {
   return {
-    get: (agent) => database.read((db) => readTrust(db, agent)),
+    get: (agent: string): Promise<AgentTrust> => database.read((db) => readTrust(db, agent)),
 
-    listAgents: ({ after = '', limit }) =>
+    /** Lists agents that have run, were promoted or were revoked, ordered by id. */
+    listAgents: ({ after = '', limit }: { after?: string | undefined; limit: number }): Promise<AgentTrust[]> =>
       database.read(async (db) => {
         // Looks up one agent id after another in an index, because an agent has a row for each of its stages.
         const { rows: known } = await sql<{ agent: string }>`
@@ -52,7 +40,7 @@ export function createTrust(database: Database): Trust {
         );
       }),
 
-    readTrackRecord: (agent) =>
+    readTrackRecord: (agent: string): Promise<TrackRecord> =>
       database.read(async (db) => {
         const ofRuns = db
           .selectFrom('agents')
@@ -87,7 +75,12 @@ export function createTrust(database: Database): Trust {
         };
       }),
 
-    setRevoked: (order) =>
+    /**
+     * Revokes an agent and its promotion, or reinstates the agent, unless it was revoked after the order. After this
+     * returns, a revoked agent starts nothing. Returns false if nothing changed, or if another call has already applied
+     * the order.
+     */
+    setRevoked: (order: AuthenticatedAgentOrder): Promise<boolean> =>
       database.write(async (tx) => {
         const { agent, orderId, by, reason, time } = order;
         const run = trustLedgerRun(agent);

@@ -7,20 +7,15 @@ export interface AccessSettings extends Roles {
   readonly trustNamespace: boolean;
 }
 
+const ROLE = 'worker';
+
 /**
  * The saved settings of the workers, for commands that change the database directly and may have another configuration.
  */
-export interface SavedAccessSettings {
-  /** Returns undefined until a worker has started. */
-  get(): Promise<AccessSettings | undefined>;
-  save(rules: AccessSettings): Promise<void>;
-}
-
-const ROLE = 'worker';
-
-export function createSavedAccessSettings(database: Database): SavedAccessSettings {
+export function createSavedAccessSettings(database: Database) {
   return {
-    async get() {
+    /** Returns undefined until a worker has started. */
+    async get(): Promise<AccessSettings | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('operator_rules').selectAll().where('role', '=', ROLE).executeTakeFirst(),
       );
@@ -33,7 +28,7 @@ export function createSavedAccessSettings(database: Database): SavedAccessSettin
       };
     },
 
-    async save({ trustNamespace, operators, auditors }) {
+    async save({ trustNamespace, operators, auditors }: AccessSettings): Promise<void> {
       const rules = {
         trustNamespace: trustNamespace ? 1 : 0,
         operators: operators === undefined ? null : JSON.stringify(operators),

@@ -38,24 +38,14 @@ type Account = Pick<Identity, 'issuer' | 'subject'>;
 export type Linked = 'linked' | 'unknown_person' | 'subject_taken' | 'person_taken';
 
 /** The accounts of people at sign-in providers and on GitHub. */
-export interface Identities {
-  /**
-   * Finds a person by the provider's subject. On the first sign-in, links the person with the verified address or adds
-   * a new person. Never links a person who has another subject. Updates the groups, and records every change in the
-   * ledger.
-   */
-  upsertPerson(identity: Identity, options: { readonly mayAdd: boolean; readonly time: string }): Promise<Identified>;
-  /** Links an account to a person, who can have one account at a sign-in provider and any number on GitHub. */
-  linkAccount(account: Account, person: string, changer: Changer): Promise<Linked>;
-  /** Returns false if the person does not have this account. */
-  unlinkAccount(account: Account, person: string, changer: Changer): Promise<boolean>;
-  /** Returns the id of the person who has an account. */
-  findPerson(account: Account): Promise<string | undefined>;
-}
-
-export function createIdentities(database: Database): Identities {
+export function createIdentities(database: Database) {
   return {
-    upsertPerson: (identity, { mayAdd, time }) =>
+    /**
+     * Finds a person by the provider's subject. On the first sign-in, links the person with the verified address or adds
+     * a new person. Never links a person who has another subject. Updates the groups, and records every change in the
+     * ledger.
+     */
+    upsertPerson: (identity: Identity, { mayAdd, time }: { mayAdd: boolean; time: string }): Promise<Identified> =>
       database.write(async (tx) => {
         const { issuer, subject } = identity;
         await database.lockLedger(tx);
@@ -85,7 +75,8 @@ export function createIdentities(database: Database): Identities {
         return { outcome: 'identified', principal };
       }),
 
-    linkAccount: ({ issuer, subject }, person, changer) =>
+    /** Links an account to a person, who can have one account at a sign-in provider and any number on GitHub. */
+    linkAccount: ({ issuer, subject }: Account, person: string, changer: Changer): Promise<Linked> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const principal = await findPrincipal(tx, person);
@@ -105,7 +96,8 @@ export function createIdentities(database: Database): Identities {
         return 'linked';
       }),
 
-    unlinkAccount: ({ issuer, subject }, person, changer) =>
+    /** Returns false if the person does not have this account. */
+    unlinkAccount: ({ issuer, subject }: Account, person: string, changer: Changer): Promise<boolean> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const principal = await findPrincipal(tx, person);
@@ -116,7 +108,8 @@ export function createIdentities(database: Database): Identities {
         return true;
       }),
 
-    findPerson: (account) => database.read((db) => findOwner(db, account)),
+    /** Returns the id of the person who has an account. */
+    findPerson: (account: Account): Promise<string | undefined> => database.read((db) => findOwner(db, account)),
   };
 }
 

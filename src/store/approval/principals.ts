@@ -35,31 +35,24 @@ export type PrincipalChanged =
   | { readonly outcome: 'unknown' | 'too_many_groups' }
   | EmailTaken;
 
-/**
- * The known people and agents. Every change is in the ledger, in the run `principals`. Principals are disabled, never
- * deleted.
- */
-export interface Principals {
-  add(principal: Pick<Principal, 'id' | 'kind' | 'groups' | 'email'>, changer: Changer): Promise<PrincipalAdded>;
-  /** The kind of a principal never changes. */
-  update(id: string, change: PrincipalChange, changer: Changer): Promise<PrincipalChanged>;
-  /** Includes disabled principals. */
-  get(id: string): Promise<Principal | undefined>;
-  /** Ordered by id, including disabled principals. */
-  list(): Promise<Principal[]>;
-  /** Returns the active people of each group, ordered by id. Groups without members have an empty list. */
-  mapGroupsToActivePeople(groups: readonly string[]): Promise<Map<string, string[]>>;
-}
-
 /** The ledger run with all changes of people and tokens. */
 const PRINCIPALS_RUN = 'principals';
 
 export const MAX_GROUPS = 100;
 
-export function createPrincipals(database: Database): Principals {
+/**
+ * The known people and agents. Every change is in the ledger, in the run `principals`. Principals are disabled, never
+ * deleted.
+ */
+export type Principals = ReturnType<typeof createPrincipals>;
+
+export function createPrincipals(database: Database) {
   const list = (): Promise<Principal[]> => database.read((db) => readPrincipals(db));
   return {
-    add({ id, kind, groups, email }, { by, time }) {
+    add(
+      { id, kind, groups, email }: Pick<Principal, 'id' | 'kind' | 'groups' | 'email'>,
+      { by, time }: Changer,
+    ): Promise<PrincipalAdded> {
       const principal: Principal = {
         id,
         kind,
@@ -88,7 +81,8 @@ export function createPrincipals(database: Database): Principals {
       });
     },
 
-    update: (id, change, changer) =>
+    /** The kind of a principal never changes. */
+    update: (id: string, change: PrincipalChange, changer: Changer): Promise<PrincipalChanged> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const before = await findPrincipal(tx, id);
@@ -109,11 +103,14 @@ export function createPrincipals(database: Database): Principals {
         return { outcome: 'changed', principal: after };
       }),
 
-    get: (id) => database.read((db) => findPrincipal(db, id)),
+    /** Includes disabled principals. */
+    get: (id: string): Promise<Principal | undefined> => database.read((db) => findPrincipal(db, id)),
 
+    /** Ordered by id, including disabled principals. */
     list,
 
-    async mapGroupsToActivePeople(groups) {
+    /** Returns the active people of each group, ordered by id. Groups without members have an empty list. */
+    async mapGroupsToActivePeople(groups: readonly string[]): Promise<Map<string, string[]>> {
       const active = (await list()).filter(({ kind, disabledAt }) => kind === 'person' && disabledAt === null);
       return new Map(
         groups.map((group) => [group, active.filter((each) => each.groups.includes(group)).map(({ id }) => id)]),

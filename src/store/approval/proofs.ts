@@ -4,22 +4,10 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** Used proofs of orders, settlements and refused decisions. A repeated proof gets its first answer again. */
-export interface Proofs {
-  /** Returns the saved answers by proof. Unused proofs are missing. */
-  findAnswers(proofs: readonly string[]): Promise<Map<string, DecisionAnswer>>;
-  /**
-   * Returns the saved answer to a proof, or calls `createAnswer` and saves its result. Saves nothing without a proof.
-   */
-  answerOnce<Answer extends object>(
-    proof: string | undefined,
-    requestId: string,
-    createAnswer: () => Promise<Answer>,
-  ): Promise<Answer>;
-}
-
-export function createUsedProofs(database: Database): Proofs {
-  const proofs: Proofs = {
-    async findAnswers(proofKeys) {
+export function createUsedProofs(database: Database) {
+  return {
+    /** Returns the saved answers by proof. Unused proofs are missing. */
+    async findAnswers(proofKeys: readonly string[]): Promise<Map<string, DecisionAnswer>> {
       if (proofKeys.length === 0) return new Map();
       const rows = await database.read((db) =>
         db.selectFrom('used_proofs').select(['proof', 'answer']).where('proof', 'in', proofKeys).execute(),
@@ -27,20 +15,22 @@ export function createUsedProofs(database: Database): Proofs {
       return new Map(rows.map(({ proof, answer }) => [proof, JSON.parse(answer) as DecisionAnswer]));
     },
 
+    /**
+     * Returns the saved answer to a proof, or calls `createAnswer` and saves its result. Saves nothing without a proof.
+     */
     async answerOnce<Answer extends object>(
       proof: string | undefined,
       requestId: string,
       createAnswer: () => Promise<Answer>,
-    ) {
+    ): Promise<Answer> {
       if (proof === undefined) return createAnswer();
-      const before = (await proofs.findAnswers([proof])).get(proof) as object | undefined;
+      const before = (await this.findAnswers([proof])).get(proof) as object | undefined;
       if (before !== undefined) return before as Answer;
       const answered = await createAnswer();
       await database.write((tx) => saveUsedProofs(tx, [{ proof, answer: answered }], requestId, Date.now()));
       return answered;
     },
   };
-  return proofs;
 }
 
 export async function saveUsedProofs(

@@ -12,18 +12,10 @@ export interface RejectedAction {
 }
 
 /** The rejected actions of each run. */
-export interface Rejections {
-  /** Returns the requests of a run in which these actions were rejected, the newest first. */
-  findRejections(run: string, digests: readonly string[]): Promise<readonly RejectedAction[]>;
-  /** Copies the rejections of a run to the run that continues it. */
-  copyToRun(runs: { readonly from: string; readonly to: string }): Promise<void>;
-  /** Removes the rejections of these requests and appends `fact` to the ledger. */
-  removeRejections(requestIds: readonly string[], fact: LedgerFact): Promise<void>;
-}
-
-export function createRejectionStore(database: Database): Rejections {
+export function createRejectionStore(database: Database) {
   return {
-    async findRejections(run, digests) {
+    /** Returns the requests of a run in which these actions were rejected, the newest first. */
+    async findRejections(run: string, digests: readonly string[]): Promise<readonly RejectedAction[]> {
       if (digests.length === 0) return [];
       const rows = await database.read((db) =>
         db
@@ -38,7 +30,8 @@ export function createRejectionStore(database: Database): Rejections {
       return rows.map(({ digest, state }) => ({ digest, request: JSON.parse(state) as RequestState }));
     },
 
-    copyToRun: ({ from, to }) =>
+    /** Copies the rejections of a run to the run that continues it. */
+    copyToRun: ({ from, to }: { from: string; to: string }): Promise<void> =>
       database.write(async (tx) => {
         const rows = await tx.selectFrom('rejections').selectAll().where('run', '=', from).execute();
         await insertRejections(
@@ -47,7 +40,8 @@ export function createRejectionStore(database: Database): Rejections {
         );
       }),
 
-    removeRejections: (requestIds, fact) =>
+    /** Removes the rejections of these requests and appends `fact` to the ledger. */
+    removeRejections: (requestIds: readonly string[], fact: LedgerFact): Promise<void> =>
       database.write(async (tx) => {
         await tx.deleteFrom('rejections').where('requestId', 'in', requestIds).execute();
         await appendFacts(database, tx, [fact]);

@@ -28,21 +28,6 @@ export interface RequestCounts {
   readonly unknown: number;
 }
 
-export interface RequestLists {
-  /** Returns open requests, the most urgent first. */
-  listInbox(query: InboxQuery): Promise<InboxRow[]>;
-  /** Returns the newest requests first. */
-  listStates(query: StatesQuery): Promise<RequestState[]>;
-  countLists(person: string): Promise<RequestCounts>;
-  listOpenRequestWorkflowIds(agent: string): Promise<string[]>;
-  /** Returns open requests ordered by id. */
-  listOpen(query: {
-    readonly afterId: string;
-    readonly createdBefore: string;
-    readonly limit: number;
-  }): Promise<{ readonly id: string; readonly workflowId: string }[]>;
-}
-
 /** The key of the list of all open requests. */
 export const ALL = '*';
 
@@ -73,9 +58,21 @@ async function readWaits(db: Kysely<Tables>): Promise<ReadonlyMap<string, string
   return new Map(rows.map(({ requestId, waitsUntil }) => [requestId, waitsUntil]));
 }
 
-export function createRequestListQueries(database: Database): RequestLists {
+export function createRequestListQueries(database: Database) {
   return {
-    async listInbox({ ids, who, group, run, overdue, priority, search, waitingFirst, limit, after }) {
+    /** Returns open requests, the most urgent first. */
+    async listInbox({
+      ids,
+      who,
+      group,
+      run,
+      overdue,
+      priority,
+      search,
+      waitingFirst,
+      limit,
+      after,
+    }: InboxQuery): Promise<InboxRow[]> {
       const whom = who !== undefined ? toPersonKey(who) : group !== undefined ? toGroupKey(group) : ALL;
       const also = who !== undefined && group !== undefined ? toGroupKey(group) : undefined;
       return database.read(async (db) => {
@@ -137,7 +134,16 @@ export function createRequestListQueries(database: Database): RequestLists {
       });
     },
 
-    async listStates({ ids, run = '', agent = '', openStatus: status = '', hasEnded, after, limit }) {
+    /** Returns the newest requests first. */
+    async listStates({
+      ids,
+      run = '',
+      agent = '',
+      openStatus: status = '',
+      hasEnded,
+      after,
+      limit,
+    }: StatesQuery): Promise<RequestState[]> {
       if (ids?.length === 0) return [];
       const rows = await database.read((db) =>
         db
@@ -161,7 +167,7 @@ export function createRequestListQueries(database: Database): RequestLists {
       return rows.map(({ state }) => JSON.parse(state) as RequestState);
     },
 
-    countLists: (person) =>
+    countLists: (person: string): Promise<RequestCounts> =>
       database.read(async (db) => {
         const selectOpenRequestCount = (who: string) =>
           db
@@ -183,14 +189,23 @@ export function createRequestListQueries(database: Database): RequestLists {
         return { mine: Number(counts.mine), all: Number(counts.all), unknown: Number(counts.unknown) };
       }),
 
-    async listOpenRequestWorkflowIds(agent) {
+    async listOpenRequestWorkflowIds(agent: string): Promise<string[]> {
       const rows = await database.read((db) =>
         db.selectFrom('requests').select('workflowId').where(OPEN).where('agent', '=', agent).execute(),
       );
       return rows.map(({ workflowId }) => workflowId);
     },
 
-    listOpen: ({ afterId: after, createdBefore: before, limit }) =>
+    /** Returns open requests ordered by id. */
+    listOpen: ({
+      afterId: after,
+      createdBefore: before,
+      limit,
+    }: {
+      afterId: string;
+      createdBefore: string;
+      limit: number;
+    }): Promise<{ readonly id: string; readonly workflowId: string }[]> =>
       database.read((db) =>
         db
           .selectFrom('requests')

@@ -30,17 +30,10 @@ export interface InboxPlace {
 }
 
 /** Queries for the pages besides the inbox. */
-export interface RequestPages {
-  /** Returns closed requests, the latest decision first. */
-  listClosed(query: DecidedQuery): Promise<DecidedRequest[]>;
-  /** Returns the ids of open requests with a failed notification. Another channel may have reached their approvers. */
-  listUnnotifiedIds(limit: number): Promise<string[]>;
-  findInboxPosition(person: string, row: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'>): Promise<InboxPlace>;
-}
-
-export function createRequestPageQueries(database: Database): RequestPages {
+export function createRequestPageQueries(database: Database) {
   return {
-    async listClosed({ statuses, search, after, limit }) {
+    /** Returns closed requests, the latest decision first. */
+    async listClosed({ statuses, search, after, limit }: DecidedQuery): Promise<DecidedRequest[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('requests')
@@ -62,7 +55,8 @@ export function createRequestPageQueries(database: Database): RequestPages {
       }));
     },
 
-    async listUnnotifiedIds(limit) {
+    /** Returns the ids of open requests with a failed notification. Another channel may have reached their approvers. */
+    async listUnnotifiedIds(limit: number): Promise<string[]> {
       const rows = await database.read((db) => {
         const ofOpen = db
           .selectFrom('notices')
@@ -77,7 +71,10 @@ export function createRequestPageQueries(database: Database): RequestPages {
       return rows.map(({ subject }) => subject);
     },
 
-    findInboxPosition: (person, { priority, deadline, requestId }) =>
+    findInboxPosition: (
+      person: string,
+      { priority, deadline, requestId }: Pick<InboxRow, 'priority' | 'deadline' | 'requestId'>,
+    ): Promise<InboxPlace> =>
       database.read(async (db) => {
         const before = db
           .selectFrom('asked')

@@ -2,19 +2,17 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Database } from '../database/database.ts';
 
 /** Requesters who signed in to the page or the API. Their requests contain no proof. */
-export interface Requesters {
-  saveRequester(requested: {
-    readonly workflowId: string;
-    readonly request: object;
-    readonly person: string;
-  }): Promise<void>;
-  /** Returns the person who signed in and sent exactly this request, or undefined. */
-  findSignedInRequester(workflowId: string, request: object): Promise<string | undefined>;
-}
-
-export function createSignedInRequesters(database: Database): Requesters {
+export function createSignedInRequesters(database: Database) {
   return {
-    saveRequester: ({ workflowId, request, person }) =>
+    saveRequester: ({
+      workflowId,
+      request,
+      person,
+    }: {
+      workflowId: string;
+      request: object;
+      person: string;
+    }): Promise<void> =>
       database.write(async (tx) => {
         await tx
           .insertInto('requesters')
@@ -24,7 +22,8 @@ export function createSignedInRequesters(database: Database): Requesters {
           .execute();
       }),
 
-    async findSignedInRequester(workflowId, request) {
+    /** Returns the person who signed in and sent exactly this request, or undefined. */
+    async findSignedInRequester(workflowId: string, request: object): Promise<string | undefined> {
       const row = await database.read((db) =>
         db
           .selectFrom('requesters')

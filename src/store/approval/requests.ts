@@ -21,7 +21,6 @@ import type { Notifications } from '../notification/notifications.ts';
 import { saveUsedProofs } from './proofs.ts';
 import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
-import type { RequestLists } from './request-lists.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
 import { savePromotions } from '../agent/trust.ts';
 import type { LimitTerms } from '../dispatch/permits.ts';
@@ -72,54 +71,9 @@ export interface ClaimCopy {
   readonly request: StoredRequest;
 }
 
-export interface Requests extends RequestLists {
-  /** Creates a request. `createUpdate` receives an existing request with the same id. */
-  upsertRequest<Answer>(
-    caller: Caller & Pick<StoredRequest, 'execution' | 'given'>,
-    createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<Answer>,
-  ): Promise<Answer>;
-  /** Changes a request in one transaction, with its facts and notifications. */
-  updateRequest<Answer>(
-    caller: Caller,
-    createUpdate: (current: StoredRequest | undefined) => RequestUpdate<Answer>,
-  ): Promise<Answer>;
-  /**
-   * Claims the draft of a request unless a stop or a limit prevents it, and saves the result of `createUpdate` in the
-   * same transaction. Returns `changed` if the request has another `version` or if the time `byMs` has passed. The
-   * caller must then judge the request again.
-   */
-  claimRequestEffect<Answer>(
-    caller: Caller & { readonly version: number; readonly byMs: number },
-    claim: ClaimRequest,
-    terms: ClaimTerms,
-    createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
-  ): Promise<Answer | 'changed'>;
-  /**
-   * Settles the claim of a draft unless it is settled, and saves the result of `createUpdate`. If a restored database
-   * lacks the claim, restores it from `copy`, and passes the copied request to `createUpdate`.
-   * @throws if the request is missing and there is no copy.
-   */
-  settleRequestEffect<Answer>(
-    caller: Caller,
-    settlement: SettleClaim,
-    terms: LimitTerms,
-    createUpdate: (state: RequestState, result: SettleResult, restored?: RestoredClaim) => RequestUpdate<Answer>,
-    copy?: ClaimCopy,
-  ): Promise<Answer>;
-  /**
-   * Saves the end of a request that a restored database lacks. Counts its `effect` for the limits and the standing
-   * approval.
-   */
-  restoreRequestEnd(
-    caller: Caller & Pick<StoredRequest, 'execution' | 'given'>,
-    effect: PastEffect | undefined,
-    terms: LimitTerms,
-    createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<null>,
-  ): Promise<null>;
-  get(id: string): Promise<StoredRequest | undefined>;
-}
+export type Requests = ReturnType<typeof createRequests>;
 
-export function createRequests(database: Database, notices: Notifications): Requests {
+export function createRequests(database: Database, notices: Notifications) {
   const upsertInTransaction = <Answer>(
     caller: Caller,
     createUpdate: (
@@ -138,17 +92,29 @@ export function createRequests(database: Database, notices: Notifications): Requ
   return {
     ...createRequestListQueries(database),
 
-    upsertRequest: ({ execution, given, ...caller }, createUpdate) =>
-      upsertInTransaction(caller, createUpdate, { execution, given }),
+    /** Creates a request. `createUpdate` receives an existing request with the same id. */
+    upsertRequest: <Answer>(
+      { execution, given, ...caller }: Caller & Pick<StoredRequest, 'execution' | 'given'>,
+      createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<Answer>,
+    ): Promise<Answer> => upsertInTransaction(caller, createUpdate, { execution, given }),
 
-    updateRequest: (caller, createUpdate) => upsertInTransaction(caller, createUpdate),
+    /** Changes a request in one transaction, with its facts and notifications. */
+    updateRequest: <Answer>(
+      caller: Caller,
+      createUpdate: (current: StoredRequest | undefined) => RequestUpdate<Answer>,
+    ): Promise<Answer> => upsertInTransaction(caller, createUpdate),
 
+    /**
+     * Claims the draft of a request unless a stop or a limit prevents it, and saves the result of `createUpdate` in the
+     * same transaction. Returns `changed` if the request has another `version` or if the time `byMs` has passed. The
+     * caller must then judge the request again.
+     */
     async claimRequestEffect<Answer>(
       caller: Caller & { readonly version: number; readonly byMs: number },
       claim: ClaimRequest,
       terms: ClaimTerms,
       createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
-    ) {
+    ): Promise<Answer | 'changed'> {
       const attemptClaim = (preventedResult?: ClaimResult): Promise<Answer | 'changed'> =>
         upsertInTransaction<Answer | 'changed'>(
           caller,
@@ -167,7 +133,18 @@ export function createRequests(database: Database, notices: Notifications): Requ
       }
     },
 
-    settleRequestEffect: (caller, settlement, terms, createUpdate, copy) =>
+    /**
+     * Settles the claim of a draft unless it is settled, and saves the result of `createUpdate`. If a restored database
+     * lacks the claim, restores it from `copy`, and passes the copied request to `createUpdate`.
+     * @throws if the request is missing and there is no copy.
+     */
+    settleRequestEffect: <Answer>(
+      caller: Caller,
+      settlement: SettleClaim,
+      terms: LimitTerms,
+      createUpdate: (state: RequestState, result: SettleResult, restored?: RestoredClaim) => RequestUpdate<Answer>,
+      copy?: ClaimCopy,
+    ): Promise<Answer> =>
       upsertInTransaction(
         caller,
         async (current, tx) => {
@@ -183,7 +160,16 @@ export function createRequests(database: Database, notices: Notifications): Requ
         copy?.request,
       ),
 
-    restoreRequestEnd: ({ execution, given, ...caller }, effectToCount, terms, createUpdate) =>
+    /**
+     * Saves the end of a request that a restored database lacks. Counts its `effect` for the limits and the standing
+     * approval.
+     */
+    restoreRequestEnd: (
+      { execution, given, ...caller }: Caller & Pick<StoredRequest, 'execution' | 'given'>,
+      effectToCount: PastEffect | undefined,
+      terms: LimitTerms,
+      createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<null>,
+    ): Promise<null> =>
       upsertInTransaction(
         caller,
         async (current, tx) => {
@@ -195,7 +181,7 @@ export function createRequests(database: Database, notices: Notifications): Requ
         { execution, given },
       ),
 
-    async get(id) {
+    async get(id: string): Promise<StoredRequest | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('requests').selectAll().where('id', '=', id).executeTakeFirst(),
       );

@@ -6,15 +6,6 @@ type SessionRow = Tables['sessions'];
 // The limit of NIST SP 800-63B-4 for two factors.
 const IDLE_MS = 60 * 60_000;
 
-/** The sessions of the page. Each has a token and ends with it. */
-export interface Sessions {
-  saveLoginSession(session: SessionRow): Promise<void>;
-  get(tokenId: string): Promise<SessionRow | undefined>;
-  /** Returns the sessions with a valid token, the most recently used first. */
-  listActive(person: string, now: string): Promise<OpenSession[]>;
-  recordSessionUse(tokenId: string, time: string): Promise<void>;
-}
-
 export interface OpenSession extends SessionRow {
   readonly createdAt: string;
 }
@@ -23,9 +14,10 @@ export function addIdleTimeout(usedAt: string): string {
   return new Date(Date.parse(usedAt) + IDLE_MS).toISOString();
 }
 
-export function createLoginSessions(database: Database): Sessions {
+/** The sessions of the page. Each has a token and ends with it. */
+export function createLoginSessions(database: Database) {
   return {
-    async saveLoginSession(session) {
+    async saveLoginSession(session: SessionRow): Promise<void> {
       await database.write((tx) =>
         tx
           .insertInto('sessions')
@@ -36,10 +28,11 @@ export function createLoginSessions(database: Database): Sessions {
       );
     },
 
-    get: (tokenId) =>
+    get: (tokenId: string): Promise<SessionRow | undefined> =>
       database.read((db) => db.selectFrom('sessions').selectAll().where('token', '=', tokenId).executeTakeFirst()),
 
-    listActive: (person, now) =>
+    /** Returns the sessions with a valid token, the most recently used first. */
+    listActive: (person: string, now: string): Promise<OpenSession[]> =>
       database.read((db) =>
         db
           .selectFrom('sessions')
@@ -54,7 +47,7 @@ export function createLoginSessions(database: Database): Sessions {
           .execute(),
       ),
 
-    async recordSessionUse(tokenId, time) {
+    async recordSessionUse(tokenId: string, time: string): Promise<void> {
       await database.write((tx) =>
         tx.updateTable('sessions').set({ usedAt: time }).where('token', '=', tokenId).execute(),
       );

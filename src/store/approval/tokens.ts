@@ -21,18 +21,9 @@ export type TokenRevoked =
  * Personal tokens, agent keys, and the tokens of sessions, which expire with their sessions. The ledger records issued and revoked
  * tokens in the run `principals`. The database does not contain the secrets of tokens.
  */
-export interface Tokens {
-  issueToActivePerson(token: NewToken, changer: Changer): Promise<TokenIssued>;
-  issueToAgent(key: NewToken, changer: Changer): Promise<Issued | 'not_an_agent'>;
-  /** Includes expired and revoked tokens. */
-  get(id: string): Promise<StoredToken | undefined>;
-  /** Returns all tokens or those of a principal, the oldest first. */
-  list(query?: { readonly principal?: string | undefined }): Promise<TokenRecord[]>;
-  /** Revokes a token immediately. Its earlier proofs become invalid, and the sessions that it opened end. */
-  revokeWithSessions(id: string, changer: Changer): Promise<TokenRevoked>;
-}
+export type Tokens = ReturnType<typeof createTokens>;
 
-export function createTokens(database: Database): Tokens {
+export function createTokens(database: Database) {
   function issue<OtherKind extends string>(
     { id, principal, label, publicKey, expiresAt }: NewToken,
     { by, time }: Changer,
@@ -63,15 +54,19 @@ export function createTokens(database: Database): Tokens {
   }
 
   return {
-    issueToActivePerson: (token, changer) => issue(token, changer, 'person', 'not_a_person'),
-    issueToAgent: (key, changer) => issue(key, changer, 'agent', 'not_an_agent'),
+    issueToActivePerson: (token: NewToken, changer: Changer): Promise<TokenIssued> =>
+      issue(token, changer, 'person', 'not_a_person'),
+    issueToAgent: (key: NewToken, changer: Changer): Promise<Issued | 'not_an_agent'> =>
+      issue(key, changer, 'agent', 'not_an_agent'),
 
-    async get(id) {
+    /** Includes expired and revoked tokens. */
+    async get(id: string): Promise<StoredToken | undefined> {
       const row = await database.read((db) => selectTokensWithSessionUse(db).where('id', '=', id).executeTakeFirst());
       return row && limitToSessionExpiry(row);
     },
 
-    async list({ principal } = {}) {
+    /** Returns all tokens or those of a principal, the oldest first. */
+    async list({ principal }: { principal?: string | undefined } = {}): Promise<TokenRecord[]> {
       const found = await database.read((db) =>
         selectTokensWithSessionUse(db)
           .$if(principal !== undefined, (query) => query.where('principal', '=', principal ?? ''))
@@ -82,7 +77,8 @@ export function createTokens(database: Database): Tokens {
       return found.map((row) => omitPublicKey(limitToSessionExpiry(row)));
     },
 
-    revokeWithSessions(id, { by, time }) {
+    /** Revokes a token immediately. Its earlier proofs become invalid, and the sessions that it opened end. */
+    revokeWithSessions(id: string, { by, time }: Changer): Promise<TokenRevoked> {
       let isRevoked = false;
       return database.write(async (tx) => {
         await database.lockLedger(tx);

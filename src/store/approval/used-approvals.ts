@@ -3,22 +3,17 @@ import type { RecordedCall } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
 
 /** Used approvals of coding agents' calls. */
-export interface UsedApprovals {
-  isUsed(requestId: string): Promise<boolean>;
-  /** Marks an approval as used, and records the call that it allows. Returns false if the approval was already used. */
-  markUsed(requestId: string, call?: RecordedCall): Promise<boolean>;
-}
-
-export function createUsedApprovals(database: Database): UsedApprovals {
+export function createUsedApprovals(database: Database) {
   return {
-    async isUsed(requestId) {
+    async isUsed(requestId: string): Promise<boolean> {
       const row = await database.read((db) =>
         db.selectFrom('used_approvals').select('requestId').where('requestId', '=', requestId).executeTakeFirst(),
       );
       return row !== undefined;
     },
 
-    markUsed(requestId, call) {
+    /** Marks an approval as used, and records the call that it allows. Returns false if the approval was already used. */
+    markUsed(requestId: string, call?: RecordedCall): Promise<boolean> {
       let isMarked = false;
       return database.write(async (tx) => {
         const rows = await tx

@@ -15,17 +15,6 @@ interface StoredAttestation extends Pick<Tables['attestations'], 'id' | 'signatu
   readonly usedAt: string | undefined;
 }
 
-export interface Attestations {
-  /** Saves an attestation and records it in the ledger. A repeated call changes nothing. */
-  saveAttestation(attestation: Attestation): Promise<void>;
-  /** Returns the attestations of an action and a class since a time, the oldest first, including used ones. */
-  listAttestations(query: {
-    readonly digest: string;
-    readonly scope: NonDelegable;
-    readonly since: string;
-  }): Promise<StoredAttestation[]>;
-}
-
 /**
  * Marks attestations as used, in the transaction that claims a draft. Returns false if one is unknown, used or expired
  * at `time`. The caller must then roll back the transaction.
@@ -49,9 +38,10 @@ export async function tryMarkingEachAttestationUsed(
   return used.length === wanted.length;
 }
 
-export function createAttestations(database: Database): Attestations {
+export function createAttestations(database: Database) {
   return {
-    async saveAttestation(attestation) {
+    /** Saves an attestation and records it in the ledger. A repeated call changes nothing. */
+    async saveAttestation(attestation: Attestation): Promise<void> {
       const { evidence: _evidence, ...named } = attestation.statement;
       const row = { ...named, statement: canonicalize(attestation.statement), signature: attestation.signature };
       await database.write(async (tx) => {
@@ -65,7 +55,16 @@ export function createAttestations(database: Database): Attestations {
       });
     },
 
-    async listAttestations({ digest, scope, since }) {
+    /** Returns the attestations of an action and a class since a time, the oldest first, including used ones. */
+    async listAttestations({
+      digest,
+      scope,
+      since,
+    }: {
+      digest: string;
+      scope: NonDelegable;
+      since: string;
+    }): Promise<StoredAttestation[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('attestations')

@@ -4,24 +4,17 @@ import type { Tables } from '../database/tables.ts';
 
 export type CallAttempt = Tables['calls'];
 
-export interface Calls {
-  /** Saves an attempt, or updates the attempt with the same id. */
-  saveAttempt(call: CallAttempt): Promise<void>;
-  /** Returns the latest attempts, at most `limit`, the oldest first. */
-  listLatestChronologically(query: {
-    readonly subject?: string | undefined;
-    readonly limit: number;
-  }): Promise<CallAttempt[]>;
-}
-
 const KEPT_MS = 30 * 86_400_000;
 // Old attempts are deleted only once an hour, because finding them costs more than their space.
 const SWEPT_EVERY_MS = 3_600_000;
 
-export function createCallAttemptLog(database: Database): Calls {
+export type Calls = ReturnType<typeof createCallAttemptLog>;
+
+export function createCallAttemptLog(database: Database) {
   let sweptAtMs = Number.NEGATIVE_INFINITY;
   return {
-    async saveAttempt(call) {
+    /** Saves an attempt, or updates the attempt with the same id. */
+    async saveAttempt(call: CallAttempt): Promise<void> {
       const { outcome } = call;
       const error = replaceNullCharacters(call.error);
       const elapsedMs = Math.round(call.elapsedMs);
@@ -40,7 +33,14 @@ export function createCallAttemptLog(database: Database): Calls {
       });
     },
 
-    async listLatestChronologically({ subject, limit }) {
+    /** Returns the latest attempts, at most `limit`, the oldest first. */
+    async listLatestChronologically({
+      subject,
+      limit,
+    }: {
+      subject?: string | undefined;
+      limit: number;
+    }): Promise<CallAttempt[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('calls')

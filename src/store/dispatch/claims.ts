@@ -188,38 +188,31 @@ export async function settleClaim(
 }
 
 /** The claims of drafts. They are created and settled with their requests. */
-export interface Claims {
-  get(draftId: string): Promise<Claim | undefined>;
-  /** Returns what prevents the effects of an agent in a run. Every claim checks it again. */
-  findStopOfEffects(subject: { readonly run: string; readonly agent: string }): Promise<Stop | undefined>;
-  /** Returns running effects and unknown outcomes, the oldest first. */
-  listUnsettled(): Promise<Claim[]>;
-  /** Returns the claims of a run, the oldest first. */
-  listForRun(run: string): Promise<Claim[]>;
-  /** Returns the claims of a kind that are open or were settled since a time, the oldest first. */
-  listRecent(query: { readonly kind: string; readonly since: string }): Promise<Claim[]>;
-}
-
-export function createEffectClaimQueries(database: Database): Claims {
+export function createEffectClaimQueries(database: Database) {
   return {
-    async get(draftId) {
+    async get(draftId: string): Promise<Claim | undefined> {
       const row = await database.read((db) => selectClaims(db).where('draftId', '=', draftId).executeTakeFirst());
       return row && toClaim(row);
     },
 
-    findStopOfEffects: (subject) => database.read((db) => findEffectStop(db, subject)),
+    /** Returns what prevents the effects of an agent in a run. Every claim checks it again. */
+    findStopOfEffects: (subject: { readonly run: string; readonly agent: string }): Promise<Stop | undefined> =>
+      database.read((db) => findEffectStop(db, subject)),
 
-    async listUnsettled() {
+    /** Returns running effects and unknown outcomes, the oldest first. */
+    async listUnsettled(): Promise<Claim[]> {
       const rows = await database.read((db) => selectClaims(db).where('settledAt', 'is', null).execute());
       return rows.map(toClaim);
     },
 
-    async listForRun(run) {
+    /** Returns the claims of a run, the oldest first. */
+    async listForRun(run: string): Promise<Claim[]> {
       const rows = await database.read((db) => selectClaims(db).where('run', '=', run).execute());
       return rows.map(toClaim);
     },
 
-    async listRecent({ kind, since }) {
+    /** Returns the claims of a kind that are open or were settled since a time, the oldest first. */
+    async listRecent({ kind, since }: { kind: string; since: string }): Promise<Claim[]> {
       // With a single query and `or`, SQLite would scan all claims of the kind.
       const rows = await database.read((db) => {
         const ofThisKind = db.selectFrom('effect_claims').selectAll().where('kind', '=', kind);

@@ -26,21 +26,14 @@ export interface ExecutorStatus {
   readonly pause: EffectsPause | null;
 }
 
-export interface Executors {
-  recordHeartbeat(executor: Tables['executors']): Promise<void>;
-  unregister(id: string): Promise<void>;
-  findPauseOfAllEffects(): Promise<EffectsPause | null>;
-  /** Like `readStatus`, but faster, because it does not count all requests. */
-  listAlive(now: string): Promise<ExecutorStatus['alive']>;
-  readStatus(now: string): Promise<ExecutorStatus>;
-}
-
 // Allows one late and one lost heartbeat.
 const SEEN_WITHIN_MS = 30_000;
 
-export function createExecutorRegistry(database: Database): Executors {
-  const executors: Executors = {
-    async recordHeartbeat(executor) {
+export type Executors = ReturnType<typeof createExecutorRegistry>;
+
+export function createExecutorRegistry(database: Database) {
+  return {
+    async recordHeartbeat(executor: Tables['executors']): Promise<void> {
       const { seenAt } = executor;
       await database.write((tx) =>
         tx
@@ -51,31 +44,31 @@ export function createExecutorRegistry(database: Database): Executors {
       );
     },
 
-    async unregister(id) {
+    async unregister(id: string): Promise<void> {
       await database.write((tx) => tx.deleteFrom('executors').where('id', '=', id).execute());
     },
 
-    async findPauseOfAllEffects() {
+    async findPauseOfAllEffects(): Promise<EffectsPause | null> {
       const stop = await database.read((db) => findEffectStop(db, { run: '', agent: '' }));
       return stop?.kind === 'paused' ? stop : null;
     },
 
-    listAlive(now) {
+    /** Like `readStatus`, but faster, because it does not count all requests. */
+    listAlive(now: string): Promise<ExecutorStatus['alive']> {
       const seenAfter = new Date(Date.parse(now) - SEEN_WITHIN_MS).toISOString();
       return database.read((db) =>
         db.selectFrom('executors').selectAll().where('seenAt', '>=', seenAfter).orderBy('startedAt').execute(),
       );
     },
 
-    async readStatus(now) {
+    async readStatus(now: string): Promise<ExecutorStatus> {
       return {
-        alive: await executors.listAlive(now),
+        alive: await this.listAlive(now),
         counters: await database.read(countDraftsByStatus),
-        pause: await executors.findPauseOfAllEffects(),
+        pause: await this.findPauseOfAllEffects(),
       };
     },
   };
-  return executors;
 }
 
 async function countDraftsByStatus(db: Kysely<Tables>): Promise<DraftCounters> {

@@ -35,28 +35,25 @@ interface ResetOrder extends LimiterChoice {
 }
 
 /** Shows and resets limits. Calls are checked in the transaction of their claim. */
-export interface Limiters {
-  /**
-   * Returns the shared layers, followed by the layers of agents that delay calls, or by all layers of a selected agent.
-   * Layers of single tools are included for `tools`.
-   */
-  listActiveLimits(
-    query: LimitTerms & {
-      readonly tools: readonly string[];
-      readonly agent?: string | undefined;
-      readonly now: string;
-    },
-  ): Promise<readonly LimitView[]>;
-  /**
-   * Resets the cooldown, circuit breaker and provider pauses of one tool, or every layer. An operator's pause stays.
-   * Applies to all agents unless one is selected.
-   */
-  resetLimits(order: ResetOrder): Promise<void>;
-}
+export type Limiters = ReturnType<typeof createLimitControls>;
 
-export function createLimitControls(database: Database): Limiters {
+export function createLimitControls(database: Database) {
   return {
-    async listActiveLimits({ limits, perAgent, tools: kinds, agent, now }) {
+    /**
+     * Returns the shared layers, followed by the layers of agents that delay calls, or by all layers of a selected agent.
+     * Layers of single tools are included for `tools`.
+     */
+    async listActiveLimits({
+      limits,
+      perAgent,
+      tools: kinds,
+      agent,
+      now,
+    }: LimitTerms & {
+      tools: readonly string[];
+      agent?: string | undefined;
+      now: string;
+    }): Promise<readonly LimitView[]> {
       const nowMs = Date.parse(now);
       return database.read(async (db) => {
         const chosen = agent === undefined ? undefined : toAgentScope(agent);
@@ -94,7 +91,11 @@ export function createLimitControls(database: Database): Limiters {
       });
     },
 
-    async resetLimits(order) {
+    /**
+     * Resets the cooldown, circuit breaker and provider pauses of one tool, or every layer. An operator's pause stays.
+     * Applies to all agents unless one is selected.
+     */
+    async resetLimits(order: ResetOrder): Promise<void> {
       const { tool: kind, agent } = order;
       await database.write(async (tx) => {
         const known = await tx.selectFrom('limiters').select('scope').execute();

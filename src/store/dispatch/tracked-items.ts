@@ -12,27 +12,8 @@ interface TrackedItem {
   readonly closed?: { readonly at: string; readonly draftId: string; readonly note?: string };
 }
 
-export interface TrackedItems {
-  /** Adds an item, unless it exists. */
-  addItem(item: {
-    readonly run: string;
-    readonly item: string;
-    readonly title: string;
-    readonly time: string;
-  }): Promise<void>;
-  /** Closes an item for a draft. A repeated call for the same draft changes nothing. */
-  closeItem(closing: {
-    readonly run: string;
-    readonly item: string;
-    readonly draftId: string;
-    readonly note?: string | undefined;
-    readonly time: string;
-  }): Promise<'closed' | 'already_closed' | 'unknown_item'>;
-  getItem(key: { readonly run: string; readonly item: string }): Promise<TrackedItem | undefined>;
-}
-
-export function createTrackedItems(database: Database): TrackedItems {
-  const get: TrackedItems['getItem'] = async ({ run, item }) => {
+export function createTrackedItems(database: Database) {
+  const get = async ({ run, item }: Pick<TrackedItem, 'run' | 'item'>): Promise<TrackedItem | undefined> => {
     const row = await database.read((db) =>
       db.selectFrom('tracked_items').selectAll().where('run', '=', run).where('item', '=', item).executeTakeFirst(),
     );
@@ -43,10 +24,24 @@ export function createTrackedItems(database: Database): TrackedItems {
   };
 
   return {
-    addItem: ({ title, run, item, time }) =>
+    /** Adds an item, unless it exists. */
+    addItem: ({ title, run, item, time }: { run: string; item: string; title: string; time: string }): Promise<void> =>
       database.write((tx) => insertMissingItems(tx, run, [{ item, title }], time)),
 
-    async closeItem({ run, item, draftId, note, time }) {
+    /** Closes an item for a draft. A repeated call for the same draft changes nothing. */
+    async closeItem({
+      run,
+      item,
+      draftId,
+      note,
+      time,
+    }: {
+      run: string;
+      item: string;
+      draftId: string;
+      note?: string | undefined;
+      time: string;
+    }): Promise<'closed' | 'already_closed' | 'unknown_item'> {
       const closed = await database.write((tx) =>
         tx
           .updateTable('tracked_items')

@@ -15,21 +15,11 @@ export interface LinkedAddress {
   readonly mayDecideIrreversible: boolean;
 }
 
-export interface Addresses {
-  /** Links an address to a person and replaces an earlier one. The ledger records the link without the address. */
-  setForActivePerson(address: LinkedAddress, changer: Changer): Promise<'linked' | 'unknown_person'>;
-  /** Removes a link. Codes in messages to this address become invalid. Returns false if there was no link. */
-  unlinkAddress(channel: string, person: string, changer: Changer): Promise<boolean>;
-  /** Returns the address of an active person. */
-  getActive(channel: string, person: string): Promise<LinkedAddress | undefined>;
-  listForActivePeople(channel: string): Promise<LinkedAddress[]>;
-  /** Returns the secret that signs codes and answers, created at the first call. 32 bytes in base64. */
-  ensureSigningSecret(): Promise<string>;
-}
-
 const SECRET_NAME = 'answers';
 
-export function createAddresses(database: Database): Addresses {
+export type Addresses = ReturnType<typeof createAddresses>;
+
+export function createAddresses(database: Database) {
   const readAddressesOfActivePeople = async (channel: string, person?: string): Promise<LinkedAddress[]> => {
     const rows = await database.read((db) =>
       db
@@ -46,7 +36,11 @@ export function createAddresses(database: Database): Addresses {
   };
 
   return {
-    setForActivePerson: ({ mayDecideIrreversible, ...address }, changer) =>
+    /** Links an address to a person and replaces an earlier one. The ledger records the link without the address. */
+    setForActivePerson: (
+      { mayDecideIrreversible, ...address }: LinkedAddress,
+      changer: Changer,
+    ): Promise<'linked' | 'unknown_person'> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const principal = await findPrincipal(tx, address.person);
@@ -63,7 +57,8 @@ export function createAddresses(database: Database): Addresses {
         return 'linked';
       }),
 
-    unlinkAddress: (channel, person, changer) =>
+    /** Removes a link. Codes in messages to this address become invalid. Returns false if there was no link. */
+    unlinkAddress: (channel: string, person: string, changer: Changer): Promise<boolean> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const removed = await tx
@@ -79,11 +74,14 @@ export function createAddresses(database: Database): Addresses {
         return true;
       }),
 
-    getActive: async (channel, person) => (await readAddressesOfActivePeople(channel, person))[0],
+    /** Returns the address of an active person. */
+    getActive: async (channel: string, person: string): Promise<LinkedAddress | undefined> =>
+      (await readAddressesOfActivePeople(channel, person))[0],
 
-    listForActivePeople: (channel) => readAddressesOfActivePeople(channel),
+    listForActivePeople: (channel: string): Promise<LinkedAddress[]> => readAddressesOfActivePeople(channel),
 
-    ensureSigningSecret: () =>
+    /** Returns the secret that signs codes and answers, created at the first call. 32 bytes in base64. */
+    ensureSigningSecret: (): Promise<string> =>
       database.write(async (tx) => {
         const secret = randomBytes(32).toString('base64');
         await tx

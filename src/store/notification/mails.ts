@@ -17,37 +17,10 @@ export interface MailDecision extends Omit<Tables['mail_decisions'], 'edits' | '
   readonly edits?: Edits;
 }
 
-export interface Mails {
-  /** Saves a message. A repeated call changes nothing. */
-  saveMail(mail: SentMail): Promise<void>;
-  findFirstRequestMailId(requestId: string, principal: string): Promise<string | undefined>;
-  /**
-   * Returns the messages with one of these ids or codes. Some services, such as Amazon SES, change the id of a message.
-   */
-  findMails(messageIds: readonly string[], tokenHashes?: readonly string[]): Promise<FoundMail[]>;
-  /**
-   * Saves a decision and uses the code of its message. Returns `used` and saves nothing if another decision has used
-   * the code.
-   */
-  saveDecision(decision: MailDecision, time: string): Promise<'decided' | 'used'>;
-  /** Makes the code of a message usable again. */
-  makeMailUsableAgain(decision: Pick<MailDecision, 'messageId' | 'decisionId'>): Promise<void>;
-  getDecision(decisionId: string): Promise<MailDecision | undefined>;
-  /**
-   * Returns whether `address` may be notified that its mail `answeredTo` was not a decision. Each address is notified
-   * once for each message. A repeated call for the same mail returns the same result.
-   */
-  reserveReply(reply: {
-    readonly messageId: string;
-    readonly address: string;
-    readonly answeredTo: string;
-    readonly time: string;
-  }): Promise<boolean>;
-}
-
-export function createMails(database: Database): Mails {
+export function createMails(database: Database) {
   return {
-    async saveMail(mail) {
+    /** Saves a message. A repeated call changes nothing. */
+    async saveMail(mail: SentMail): Promise<void> {
       await database.write((tx) =>
         tx
           .insertInto('mails')
@@ -57,7 +30,7 @@ export function createMails(database: Database): Mails {
       );
     },
 
-    async findFirstRequestMailId(requestId, principal) {
+    async findFirstRequestMailId(requestId: string, principal: string): Promise<string | undefined> {
       const row = await database.read((db) =>
         db
           .selectFrom('mails')
@@ -72,7 +45,10 @@ export function createMails(database: Database): Mails {
       return row?.messageId;
     },
 
-    async findMails(messageIds, tokenHashes = []) {
+    /**
+     * Returns the messages with one of these ids or codes. Some services, such as Amazon SES, change the id of a message.
+     */
+    async findMails(messageIds: readonly string[], tokenHashes: readonly string[] = []): Promise<FoundMail[]> {
       return database.read(async (db) => {
         const findBy = (column: 'messageId' | 'tokenHash', values: readonly string[]): Promise<FoundMail[]> =>
           values.length === 0
@@ -83,7 +59,11 @@ export function createMails(database: Database): Mails {
       });
     },
 
-    saveDecision: (decision, time) =>
+    /**
+     * Saves a decision and uses the code of its message. Returns `used` and saves nothing if another decision has used
+     * the code.
+     */
+    saveDecision: (decision: MailDecision, time: string): Promise<'decided' | 'used'> =>
       database.write(async (tx) => {
         const { messageId, decisionId, edits } = decision;
         const used = await tx
@@ -111,7 +91,11 @@ export function createMails(database: Database): Mails {
         return 'decided';
       }),
 
-    async makeMailUsableAgain({ messageId, decisionId }) {
+    /** Makes the code of a message usable again. */
+    async makeMailUsableAgain({
+      messageId,
+      decisionId,
+    }: Pick<MailDecision, 'messageId' | 'decisionId'>): Promise<void> {
       await database.write((tx) =>
         tx
           .updateTable('mails')
@@ -122,7 +106,7 @@ export function createMails(database: Database): Mails {
       );
     },
 
-    async getDecision(decisionId) {
+    async getDecision(decisionId: string): Promise<MailDecision | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('mail_decisions').selectAll().where('decisionId', '=', decisionId).executeTakeFirst(),
       );
@@ -131,7 +115,21 @@ export function createMails(database: Database): Mails {
       return { ...decision, ...(edits !== undefined && { edits: JSON.parse(edits) as Edits }) };
     },
 
-    reserveReply: ({ messageId, address, answeredTo, time }) =>
+    /**
+     * Returns whether `address` may be notified that its mail `answeredTo` was not a decision. Each address is notified
+     * once for each message. A repeated call for the same mail returns the same result.
+     */
+    reserveReply: ({
+      messageId,
+      address,
+      answeredTo,
+      time,
+    }: {
+      messageId: string;
+      address: string;
+      answeredTo: string;
+      time: string;
+    }): Promise<boolean> =>
       database.write(async (tx) => {
         await tx
           .insertInto('mail_answers')

@@ -45,35 +45,6 @@ export interface Progress extends Pick<StoredNotification, 'over' | 'pending'> {
   readonly facts: readonly LedgerFact[];
 }
 
-/**
- * Stores notifications until their last delivery has ended. Appending a ledger entry also stores the notifications for
- * operators. Similar ones are sent at most every ten minutes, together.
- */
-export interface Notifications {
-  /** Saves notifications in the transaction that causes them. Notifications without a channel are dropped. */
-  enqueue(tx: Transaction<Tables>, notices: readonly NewNotification[], occurrence: Occurrence): Promise<void>;
-  /** Sets the function that sends new notifications of this process. It receives their ids after the commit. */
-  setSender(send: (ids: readonly string[]) => void): void;
-  /** Returns a notification, together with similar ones. */
-  getNotificationWithSimilar(id: string): Promise<StoredNotification | undefined>;
-  /** Returns the notifications about a subject, oldest first. Delivered ones have no details. */
-  listAbout(subject: string): Promise<Notification[]>;
-  /** Returns the notifications about a subject with the state of their deliveries, oldest first. */
-  listStoredAbout(subject: string): Promise<StoredNotification[]>;
-  /**
-   * Returns which approvers of a request no message has reached, and why. Undefined if every approver was reached or no
-   * delivery has failed.
-   */
-  describeUnreachedApprovers(requestId: string): Promise<string | undefined>;
-  listDeliveriesAwaitingRetry(): Promise<PendingDelivery[]>;
-  /**
-   * Returns the ids of unsent notifications that were due, or due for a retry, before a time. The oldest come first.
-   */
-  listDueIds(query: { readonly before: string; readonly limit: number }): Promise<string[]>;
-  /** Saves the state of the deliveries and appends `facts`. With `toldAt`, the notification has ended. */
-  saveProgress(notification: Notification, progress: Progress): Promise<void>;
-}
-
 interface KnownRoutes {
   readonly untilMs: number;
   readonly routes: ReadonlyMap<string, readonly string[]>;
@@ -90,12 +61,18 @@ const MOST_FAILING = 1_000;
 // The ledger contains all of them.
 const MOST_SHOWN = 20;
 
+/**
+ * Stores notifications until their last delivery has ended. Appending a ledger entry also stores the notifications for
+ * operators. Similar ones are sent at most every ten minutes, together.
+ */
+export type Notifications = ReturnType<typeof createNotifications>;
+
 /** `approvalsOver`: default channels for approval requests. `configured`: the routes of the configuration file. */
 export function createNotifications(
   database: Database,
   approvalsOver: readonly string[],
   configured: ConfiguredRoutes = {},
-): Notifications {
+) {
   let send: (ids: readonly string[]) => void = () => undefined;
   let known: KnownRoutes | undefined;
 
@@ -135,7 +112,11 @@ export function createNotifications(
     return mayBeTold ? { ...notice, channels: over } : undefined;
   };
 
-  const enqueue: Notifications['enqueue'] = async (tx, notices, { key, nowMs }) => {
+  const enqueue = async (
+    tx: Transaction<Tables>,
+    notices: readonly NewNotification[],
+    { key, nowMs }: Occurrence,
+  ): Promise<void> => {
     const rows: Tables['notices'][] = [];
     for (const [index, notice] of notices.entries()) {
       const told = await addApproverChannels(tx, notice);
@@ -179,13 +160,16 @@ export function createNotifications(
   };
 
   return {
+    /** Saves notifications in the transaction that causes them. Notifications without a channel are dropped. */
     enqueue,
 
-    setSender(next) {
+    /** Sets the function that sends new notifications of this process. It receives their ids after the commit. */
+    setSender(next: (ids: readonly string[]) => void): void {
       send = next;
     },
 
-    async getNotificationWithSimilar(id) {
+    /** Returns a notification, together with similar ones. */
+    async getNotificationWithSimilar(id: string): Promise<StoredNotification | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('notices').selectAll().where('id', '=', id).executeTakeFirst(),
       );
@@ -195,13 +179,21 @@ export function createNotifications(
       return { ...stored, notification: await combineSimilar(database, stored.notification) };
     },
 
-    listAbout: async (subject) => (await listStoredAbout(subject)).map(({ notification }) => notification),
+    /** Returns the notifications about a subject, oldest first. Delivered ones have no details. */
+    listAbout: async (subject: string): Promise<Notification[]> =>
+      (await listStoredAbout(subject)).map(({ notification }) => notification),
 
+    /** Returns the notifications about a subject with the state of their deliveries, oldest first. */
     listStoredAbout,
 
-    describeUnreachedApprovers: async (requestId) => unreachedApproversWarning(await listStoredAbout(requestId)),
+    /**
+     * Returns which approvers of a request no message has reached, and why. Undefined if every approver was reached or no
+     * delivery has failed.
+     */
+    describeUnreachedApprovers: async (requestId: string): Promise<string | undefined> =>
+      unreachedApproversWarning(await listStoredAbout(requestId)),
 
-    async listDeliveriesAwaitingRetry() {
+    async listDeliveriesAwaitingRetry(): Promise<PendingDelivery[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('notices')
@@ -214,7 +206,10 @@ export function createNotifications(
       return rows.flatMap(({ pending }) => JSON.parse(pending ?? '[]') as PendingDelivery[]);
     },
 
-    async listDueIds({ before, limit }) {
+    /**
+     * Returns the ids of unsent notifications that were due, or due for a retry, before a time. The oldest come first.
+     */
+    async listDueIds({ before, limit }: { before: string; limit: number }): Promise<string[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('notices')
@@ -229,7 +224,8 @@ export function createNotifications(
       return rows.map(({ id }) => id);
     },
 
-    async saveProgress(notification, { over, pending, toldAt, facts }) {
+    /** Saves the state of the deliveries and appends `facts`. With `toldAt`, the notification has ended. */
+    async saveProgress(notification: Notification, { over, pending, toldAt, facts }: Progress): Promise<void> {
       const { id } = notification;
       // Details can be large and are not needed again.
       const ended =

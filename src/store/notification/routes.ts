@@ -24,32 +24,27 @@ interface Changed {
   readonly previous: Route | undefined;
 }
 
-export interface Routes {
-  /** Returns the current version, or undefined if the default applies. */
-  findChangedRoute(route: RouteName): Promise<Route | undefined>;
-  /** Returns the current versions of all changed routes. */
-  listChangedRoutes(): Promise<Route[]>;
-  /**
-   * Adds a version and appends its facts. If this draft has already added a version, returns that version and changes
-   * nothing.
-   */
-  changeRoute(change: RouteChange, createFacts: (changed: Changed) => readonly LedgerFact[]): Promise<Changed>;
-  /** Returns all versions, the oldest first. */
-  listVersions(route: RouteName): Promise<Route[]>;
-}
-
-export function createNotificationRoutes(database: Database): Routes {
+export function createNotificationRoutes(database: Database) {
   return {
-    async findChangedRoute(route) {
+    /** Returns the current version, or undefined if the default applies. */
+    async findChangedRoute(route: RouteName): Promise<Route | undefined> {
       const row = await database.read((db) =>
         selectRouteVersions(db, route).orderBy('version', 'desc').executeTakeFirst(),
       );
       return row && toRoute(row);
     },
 
-    listChangedRoutes: () => database.read(readChangedRoutes),
+    /** Returns the current versions of all changed routes. */
+    listChangedRoutes: (): Promise<Route[]> => database.read(readChangedRoutes),
 
-    changeRoute: ({ route, channels, draftId, time }, createFacts) =>
+    /**
+     * Adds a version and appends its facts. If this draft has already added a version, returns that version and changes
+     * nothing.
+     */
+    changeRoute: (
+      { route, channels, draftId, time }: RouteChange,
+      createFacts: (changed: Changed) => readonly LedgerFact[],
+    ): Promise<Changed> =>
       database.write(async (tx) => {
         // Otherwise, two simultaneous changes could get the same version.
         await database.lockLedger(tx);
@@ -69,7 +64,8 @@ export function createNotificationRoutes(database: Database): Routes {
         return changed;
       }),
 
-    async listVersions(route) {
+    /** Returns all versions, the oldest first. */
+    async listVersions(route: RouteName): Promise<Route[]> {
       const rows = await database.read((db) => selectRouteVersions(db, route).orderBy('version').execute());
       return rows.map(toRoute);
     },

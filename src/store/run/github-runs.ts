@@ -18,47 +18,21 @@ export interface GithubRun extends NewGithubRun, Pick<Row, 'cancelReason' | 'rep
   readonly status: RunStatus | null;
 }
 
-/** The runs of events on GitHub, and what GitHub knows of them. */
-export interface GithubRuns {
-  /** Applies an event to its subject, and marks the runs that are outdated then. */
-  updateSubject(told: SubjectState): Promise<void>;
-  /** Saves a run that is about to start. Returns the reason instead if the run is already outdated. */
-  add(run: NewGithubRun): Promise<string | undefined>;
-  /** Lets a run that continues another one take its place. */
-  copyToRun(runs: { readonly from: string; readonly to: string }, createdAt: string): Promise<void>;
-  get(run: string): Promise<GithubRun | undefined>;
-  /** Returns the runs that share a commit status, the newest first. */
-  listForStatus(status: {
-    readonly repo: string;
-    readonly sha: string;
-    readonly context: string;
-  }): Promise<GithubRun[]>;
-  listForSubject(subject: string): Promise<GithubRun[]>;
-  /** Returns runs that are outdated and have not ended. */
-  listOutdated(): Promise<GithubRun[]>;
-  /** Returns runs whose status is not reported, and runs created before a time that no worker has opened. */
-  listUnreported(createdBefore: string): Promise<GithubRun[]>;
-  /** Returns runs of the last 30 days whose status GitHub refused, the newest first. */
-  listRefused(): Promise<GithubRun[]>;
-  /** Records that a status needs no more reporting. Null means that the run never started. */
-  saveReported(run: string, status: RunStatus | null, refusal?: string): Promise<void>;
-  /** Lets workers report a status again if GitHub refused it. */
-  retryRefused(run: string): Promise<void>;
-}
-
 // A literal condition, because databases do not use a partial index for parameters.
 const WATCHED = sql<boolean>`github_runs.is_watched = 1`;
 const REFUSALS_KEPT_MS = 30 * 86_400_000;
 const UNREPORTED = { cancelReason: null, reported: null, refusal: null, isWatched: 1 };
 
-export function createGithubRuns(database: Database): GithubRuns {
+/** The runs of events on GitHub, and what GitHub knows of them. */
+export function createGithubRuns(database: Database) {
   type Query = ReturnType<typeof selectRuns>;
   const list = async (narrow: (query: Query) => Query): Promise<GithubRun[]> => {
     const rows = await database.read((db) => narrow(selectRuns(db)).execute());
     return rows.map(({ isWatched: _isWatched, ...row }) => ({ ...row, authors: JSON.parse(row.authors) as string[] }));
   };
   return {
-    updateSubject: (told) =>
+    /** Applies an event to its subject, and marks the runs that are outdated then. */
+    updateSubject: (told: SubjectState): Promise<void> =>
       database.write(async (tx) => {
         // Events about one subject may arrive at several servers at once.
         await database.lockLedger(tx);
@@ -78,7 +52,8 @@ export function createGithubRuns(database: Database): GithubRuns {
         }
       }),
 
-    add: (run) =>
+    /** Saves a run that is about to start. Returns the reason instead if the run is already outdated. */
+    add: (run: NewGithubRun): Promise<string | undefined> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const subject = run.subject === null ? undefined : await findSubject(tx, run.subject);
@@ -93,7 +68,8 @@ export function createGithubRuns(database: Database): GithubRuns {
         return undefined;
       }),
 
-    copyToRun: ({ from, to }, createdAt) =>
+    /** Lets a run that continues another one take its place. */
+    copyToRun: ({ from, to }: { from: string; to: string }, createdAt: string): Promise<void> =>
       database.write(async (tx) => {
         const earlier = await tx.selectFrom('github_runs').selectAll().where('run', '=', from).executeTakeFirst();
         if (earlier === undefined) return;
@@ -104,9 +80,11 @@ export function createGithubRuns(database: Database): GithubRuns {
           .execute();
       }),
 
-    get: async (run) => (await list((query) => query.where('run', '=', run)))[0],
+    get: async (run: string): Promise<GithubRun | undefined> =>
+      (await list((query) => query.where('run', '=', run)))[0],
 
-    listForStatus: ({ repo, sha, context }) =>
+    /** Returns the runs that share a commit status, the newest first. */
+    listForStatus: ({ repo, sha, context }: { repo: string; sha: string; context: string }): Promise<GithubRun[]> =>
       list((query) =>
         query
           .where('sha', '=', sha)
@@ -116,30 +94,35 @@ export function createGithubRuns(database: Database): GithubRuns {
           .orderBy('run', 'desc'),
       ),
 
-    listForSubject: (subject) => list((query) => query.where('subject', '=', subject)),
+    listForSubject: (subject: string): Promise<GithubRun[]> => list((query) => query.where('subject', '=', subject)),
 
-    listOutdated: () =>
+    /** Returns runs that are outdated and have not ended. */
+    listOutdated: (): Promise<GithubRun[]> =>
       list((query) => query.where(WATCHED).where('cancelReason', 'is not', null).where('status', '=', 'running')),
 
-    listUnreported: (createdBefore) =>
+    /** Returns runs whose status is not reported, and runs created before a time that no worker has opened. */
+    listUnreported: (createdBefore: string): Promise<GithubRun[]> =>
       list((query) =>
         query.where(WATCHED).where(sql<boolean>`case when runs.id is null then created_at < ${createdBefore}
           else runs.status <> coalesce(reported, '') end`),
       ),
 
-    listRefused() {
+    /** Returns runs of the last 30 days whose status GitHub refused, the newest first. */
+    listRefused(): Promise<GithubRun[]> {
       const since = new Date(Date.now() - REFUSALS_KEPT_MS).toISOString();
       return list((query) =>
         query.where('refusal', 'is not', null).where('createdAt', '>', since).orderBy('createdAt', 'desc'),
       );
     },
 
-    async saveReported(run, reported, refusal) {
+    /** Records that a status needs no more reporting. Null means that the run never started. */
+    async saveReported(run: string, reported: RunStatus | null, refusal?: string): Promise<void> {
       const columns = { reported, refusal: refusal ?? null, isWatched: reported === 'running' ? 1 : 0 };
       await database.write((tx) => tx.updateTable('github_runs').set(columns).where('run', '=', run).execute());
     },
 
-    async retryRefused(run) {
+    /** Lets workers report a status again if GitHub refused it. */
+    async retryRefused(run: string): Promise<void> {
       await database.write((tx) =>
         tx
           .updateTable('github_runs')

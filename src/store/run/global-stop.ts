@@ -16,33 +16,17 @@ interface RecordedOrder {
   readonly time: string;
 }
 
-/** The global stop and its remaining steps. */
-export interface GlobalStops {
-  getGlobalStop(): Promise<GlobalStop | undefined>;
-  /** Stops decisions, effects and runs together. Repeated stops add their reason to the first. */
-  stopEverything(order: RecordedOrder): Promise<void>;
-  /**
-   * Resumes the next step and returns it, or undefined if nothing is stopped, or if everything was stopped after the
-   * order. A repeated order changes nothing and returns the same step.
-   */
-  resumeNextStep(order: RecordedOrder): Promise<GlobalStopStep | undefined>;
-  /** Records whether an agent's program is running or halted, or that it has ended (`undefined`). */
-  recordProgramState(
-    agentRun: string,
-    program: { readonly where: string; readonly isHalted: boolean } | undefined,
-  ): Promise<void>;
-  readGlobalStopView(): Promise<GlobalStopView>;
-}
-
 // Global orders are entries of this run in the ledger.
 const EVERYTHING_RUN = 'everything';
 const MOST_RUNS = 1_000;
 
-export function createGlobalStops(database: Database): GlobalStops {
+/** The global stop and its remaining steps. */
+export function createGlobalStops(database: Database) {
   return {
-    getGlobalStop: () => database.read(readGlobalStop),
+    getGlobalStop: (): Promise<GlobalStop | undefined> => database.read(readGlobalStop),
 
-    stopEverything: ({ orderId, by, reason, time }) =>
+    /** Stops decisions, effects and runs together. Repeated stops add their reason to the first. */
+    stopEverything: ({ orderId, by, reason, time }: RecordedOrder): Promise<void> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         if (await isRecorded(tx, toOrderEntryId(orderId))) return;
@@ -50,7 +34,11 @@ export function createGlobalStops(database: Database): GlobalStops {
         await appendGlobalStopOrderToLedger(database, tx, 'everything.stopped', { orderId, by, reason, time });
       }),
 
-    resumeNextStep: ({ orderId, by, reason, time }) =>
+    /**
+     * Resumes the next step and returns it, or undefined if nothing is stopped, or if everything was stopped after the
+     * order. A repeated order changes nothing and returns the same step.
+     */
+    resumeNextStep: ({ orderId, by, reason, time }: RecordedOrder): Promise<GlobalStopStep | undefined> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const done = await tx
@@ -74,13 +62,17 @@ export function createGlobalStops(database: Database): GlobalStops {
         return next;
       }),
 
-    recordProgramState: (agentRun, program) =>
+    /** Records whether an agent's program is running or halted, or that it has ended (`undefined`). */
+    recordProgramState: (
+      agentRun: string,
+      program: { readonly where: string; readonly isHalted: boolean } | undefined,
+    ): Promise<void> =>
       database.write(async (tx) => {
         const its = { program: program?.where ?? null, isHalted: program?.isHalted === true ? 1 : 0 };
         await tx.updateTable('agents').set(its).where('id', '=', agentRun).execute();
       }),
 
-    readGlobalStopView: () =>
+    readGlobalStopView: (): Promise<GlobalStopView> =>
       database.read(async (db) => {
         const globalStop = await readGlobalStop(db);
         const runs = await db

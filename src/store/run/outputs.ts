@@ -25,45 +25,15 @@ interface Output extends NewOutput {
   readonly validated?: { readonly at: string; readonly by: string };
 }
 
-export interface Outputs {
-  /** Saves an output. If the same content was saved before, moves that output to the end and returns it. */
-  saveOutputAsLatest(output: NewOutput): Promise<Output>;
-  /**
-   * Returns outputs in the order in which they were last saved. Throws OutputChecksumMismatch if one was changed, like
-   * `copyToRun` and `isArtifactValidated`.
-   */
-  list(query: { readonly run: string; readonly stage?: string | undefined }): Promise<Output[]>;
-  /** Returns the outputs of a stage that no longer match their checksum. */
-  listCorrupt(query: {
-    readonly run: string;
-    readonly stage: string;
-  }): Promise<{ readonly id: string; readonly name: string }[]>;
-  /** Corrupts the outputs of a stage, for runs with fault injection. Returns the number of outputs. */
-  injectOutputCorruption(query: { readonly run: string; readonly stage: string }): Promise<number>;
-  /** Deletes corrupt outputs, so that the stage can be repeated. */
-  deleteOutputs(ids: readonly string[]): Promise<void>;
-  /** Marks outputs with these checksums as validated, keeping earlier marks. Returns the number of outputs found. */
-  markValidated(mark: {
-    readonly run: string;
-    readonly stage: string;
-    readonly checksums: readonly string[];
-    readonly by: string;
-    readonly time: string;
-  }): Promise<number>;
-  /** Copies the outputs of stages to another run, with their validation. */
-  copyToRun(query: { readonly from: string; readonly to: string; readonly stages: readonly string[] }): Promise<void>;
-  /** Returns whether this run has a validated artifact with this digest. */
-  isArtifactValidated(query: { readonly run: string; readonly artifactDigest: string }): Promise<boolean>;
-}
-
 /** Thrown when an output was changed after it was saved. */
 export class OutputChecksumMismatch extends Error {
   override readonly name = 'OutputChecksumMismatch';
 }
 
-export function createOutputs(database: Database): Outputs {
+export function createOutputs(database: Database) {
   return {
-    async saveOutputAsLatest(output) {
+    /** Saves an output. If the same content was saved before, moves that output to the end and returns it. */
+    async saveOutputAsLatest(output: NewOutput): Promise<Output> {
       const { content, artifactDigest = null, ...its } = output;
       const text = canonicalize(content);
       const checksum = computeChecksum(text);
@@ -87,7 +57,11 @@ export function createOutputs(database: Database): Outputs {
       });
     },
 
-    async list({ run, stage }) {
+    /**
+     * Returns outputs in the order in which they were last saved. Throws OutputChecksumMismatch if one was changed, like
+     * `copyToRun` and `isArtifactValidated`.
+     */
+    async list({ run, stage }: { run: string; stage?: string | undefined }): Promise<Output[]> {
       const rows = await database.read((db) =>
         selectOutputs(db)
           .where('run', '=', run)
@@ -99,14 +73,22 @@ export function createOutputs(database: Database): Outputs {
       return rows.map(requireIntactOutput);
     },
 
-    async listCorrupt({ run, stage }) {
+    /** Returns the outputs of a stage that no longer match their checksum. */
+    async listCorrupt({
+      run,
+      stage,
+    }: {
+      run: string;
+      stage: string;
+    }): Promise<{ readonly id: string; readonly name: string }[]> {
       const rows = await database.read((db) =>
         selectOutputs(db).where('run', '=', run).where('stage', '=', stage).orderBy('sequence').execute(),
       );
       return rows.filter(({ content, checksum }) => computeChecksum(content) !== checksum);
     },
 
-    async injectOutputCorruption({ run, stage }) {
+    /** Corrupts the outputs of a stage, for runs with fault injection. Returns the number of outputs. */
+    async injectOutputCorruption({ run, stage }: { run: string; stage: string }): Promise<number> {
       const { numUpdatedRows } = await database.write((tx) =>
         tx
           .updateTable('outputs')
@@ -118,12 +100,26 @@ export function createOutputs(database: Database): Outputs {
       return Number(numUpdatedRows);
     },
 
-    async deleteOutputs(ids) {
+    /** Deletes corrupt outputs, so that the stage can be repeated. */
+    async deleteOutputs(ids: readonly string[]): Promise<void> {
       if (ids.length === 0) return;
       await database.write((tx) => tx.deleteFrom('outputs').where('id', 'in', ids).execute());
     },
 
-    async markValidated({ run, stage, checksums, by, time }) {
+    /** Marks outputs with these checksums as validated, keeping earlier marks. Returns the number of outputs found. */
+    async markValidated({
+      run,
+      stage,
+      checksums,
+      by,
+      time,
+    }: {
+      run: string;
+      stage: string;
+      checksums: readonly string[];
+      by: string;
+      time: string;
+    }): Promise<number> {
       if (checksums.length === 0) return 0;
       const marked = await database.write((tx) =>
         tx
@@ -141,7 +137,8 @@ export function createOutputs(database: Database): Outputs {
       return marked.length;
     },
 
-    async copyToRun({ from, to, stages }) {
+    /** Copies the outputs of stages to another run, with their validation. */
+    async copyToRun({ from, to, stages }: { from: string; to: string; stages: readonly string[] }): Promise<void> {
       if (stages.length === 0) return;
       await database.write(async (tx) => {
         const rows = await selectOutputs(tx).where('run', '=', from).where('stage', 'in', stages).execute();
@@ -160,7 +157,8 @@ export function createOutputs(database: Database): Outputs {
       });
     },
 
-    async isArtifactValidated({ run, artifactDigest }) {
+    /** Returns whether this run has a validated artifact with this digest. */
+    async isArtifactValidated({ run, artifactDigest }: { run: string; artifactDigest: string }): Promise<boolean> {
       const rows = await database.read((db) =>
         selectOutputs(db)
           .where('run', '=', run)

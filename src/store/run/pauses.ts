@@ -30,34 +30,15 @@ export interface PauseOrder {
 
 export type ResumeOrder = Omit<PauseOrder, 'reason'> & Partial<Pick<PauseOrder, 'reason'>>;
 
-/** Operators' pauses of runs, agents, tools and executors. */
-export interface Pauses {
-  /**
-   * Pauses a target immediately in all processes. An existing pause keeps its author and gets the new reason added.
-   * `first` is then false.
-   */
-  pause(target: CallsTarget, order: PauseOrder): Promise<Paused>;
-  /** Pauses a run, which its workflow resumes. Returns undefined if the run does not exist or has ended. */
-  pauseRun(run: string, order: PauseOrder): Promise<Paused | undefined>;
-  /**
-   * Ends this pause and returns it, or undefined if it does not exist. Other pauses stay, even if they cover the same
-   * target.
-   */
-  resume(target: CallsTarget, order: ResumeOrder): Promise<Pause | undefined>;
-  /** Lists all pauses, the oldest first, each with programs and effects that are still running. */
-  list(): Promise<PauseView[]>;
-  /** Also lists the runs that wait until an overdue request is decided. */
-  listWithOverdueRequests(): Promise<PauseView[]>;
-  /** Returns whether an agent's program must end or halt. */
-  findProgramStop(agent: { readonly run: string; readonly agent: string }): Promise<'revoked' | 'halted' | undefined>;
-}
-
 interface Paused {
   readonly first: boolean;
   readonly pause: Pause;
 }
 
-export function createPauses(database: Database): Pauses {
+/** Operators' pauses of runs, agents, tools and executors. */
+export type Pauses = ReturnType<typeof createPauses>;
+
+export function createPauses(database: Database) {
   const pauseInTransaction = async (
     tx: Transaction<Tables>,
     target: PauseTarget,
@@ -68,14 +49,24 @@ export function createPauses(database: Database): Pauses {
     return paused;
   };
   return {
-    pause: (target, order) => database.write((tx) => pauseInTransaction(tx, target, order)),
+    /**
+     * Pauses a target immediately in all processes. An existing pause keeps its author and gets the new reason added.
+     * `first` is then false.
+     */
+    pause: (target: CallsTarget, order: PauseOrder): Promise<Paused> =>
+      database.write((tx) => pauseInTransaction(tx, target, order)),
 
-    pauseRun: (run, order) =>
+    /** Pauses a run, which its workflow resumes. Returns undefined if the run does not exist or has ended. */
+    pauseRun: (run: string, order: PauseOrder): Promise<Paused | undefined> =>
       database.write(async (tx) =>
         (await lockOpenRun(database, tx, run)) ? pauseInTransaction(tx, { scope: 'run', run }, order) : undefined,
       ),
 
-    resume: (target, order) =>
+    /**
+     * Ends this pause and returns it, or undefined if it does not exist. Other pauses stay, even if they cover the same
+     * target.
+     */
+    resume: (target: CallsTarget, order: ResumeOrder): Promise<Pause | undefined> =>
       database.write(async (tx) => {
         const [ended] = await tx
           .deleteFrom('pauses')
@@ -86,12 +77,18 @@ export function createPauses(database: Database): Pauses {
         return ended;
       }),
 
-    list: () => database.read(listPauses),
+    /** Lists all pauses, the oldest first, each with programs and effects that are still running. */
+    list: (): Promise<PauseView[]> => database.read(listPauses),
 
-    listWithOverdueRequests: () =>
+    /** Also lists the runs that wait until an overdue request is decided. */
+    listWithOverdueRequests: (): Promise<PauseView[]> =>
       database.read(async (db) => [...(await listPauses(db)), ...(await listOverdueRequests(db))]),
 
-    findProgramStop: (agent) => database.read((db) => findProgramStop(db, agent)),
+    /** Returns whether an agent's program must end or halt. */
+    findProgramStop: (agent: {
+      readonly run: string;
+      readonly agent: string;
+    }): Promise<'revoked' | 'halted' | undefined> => database.read((db) => findProgramStop(db, agent)),
   };
 }
 

@@ -12,16 +12,6 @@ import { findBlockingRequests, WITH_FINDING } from './stops.ts';
 
 export type RunCounts = Readonly<Record<RunFilter | 'all', number>>;
 
-export interface RunStates {
-  /** Lists runs, the newest first. */
-  listRuns(query: RunsQuery): Promise<RunState[]>;
-  /** Counts the runs that a search finds, by filter. */
-  countRunsByFilter(query: Pick<RunsQuery, 'search'>): Promise<RunCounts>;
-  findWaitingRunIds(ids: readonly string[]): Promise<ReadonlySet<string>>;
-  getState(id: string): Promise<RunState | undefined>;
-  mapRunsToPipelineNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>>;
-}
-
 // Literal conditions, because databases do not use a partial index for parameters.
 const AT_WORK = sql<boolean>`runs.ended_at is null`;
 const FAILED = sql<boolean>`runs.status = 'failed'`;
@@ -34,9 +24,10 @@ const FILTERS: Readonly<Record<RunFilter, RawBuilder<boolean>>> = {
   failed: FAILED,
 };
 
-export function createRunStateQueries(database: Database): RunStates {
+export function createRunStateQueries(database: Database) {
   return {
-    listRuns: ({ limit, after, only, search }) =>
+    /** Lists runs, the newest first. */
+    listRuns: ({ limit, after, only, search }: RunsQuery): Promise<RunState[]> =>
       database.read(async (db) => {
         const rows = await selectRuns(db)
           .where(only === undefined ? ALL : FILTERS[only])
@@ -53,7 +44,8 @@ export function createRunStateQueries(database: Database): RunStates {
         return toRunStates(db, rows);
       }),
 
-    async countRunsByFilter({ search }) {
+    /** Counts the runs that a search finds, by filter. */
+    async countRunsByFilter({ search }: Pick<RunsQuery, 'search'>): Promise<RunCounts> {
       const { rows } = await database.read((db) =>
         // PostgreSQL returns counts as text.
         sql<Record<keyof RunCounts, number | string>>`
@@ -67,7 +59,7 @@ export function createRunStateQueries(database: Database): RunStates {
       return { all: Number(all), running: Number(running), waiting: Number(waiting), failed: Number(failed) };
     },
 
-    async findWaitingRunIds(ids) {
+    async findWaitingRunIds(ids: readonly string[]): Promise<ReadonlySet<string>> {
       if (ids.length === 0) return new Set();
       const rows = await database.read((db) =>
         db.selectFrom('runs').select('id').where('id', 'in', ids).where(FILTERS.waiting).execute(),
@@ -75,7 +67,7 @@ export function createRunStateQueries(database: Database): RunStates {
       return new Set(rows.map(({ id }) => id));
     },
 
-    async mapRunsToPipelineNames(ids) {
+    async mapRunsToPipelineNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {
       if (ids.length === 0) return new Map();
       const rows = await database.read((db) =>
         db.selectFrom('runs').select(['id', 'pipeline']).where('id', 'in', ids).execute(),
@@ -83,7 +75,7 @@ export function createRunStateQueries(database: Database): RunStates {
       return new Map(rows.map(({ id, pipeline }) => [id, pipeline]));
     },
 
-    getState: (id) =>
+    getState: (id: string): Promise<RunState | undefined> =>
       database.read(async (db) => (await toRunStates(db, await selectRuns(db).where('runs.id', '=', id).execute()))[0]),
   };
 }

@@ -12,7 +12,6 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { saveUsedProofs } from '../approval/proofs.ts';
 import { createRunStateQueries } from './run-states.ts';
-import type { RunStates } from './run-states.ts';
 import { insertMissingItems } from '../dispatch/tracked-items.ts';
 
 /** Identifies a call that changes a run. */
@@ -35,34 +34,23 @@ export interface RunChange<Answer> {
   readonly answer: Answer;
 }
 
-export interface Runs extends RunStates {
-  /**
-   * Creates or changes a run in one transaction, with its stages, pause and facts. If the run is newer than the
-   * caller's version, returns it without a change or an answer, because a late attempt must not repeat an old order.
-   */
-  upsert<Answer>(
-    caller: Caller,
-    createChange: (current: RunRecord | undefined) => RunChange<Answer>,
-  ): Promise<{ readonly run: RunRecord; readonly answer?: Answer }>;
-  get(id: string): Promise<RunRecord | undefined>;
-  /** Returns runs that have not ended, ordered by id. */
-  listOpen(query: {
-    readonly afterId: string;
-    readonly createdBefore: string;
-    readonly limit: number;
-  }): Promise<RunName[]>;
-}
-
 interface RunName {
   readonly id: string;
   readonly workflowId: string;
 }
 
-export function createRuns(database: Database): Runs {
+export function createRuns(database: Database) {
   return {
     ...createRunStateQueries(database),
 
-    upsert: (caller, createChange) =>
+    /**
+     * Creates or changes a run in one transaction, with its stages, pause and facts. If the run is newer than the
+     * caller's version, returns it without a change or an answer, because a late attempt must not repeat an old order.
+     */
+    upsert: <Answer>(
+      caller: Caller,
+      createChange: (current: RunRecord | undefined) => RunChange<Answer>,
+    ): Promise<{ readonly run: RunRecord; readonly answer?: Answer }> =>
       database.write(async (tx) => {
         const row = await tx
           .selectFrom('runs')
@@ -82,13 +70,22 @@ export function createRuns(database: Database): Runs {
         return changed;
       }),
 
-    get: (id) =>
+    get: (id: string): Promise<RunRecord | undefined> =>
       database.read(async (db) => {
         const row = await db.selectFrom('runs').selectAll().where('id', '=', id).executeTakeFirst();
         return row && toRunRecord(db, row);
       }),
 
-    listOpen: ({ afterId: after, createdBefore: before, limit }) =>
+    /** Returns runs that have not ended, ordered by id. */
+    listOpen: ({
+      afterId: after,
+      createdBefore: before,
+      limit,
+    }: {
+      afterId: string;
+      createdBefore: string;
+      limit: number;
+    }): Promise<RunName[]> =>
       database.read((db) =>
         db
           .selectFrom('runs')
