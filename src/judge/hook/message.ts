@@ -8,11 +8,15 @@ export type AgentClient = (typeof CLIENTS)[number];
 export interface HookSession {
   readonly client: AgentClient;
   readonly session: string;
+  /** The agent of the key, if the hook runs on another machine. Otherwise the client is the agent. */
+  readonly agent?: string;
 }
 
 /** A call that a client is about to make. */
 export interface HookCall extends ToolCall, HookSession {
   readonly folder: string;
+  /** The name of the project, if the folder is on another machine. */
+  readonly repository?: string;
 }
 
 /** An event other than a call: the agent has finished its turn, or the session has ended. */

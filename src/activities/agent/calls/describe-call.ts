@@ -6,9 +6,9 @@ import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 
 const MAX_TITLE_LENGTH = 150;
 
-/** Returns the id of a session: its client, a slash, and the client's own id. */
-export function toSessionId({ client, session }: HookSession): string {
-  return `${client}/${session.replaceAll(/[^\w-]/g, '_').slice(0, 100) || 'unknown'}`;
+/** Returns the id of a session: its agent or client, a slash, and the client's own id. */
+export function toSessionId({ client, agent = client, session }: HookSession): string {
+  return `${agent}/${session.replaceAll(/[^\w-]/g, '_').slice(0, 100) || 'unknown'}`;
 }
 
 /** Returns one line with the command, or with the tool and its file. Marks line breaks and a cut. */
