@@ -20,6 +20,18 @@ x-mandate: &mandate
     mandate-migrate:
       condition: service_completed_successfully
 
+# Each process has these ports in its own container: docs/monitoring.md.
+x-monitoring: &monitoring
+  MANDATE_METRICS: 0.0.0.0:9464
+  MANDATE_HEALTH: 0.0.0.0:8321
+
+x-healthcheck: &healthcheck
+  test: [CMD, node, /app/bin/mandate.js, health]
+  interval: 30s
+  timeout: 10s
+  retries: 3
+  start_period: 30s
+
 x-settings: &settings
   TEMPORAL_ADDRESS: temporal:7233
   TEMPORAL_NAMESPACE: mandate
@@ -164,8 +176,9 @@ services:
   mandate-worker:
     <<: *mandate
     command: [worker, --roles, worker]
+    healthcheck: *healthcheck
     environment:
-      <<: [*settings, *channels]
+      <<: [*settings, *channels, *monitoring]
       MANDATE_MAX_CACHED_WORKFLOWS: ${MANDATE_MAX_CACHED_WORKFLOWS:-500}
     secrets: [database_url, mail_secret]
     # Messages show the files of a request.
@@ -175,10 +188,11 @@ services:
   mandate-executor:
     <<: *mandate
     command: [worker, --roles, executor]
+    healthcheck: *healthcheck
     # An effect may take an hour, and is settled before its process ends.
     stop_grace_period: 3660s
     environment:
-      <<: *settings
+      <<: [*settings, *monitoring]
       MANDATE_DRAFT_KEYS_FILE: /run/secrets/draft_keys
       MANDATE_WEBHOOK_SECRET_FILE: /run/secrets/webhook_secret
       MANDATE_WEBHOOK_URLS: ${MANDATE_WEBHOOK_URLS:-}
@@ -201,12 +215,13 @@ services:
   mandate-agents:
     <<: *mandate
     command: [worker, --roles, agents]
+    healthcheck: *healthcheck
     # Agents' programs run as the user agent of the image, who can read nothing of this process, nor its secret. It takes
     # root to start them so; of its powers only these are left.
     user: '0:0'
     cap_add: [CHOWN, DAC_OVERRIDE, KILL, SETGID, SETUID]
     environment:
-      <<: *settings
+      <<: [*settings, *monitoring]
       DATABASE_URL_FILE: /run/secrets/agents_database_url
       MANDATE_AGENT_USER: '10001:10001'
       MANDATE_MAX_AGENTS: ${MANDATE_MAX_AGENTS:-100}
@@ -222,6 +237,7 @@ services:
     command: [serve, --listen, '0.0.0.0:8320']
     environment:
       <<: [*settings, *page]
+      MANDATE_METRICS: 0.0.0.0:9464
     secrets: [database_url]
     volumes:
       - *pipelines
@@ -229,18 +245,17 @@ services:
     ports:
       - 127.0.0.1:8320:8320
     healthcheck:
-      test: [CMD, node, --eval, "fetch('http://127.0.0.1:8320/health').then(({ ok }) => process.exit(ok ? 0 : 1))"]
-      interval: 10s
-      timeout: 5s
-      retries: 3
-      start_period: 30s
+      <<: *healthcheck
+      test: [CMD, node, /app/bin/mandate.js, health, 'http://127.0.0.1:8320']
 
   # Off unless asked for: docker compose --profile mail up --detach. It has no database, and must not have one.
   mandate-mail:
     <<: *mandate
     profiles: [mail]
     command: [worker, --roles, mail]
+    healthcheck: *healthcheck
     environment:
+      <<: *monitoring
       TEMPORAL_ADDRESS: temporal:7233
       TEMPORAL_NAMESPACE: mandate
       MANDATE_LOG: ${MANDATE_LOG:-}
@@ -250,6 +265,18 @@ services:
       MANDATE_MAIL_AUTHSERV_ID: ${MANDATE_MAIL_AUTHSERV_ID:-}
       MANDATE_MAIL_SECRET_FILE: /run/secrets/mail_secret
     secrets: [mail_secret]
+
+  # Off unless asked for: docker compose --profile monitoring up --detach
+  prometheus:
+    image: prom/prometheus:v3.5.0
+    profiles: [monitoring]
+    restart: unless-stopped
+    volumes:
+      - ./deploy/prometheus.yaml:/etc/prometheus/prometheus.yml:ro
+      - ./deploy/alerts.yaml:/etc/prometheus/alerts.yaml:ro
+      - prometheus:/prometheus
+    ports:
+      - 127.0.0.1:9090:9090
 
   # The command line: docker compose run --rm mandate inbox
   mandate:
@@ -269,6 +296,7 @@ volumes:
   artifacts:
   registries:
   workspaces:
+  prometheus:
 
 configs:
   mandate:

@@ -76,6 +76,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     migrate: async () => (await import('./setup/migrate.ts')).addMigrateCommand,
     worker: async () => (await import('./setup/worker.ts')).addWorkerCommand,
     executor: async () => (await import('./dispatch/executor.ts')).addExecutorCommands,
+    health: async () => (await import('./operations/health.ts')).addHealthCommand,
   },
 };
 

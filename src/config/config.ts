@@ -10,6 +10,7 @@ import { SocialAccounts } from '../activities/kinds/social/accounts.ts';
 import { WebhookChannels } from '../activities/notification/webhook-setting.ts';
 import { LOG_CHANNEL } from '../contract/notification.ts';
 import { parsePersonalToken, TOKEN_FORM } from '../policy/approval/token.ts';
+import { AddressSetting } from './address.ts';
 import { CHANNEL_SECRETS, CHANNEL_VARIABLES, toChannelSettings } from './channels.ts';
 import {
   BadConfiguration,
@@ -81,6 +82,8 @@ const Variables = z.object({
     .transform(([uid = 0, gid = 0]) => ({ uid, gid }))
     .optional(),
   MANDATE_MAX_AGENTS: z.coerce.number().int().min(1).max(10_000).default(100),
+  MANDATE_METRICS: AddressSetting.optional(),
+  MANDATE_HEALTH: AddressSetting.optional(),
   MANDATE_LOG_LEVEL: z.enum(['trace', 'debug', 'info', 'warn', 'error']).optional(),
   MANDATE_LOG: z.enum(['json', 'text']).default('json'),
   MANDATE_MAX_CACHED_WORKFLOWS: z.coerce.number().int().min(0).max(1_000_000).optional(),
@@ -202,6 +205,10 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     agentUser: variables.MANDATE_AGENT_USER,
     /** Maximum number of agents per process, including those waiting for decisions. */
     maxAgents: variables.MANDATE_MAX_AGENTS,
+    /** Where this process serves metrics for Prometheus. Default: nowhere. */
+    metrics: variables.MANDATE_METRICS,
+    /** Where a worker serves `/live` and `/ready`. Default: nowhere. */
+    health: variables.MANDATE_HEALTH,
     log: {
       level: variables.MANDATE_LOG_LEVEL?.toUpperCase() as LogLevel | undefined,
       format: variables.MANDATE_LOG,

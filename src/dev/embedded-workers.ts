@@ -14,6 +14,8 @@ import { openStore } from '../store/open.ts';
 import { registerSearchAttributes } from '../temporal/registration.ts';
 import { ROLES } from '../worker/required-settings.ts';
 import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
+import { getMetricsOptions, startMonitoring } from '../worker/monitoring.ts';
+import type { BackgroundTask } from '../worker/role-worker.ts';
 import type { TemporalConnection } from './connect.ts';
 import type { TemporalServer } from './temporal-server.ts';
 
@@ -23,7 +25,7 @@ const NAMESPACE = 'default';
 export async function startEmbeddedWorkers(server: TemporalServer, config: Config): Promise<TemporalConnection> {
   Runtime.install({
     logger: createLoggerQuietByDefault(config.log),
-    telemetryOptions: { logging: { filter: 'ERROR', forward: {} } },
+    telemetryOptions: { logging: { filter: 'ERROR', forward: {} }, ...(await getMetricsOptions(config)) },
     // The command line decides when to stop, so that running work can finish.
     shutdownSignals: [],
   });
@@ -34,9 +36,12 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
     config.notifications.approvals.notify,
     config.notifications.routes,
   );
+  let monitoring: BackgroundTask | undefined;
   try {
     // Workers save their approval rules during creation.
     await store.migrate();
+    const roles = ROLES.filter((role) => role !== 'mail' || config.mail.imapUrl !== undefined);
+    monitoring = await startMonitoring(config, { roles, store, temporal: { connection, namespace: NAMESPACE } });
     const making = createWorkers({
       connection,
       namespace: NAMESPACE,
@@ -79,11 +84,13 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
         isEnding = true;
         for (const worker of workers) worker.shutdown();
         await Promise.allSettled(running);
+        await monitoring?.stop();
         await connection.close();
         await store.close();
       },
     };
   } catch (error) {
+    await monitoring?.stop();
     await connection.close();
     await store.close();
     throw error;

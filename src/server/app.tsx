@@ -3,6 +3,7 @@ import type { Context } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { csrf } from 'hono/csrf';
 import { HTTPException } from 'hono/http-exception';
+import { routePath } from 'hono/route';
 import { secureHeaders } from 'hono/secure-headers';
 import { getCookie } from 'hono/cookie';
 import { explainMissingServer } from '../client/unavailable.ts';
@@ -34,6 +35,8 @@ import type { Session } from './sign-in/session.ts';
 import { addSlackRoute } from './slack-requests.ts';
 import { addAccountRoutes, addSignInRoutes, getSafeNextPath } from './sign-in/sign-in-routes.tsx';
 import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
+import { addHealthRoutes, createReadiness } from './health.ts';
+import { addStatusRoute } from './status.tsx';
 
 // Fits the longest reason and edit, even if each character is percent-encoded.
 const MAX_BODY_BYTES = 1024 * 1024;
@@ -46,6 +49,16 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   const rates = createRateLimiter(options.mostAMinute);
   const app: Page = new Hono<Env>();
   let installation: string | undefined;
+  const readReadiness = createReadiness(options);
+  const { onServed } = options;
+  if (onServed !== undefined) {
+    app.use(async (context, next) => {
+      const startMs = performance.now();
+      await next();
+      const seconds = (performance.now() - startMs) / 1_000;
+      onServed({ route: routePath(context), status: context.res.status, seconds });
+    });
+  }
   // Comes first, because agents wait for this route and the rules for browsers do not apply to it.
   if (agentCalls !== undefined) app.post(AGENT_CALLS_PATH, (context) => agentCalls.answerHookRequest(context));
   app.use(
@@ -69,6 +82,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     if (asset === undefined) return context.notFound();
     return context.body(asset.content, 200, { 'Content-Type': asset.type, 'Cache-Control': 'public, max-age=300' });
   });
+  addHealthRoutes(app, readReadiness);
   app.get('/health', async (context) => {
     await store.globalStops.getGlobalStop();
     return context.text('ok');
@@ -148,6 +162,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   addLedgerRoutes(app, options);
   addGlobalStopRoutes(app, options);
   addLedgerChangeStreamRoute(app, options);
+  addStatusRoute(app, options, readReadiness);
   app.notFound((context) =>
     context.html(
       <MessagePage title="Not found" text="This page does not exist. Use the menu, or check the address." />,

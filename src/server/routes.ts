@@ -8,6 +8,7 @@ import type { HookCall } from '../judge/hook/message.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
+import type { Dependencies } from './health.ts';
 import type { Caller } from './api/caller.ts';
 import type { Viewer } from './frame/frame.tsx';
 import type { PageEvent } from './log.ts';
@@ -23,6 +24,13 @@ export interface AgentCallSettings {
   readonly user?: string | undefined;
   /** Receives each call before it is judged. */
   readonly onCall?: (call: HookCall) => void;
+}
+
+export interface ServedRequest {
+  /** The pattern of the route, without ids. */
+  readonly route: string;
+  readonly status: number;
+  readonly seconds: number;
 }
 
 export interface ServerOptions extends Roles {
@@ -47,6 +55,10 @@ export interface ServerOptions extends Roles {
   readonly agentCalls?: AgentCallSettings | undefined;
   /** Returns the current rules for the calls of agents with a key. Default: no rules file. */
   readonly loadRules?: () => LoadedRules;
+  /** The Temporal server that `/ready` and the status page check. */
+  readonly temporal?: Dependencies['temporal'];
+  /** Receives each request for the metrics. */
+  readonly onServed?: ((request: ServedRequest) => void) | undefined;
   /** Default: standard error. */
   readonly log?: (event: PageEvent) => void;
 }

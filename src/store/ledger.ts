@@ -72,9 +72,10 @@ export function createLedger(database: Database) {
   // Appends wait for each other anyway. Waiting here keeps them from occupying connections.
   const limitToOne = pLimit(1);
   return {
-    /** Calls `listener` with the ledger entries of this process after their commit. */
-    setLocalEntryListener: (listen: (entries: readonly LedgerEntry[]) => void): void =>
-      database.setLocalEntryListener(listen),
+    /** Calls `listener` with the ledger entries of this process after their commit. Replaces one of the same name. */
+    setLocalEntryListener(listener: (entries: readonly LedgerEntry[]) => void, name = 'log'): void {
+      database.setLocalEntryListener(listener, name);
+    },
     /**
      * Appends facts in order, all or none, and returns their entries. Returns the existing entry of a fact that was
      * appended before.

@@ -37,6 +37,7 @@ import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
+import { readStatus } from './operations/status.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
 export type StoreLocation = { readonly url: string } | { readonly file: string };
@@ -104,6 +105,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     sessions: createLoginSessions(database),
     identities: createIdentities(database),
     trust: createTrust(database),
+    readStatus: (nowMs: number) => readStatus(database, nowMs),
     migrate: () => migrate(database),
     requireCompatibleSchema: () => requireCompatibleSchema(database),
     close: () => database.close(),

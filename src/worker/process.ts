@@ -1,5 +1,5 @@
 import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
-import type { NativeConnectionOptions } from '@temporalio/worker';
+import type { NativeConnectionOptions, TelemetryOptions } from '@temporalio/worker';
 import {
   removeCredentialsOfOtherRoles,
   removePersonalToken,
@@ -18,10 +18,11 @@ import { findMissingSearchAttributes } from '../temporal/registration.ts';
 import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
-import type { RoleWorker } from './role-worker.ts';
+import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES } from './required-settings.ts';
 import type { Role } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
+import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 
 /** Thrown if the deployment is not ready for a worker. The message says what to do. */
 export class NotReady extends Error {
@@ -49,12 +50,16 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
   const store = await openStoreForRoles(roles, config, say);
   try {
     await store?.requireCompatibleSchema();
-    installTemporalRuntime(config.log);
+    installTemporalRuntime(config.log, await getMetricsOptions(config));
     const connection = await connectToTemporal(connectionOptions);
+    let monitoring: BackgroundTask | undefined;
     try {
       await requireStandaloneActivities(connection, namespace);
       await requireSearchAttributes(connection, namespace);
       withoutOwnSettings(process.env);
+      let isWorking = false;
+      const temporal = { connection, namespace };
+      monitoring = await startMonitoring(config, { roles: working, store, temporal, isWorking: () => isWorking });
       const common = { connection, namespace, config };
       const workers =
         store === undefined
@@ -62,10 +67,12 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
           : await createWorkers({ ...common, store, roles, makeDraftKey: false });
       const signals = exitOnSecondStopSignal((signal) => {
         say(`${signal}: waiting for running work to finish. Send the signal again to stop immediately.`);
+        isWorking = false;
         for (const worker of workers) worker.shutdown();
       });
       try {
         const running = superviseWorkers(workers);
+        isWorking = true;
         const { address = DEFAULT_ADDRESS } = connectionOptions;
         if (roles.includes('worker')) say(describeNamespaceTrust(config.trustNamespace ?? false));
         say(`Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`);
@@ -74,6 +81,7 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
         signals.removeSignalListeners();
       }
     } finally {
+      await monitoring?.stop();
       await connection.close();
     }
   } finally {
@@ -134,12 +142,12 @@ async function superviseWorkers(workers: readonly RoleWorker[]): Promise<void> {
   for (const run of await Promise.allSettled(runs)) if (run.status === 'rejected') throw run.reason;
 }
 
-function installTemporalRuntime({ level = 'WARN', format }: LogSettings): void {
+function installTemporalRuntime({ level = 'WARN', format }: LogSettings, metrics: TelemetryOptions): void {
   const log = createLog({ level, format });
   // Installed directly before the connection, because the runtime's threads end only with the last connection.
   Runtime.install({
     logger: new DefaultLogger(level, (entry) => log(entry.level, entry.message, entry.meta)),
-    telemetryOptions: { logging: { filter: 'WARN', forward: {} } },
+    telemetryOptions: { logging: { filter: 'WARN', forward: {} }, ...metrics },
     // `exitOnSecondStopSignal` handles signals, because a second signal exits immediately.
     shutdownSignals: [],
   });

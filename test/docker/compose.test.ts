@@ -56,7 +56,7 @@ describe('docker-compose.yml', () => {
   });
 
   it.each(services)('pins the image of %s to a version, or builds it here', (_, { image, pull_policy }) => {
-    expect(image).toMatch(pull_policy === 'never' ? /^mandate:local$/ : /:\d+(\.\d+)+(-[a-z]+)?$/);
+    expect(image).toMatch(pull_policy === 'never' ? /^mandate:local$/ : /:v?\d+(\.\d+)+(-[a-z]+)?$/);
   });
 
   it('builds the image once, in the service that all roles wait for', () => {
@@ -66,7 +66,9 @@ describe('docker-compose.yml', () => {
   });
 
   it.each(['mandate-worker', 'mandate-page'])('gives the command line the channels of %s', (name) => {
-    const { MANDATE_MAX_CACHED_WORKFLOWS: _own, ...settings } = compose.services[name]?.environment ?? {};
+    const own = ['MANDATE_MAX_CACHED_WORKFLOWS', 'MANDATE_METRICS', 'MANDATE_HEALTH'];
+    const given = Object.entries(compose.services[name]?.environment ?? {});
+    const settings = Object.fromEntries(given.filter(([variable]) => !own.includes(variable)));
 
     expect(compose.services['mandate']?.environment).toMatchObject(settings);
   });
@@ -117,7 +119,7 @@ describe('docker-compose.yml', () => {
     const { page } = readConfigFile(path.join(ROOT, 'deploy/mandate.yaml'));
 
     expect(command).toEqual(['serve', '--listen', '0.0.0.0:8320']);
-    expect(healthcheck?.test.join(' ')).toContain("fetch('http://127.0.0.1:8320/health')");
+    expect(healthcheck?.test.join(' ')).toContain('health http://127.0.0.1:8320');
     expect(ports).toEqual(['127.0.0.1:8320:8320']);
     expect(page.url).toBe('http://127.0.0.1:8320');
   });

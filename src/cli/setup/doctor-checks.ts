@@ -15,7 +15,8 @@ import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
 import { findMissingSearchAttributes } from '../../temporal/registration.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
-import { SEARCH_ATTRIBUTES, TASK_QUEUES } from '../../contract/ids.ts';
+import { countPollers } from '../../temporal/pollers.ts';
+import { SEARCH_ATTRIBUTES } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
@@ -33,10 +34,6 @@ const WAITING = {
   executor: 'approved actions do not start',
   agents: 'agents do not start',
 } as const;
-// The value for activities in Temporal's TaskQueueType.
-const ACTIVITY_QUEUE = 2;
-// A worker polls at least every minute, but the server lists it for five minutes.
-const POLLED_WITHIN_MS = 75_000;
 
 /** Checks everything that a run needs, without changing or starting anything. */
 export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
@@ -139,18 +136,11 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
 /** Checks that a process with this role is running. */
 async function checkRoleIsRunning(
   { connection, namespace }: TemporalEnvironment,
-  role: keyof typeof TASK_QUEUES,
+  role: (typeof WORKING_ROLES)[number],
   source: TemporalEnvironment['source'],
 ): Promise<CheckOutcome> {
-  const taskQueue = { name: TASK_QUEUES[role] };
-  const { pollers } = await connection.workflowService.describeTaskQueue({
-    namespace,
-    taskQueue,
-    taskQueueType: ACTIVITY_QUEUE,
-  });
-  const since = Date.now() - POLLED_WITHIN_MS;
-  const alive = (pollers ?? []).filter(({ lastAccessTime }) => Number(lastAccessTime?.seconds ?? 0) * 1_000 > since);
-  if (alive.length > 0) return passedCheck(`${alive.length} running`);
+  const count = await countPollers(connection, namespace, role);
+  if (count > 0) return passedCheck(`${count} running`);
   const todo = source === 'given' ? `run: mandate worker --roles ${role}` : 'restart Mandate with: mandate dev';
   return warningWithFix(`no process has the role ${role}: ${WAITING[role]}`, todo);
 }

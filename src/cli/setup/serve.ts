@@ -2,6 +2,7 @@ import { once } from 'node:events';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
+import { parseAddress } from '../../config/address.ts';
 import type { Config } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { findEnvironment } from '../../dev/environment.ts';
@@ -62,10 +63,11 @@ export interface RunningPage {
 
 /** Starts the page for the runs of this environment. */
 export async function startApproverPage(
-  { client, source }: TemporalEnvironment,
+  environment: TemporalEnvironment,
   config: Config,
   listen: string,
 ): Promise<RunningPage> {
+  const { client, source } = environment;
   const { createMandate } = await import('../../client.ts');
   const { cancelStandingRequest } = await import('../../client/standing-approval.ts');
   const { registerDirectReads } = await import('../../client/read-from-worker.ts');
@@ -74,7 +76,7 @@ export async function startApproverPage(
   const { openStore } = await import('../../store/open.ts');
   const { createHttpUrl, startPageServer } = await import('../../server/server.ts');
   const { createPageLog } = await import('../../server/log.ts');
-  const [, ipv6, host = ipv6, port = ''] = /^(?:\[(.+)\]|(.+)):(\d{1,5})$/.exec(listen) ?? [];
+  const { host, port = 0 } = parseAddress(listen) ?? {};
   if (host === undefined)
     throw usageError(`--listen ${listen} is invalid: use HOST:PORT, such as 127.0.0.1:8320.`, { field: 'listen' });
   const store = await openStore(
@@ -104,7 +106,13 @@ export async function startApproverPage(
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
     const { importLocalCalls } = await import('../agent/local-calls.ts');
     const { loadToolRules } = await import('../../config/agent-rules.ts');
+    const metrics =
+      config.metrics &&
+      (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
+    cleanUps.push(() => metrics?.stop());
     const options = {
+      temporal: environment,
+      onServed: metrics?.onServed,
       loadRules: () => loadToolRules(config),
       agentCalls: {
         hookSecret,
@@ -120,7 +128,7 @@ export async function startApproverPage(
       ...who,
       ...(await createIncomingOptions(config, { client, mandate, store })),
     };
-    const server = await startPageServer(options, host, Number(port));
+    const server = await startPageServer(options, host, port);
     cleanUps.push(() => server.close());
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.

@@ -23,7 +23,8 @@ export interface Viewer {
   readonly areDecisionsStopped: boolean;
 }
 
-export type Place = 'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger';
+export type Place =
+  'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
 
 interface FrameProps {
   readonly title: string;
@@ -58,6 +59,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         {link('Limits', '/limits')}
         {link('Unknown outcomes', '/unknown', counts.unknown)}
         {link('Ledger', '/ledger')}
+        {link('Status', '/status')}
         {viewer.isOperator && (
           <a class="nav-stop" href="/stop">
             <Icon name="stop" /> {viewer.isStopped ? 'Everything is stopped' : 'Stop everything'}

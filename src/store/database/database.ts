@@ -27,8 +27,8 @@ export interface Database {
   /** Sets a function that writes in each transaction that adds ledger entries. */
   setAppendHook(write: AppendHook): void;
   readonly runAppendHook: AppendHook;
-  /** Calls `listener` with the ledger entries of this process after their commit. */
-  setLocalEntryListener(listener: (entries: readonly LedgerEntry[]) => void): void;
+  /** Calls `listener` with the ledger entries of this process after their commit. Replaces one of the same name. */
+  setLocalEntryListener(listener: (entries: readonly LedgerEntry[]) => void, name: string): void;
   readonly notifyEntryListener: (entries: readonly LedgerEntry[]) => void;
   /** Returns the last ledger entry that this process has seen. A restored database may lack it. */
   readonly getLastSeenEntry: () => LedgerPlace | undefined;
@@ -58,7 +58,7 @@ type AppendHook = (tx: Transaction<Tables>, added: readonly LedgerEntry[]) => Pr
 export function createDatabase(connection: Connection): Database {
   const { kind, where, kysely } = connection;
   let appendHook: AppendHook = () => Promise.resolve();
-  let entryListener: (entries: readonly LedgerEntry[]) => void = () => undefined;
+  const entryListeners = new Map<string, (entries: readonly LedgerEntry[]) => void>();
   const following = new WeakMap<Transaction<Tables>, (() => void)[]>();
   const runTransactionThenCallbacks = async <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> => {
     const follows: (() => void)[] = [];
@@ -113,10 +113,10 @@ export function createDatabase(connection: Connection): Database {
       appendHook = write;
     },
     runAppendHook: (tx, added) => appendHook(tx, added),
-    setLocalEntryListener(next) {
-      entryListener = next;
+    setLocalEntryListener: (listener, name) => void entryListeners.set(name, listener),
+    notifyEntryListener(entries) {
+      for (const listener of entryListeners.values()) listener(entries);
     },
-    notifyEntryListener: (entries) => entryListener(entries),
     runSlowSchemaChange: (work) => retryDatabaseWork(where, () => connection.runSlowSchemaChange(work)),
     lockLedger: (tx) => connection.lockLedger(tx),
     close: () => kysely.destroy(),

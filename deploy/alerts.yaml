@@ -1,0 +1,57 @@
+# Alerts for Prometheus: docs/monitoring.md. Each worker reports the same open work, so the rules take the maximum.
+groups:
+  - name: mandate
+    rules:
+      - alert: MandateWorkerMissing
+        expr: absent(mandate_ready{role="worker"})
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'No worker is running, so runs and requests do not continue. Run: mandate worker --roles worker'
+
+      - alert: MandateProcessDown
+        expr: up{job="mandate"} == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ $labels.instance }} does not answer. Read its log.'
+
+      - alert: MandateNotReady
+        expr: mandate_ready == 0
+        # A process that completes its work after SIGTERM is not ready either.
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: 'The role {{ $labels.role }} is not ready. Find the cause with: mandate health'
+
+      - alert: MandateExecutorMissing
+        expr: max(mandate_effects_waiting{reason!="agent"}) > 0 and max(mandate_executors_alive) == 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Approved actions wait, and no executor is running. Run: mandate worker --roles executor'
+
+      - alert: MandateOutcomeUnknown
+        expr: max(mandate_effects_unknown_oldest_seconds) > 3600
+        labels: { severity: warning }
+        annotations:
+          summary: 'The outcome of an action has been unknown for an hour. Run: mandate inbox --unknown'
+
+      - alert: MandateUrgentRequestWaiting
+        expr: max(mandate_requests_open_oldest_seconds{priority="P0"}) > 900
+        labels: { severity: warning }
+        annotations:
+          summary: 'An urgent request has waited for 15 minutes. Run: mandate inbox'
+
+      - alert: MandateNotificationsUndelivered
+        expr: max(mandate_notifications_undelivered_oldest_seconds) > 300
+        labels: { severity: warning }
+        annotations:
+          summary: 'A notification has not been delivered for 5 minutes. Run: mandate doctor'
+
+      - alert: MandateStopped
+        expr: max by (scope) (mandate_stopped) == 1
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'All {{ $labels.scope }} have been stopped for an hour. Run: mandate paused'

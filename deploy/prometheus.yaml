@@ -1,0 +1,11 @@
+# For the service prometheus of docker-compose.yml. Add mandate-mail:9464 if you run the role mail.
+global:
+  scrape_interval: 15s
+  evaluation_interval: 15s
+
+rule_files: [alerts.yaml]
+
+scrape_configs:
+  - job_name: mandate
+    static_configs:
+      - targets: [mandate-worker:9464, mandate-executor:9464, mandate-agents:9464, mandate-page:9464]

@@ -1,0 +1,106 @@
+import type { TASK_QUEUES } from '../contract/ids.ts';
+import { Priority } from '../contract/notification.ts';
+import { WAIT_REASONS } from '../store/operations/status.ts';
+import type { Backlog, Status, WaitReason } from '../store/operations/status.ts';
+import { countPollers } from '../temporal/pollers.ts';
+import { formatDuration } from './frame/clock.ts';
+import { Frame } from './frame/frame.tsx';
+import type { Html } from './frame/icon.tsx';
+import type { Readiness } from './health.ts';
+import type { Page, ServerOptions } from './routes.ts';
+
+const WAITS: Readonly<Record<WaitReason, string>> = {
+  executor: 'Actions waiting for an executor',
+  agent: 'Calls waiting for their agent',
+  pause: 'Actions waiting for a pause to end',
+  limit: 'Actions waiting for a limit',
+};
+
+const CHECKS: Readonly<Record<string, string>> = { database: 'Database', schema: 'Schema', temporal: 'Temporal' };
+
+type Part = readonly [name: string, state: string, isFine: boolean];
+
+/** Adds the page with the facts of the metrics, for people without Prometheus. */
+export function addStatusRoute(
+  app: Page,
+  { store, temporal }: ServerOptions,
+  readReadiness: () => Promise<Readiness>,
+): void {
+  app.get('/status', async (context) => {
+    const [status, { checks }] = await Promise.all([store.readStatus(Date.now()), readReadiness()]);
+    const roles = temporal === undefined || checks['temporal'] !== true ? [] : await describeRoles(temporal);
+    const { executors, stopped } = status;
+    const parts: Part[] = [
+      ...Object.entries(checks).map(([name, isOk]): Part => [CHECKS[name] ?? name, isOk ? 'Ready' : 'Not ready', isOk]),
+      ...roles,
+      describeRole('executor', executors),
+      ['Stopped', stopped.join(', ') || 'Nothing', stopped.length === 0],
+    ];
+    return context.html(
+      <Frame title="Status" place="Status" viewer={context.get('viewer')}>
+        <PartsTable parts={parts} />
+        <BacklogTable status={status} />
+      </Frame>,
+    );
+  });
+}
+
+function describeRoles({ connection, namespace }: NonNullable<ServerOptions['temporal']>): Promise<Part[]> {
+  const roles = ['worker', 'agents'] satisfies (keyof typeof TASK_QUEUES)[];
+  return Promise.all(roles.map(async (role) => describeRole(role, await countPollers(connection, namespace, role))));
+}
+
+function describeRole(role: string, count: number): Part {
+  return [`Role ${role}`, count === 0 ? 'No process' : `${count} running`, count > 0];
+}
+
+function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {
+  return (
+    <table class="records">
+      <thead>
+        <tr>
+          <th scope="col">Part</th>
+          <th scope="col">State</th>
+        </tr>
+      </thead>
+      <tbody>
+        {parts.map(([name, state, isFine]) => (
+          <tr>
+            <td>{name}</td>
+            <td>{isFine ? state : <b class="danger">{state}</b>}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}
+
+function BacklogTable({ status }: { readonly status: Status }): Html {
+  const rows: (readonly [string, Backlog, string?])[] = [
+    ...Priority.options.map((each) => [`Requests with priority ${each}`, status.requests[each], '/inbox'] as const),
+    ...WAIT_REASONS.map((reason) => [WAITS[reason], status.waiting[reason]] as const),
+    ['Unknown outcomes', status.unknown, '/unknown'],
+    ['Runs', status.runs, '/runs'],
+    ['Undelivered notifications', status.undelivered],
+  ];
+  return (
+    <table class="records">
+      <thead>
+        <tr>
+          <th scope="col">Open now</th>
+          <th scope="col">Count</th>
+          <th scope="col">Oldest</th>
+        </tr>
+      </thead>
+      <tbody>
+        {rows.map(([name, { count, oldestSeconds }, href]) => (
+          <tr>
+            <td>{href === undefined || count === 0 ? name : <a href={href}>{name}</a>}</td>
+            <td>{count}</td>
+            <td>{count > 0 && formatDuration(oldestSeconds * 1_000)}</td>
+          </tr>
+        ))}
+      </tbody>
+    </table>
+  );
+}

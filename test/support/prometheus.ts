@@ -1,0 +1,59 @@
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { execa } from 'execa';
+import { findFreePorts } from '../../src/dev/temporal-server.ts';
+import { installFromConda } from './conda.ts';
+
+const INSTALLED = path.join(os.homedir(), '.cache', 'mandate-test-prometheus');
+
+export interface Sample {
+  readonly metric: Readonly<Record<string, string>>;
+  readonly value: readonly [number, string];
+}
+
+export interface Prometheus {
+  /** Returns no samples while the server starts, and throws for an invalid query. */
+  query(expression: string): Promise<Sample[]>;
+  stop(): Promise<void>;
+}
+
+/** Returns the path of `prometheus` or `promtool`, and installs them if they are missing. */
+export async function findPrometheus(program: 'prometheus' | 'promtool'): Promise<string> {
+  const installed = path.join(INSTALLED, 'bin', program);
+  const works = async (file: string): Promise<boolean> =>
+    (await execa(file, ['--version'], { reject: false })).exitCode === 0;
+  if (await works(program)) return program;
+  if (!(await works(installed))) await installFromConda('prometheus', INSTALLED);
+  if (await works(installed)) return installed;
+  throw new Error('These tests need Prometheus: install it, or micromamba to have it installed.');
+}
+
+/** Starts a Prometheus server that reads the targets each second. */
+export async function startPrometheus(targets: readonly string[], ruleFile: string): Promise<Prometheus> {
+  const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-prometheus-'));
+  const [port] = await findFreePorts(1);
+  const file = path.join(folder, 'prometheus.yaml');
+  const settings = {
+    global: { scrape_interval: '1s', evaluation_interval: '1s' },
+    rule_files: [ruleFile],
+    scrape_configs: [{ job_name: 'mandate', static_configs: [{ targets }] }],
+  };
+  await writeFile(file, JSON.stringify(settings));
+  const options = [`--config.file=${file}`, `--storage.tsdb.path=${folder}`, `--web.listen-address=127.0.0.1:${port}`];
+  const server = execa(await findPrometheus('prometheus'), options, { reject: false, stdio: 'ignore' });
+  return {
+    async query(query) {
+      const url = `http://127.0.0.1:${port}/api/v1/query?${new URLSearchParams({ query }).toString()}`;
+      const response = await fetch(url).catch(() => undefined);
+      if (response === undefined || response.status === 503) return [];
+      if (!response.ok) throw new Error(`${query}: ${await response.text()}`);
+      return ((await response.json()) as { data: { result: Sample[] } }).data.result;
+    },
+    async stop() {
+      server.kill('SIGKILL');
+      await server;
+      await rm(folder, { recursive: true });
+    },
+  };
+}
