@@ -22,6 +22,10 @@ const MADE_AGAIN = /^(?:pods?|po|jobs?|replicasets?|rs|events?)(?:\/.*)?$/;
 export function findDeletionByUnlistedProgram({ words, scope }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
+  const command = listOperands(args, '-p --project -a --app --org --profile -n --namespace --context')
+    .slice(0, 3)
+    .find((arg) => DELETION.test(arg));
+  if (command === undefined) return [];
   if (LOCAL_PROGRAMS.test(name) || listRuntimePlaceholders(program).length > 0 || /[/\\]|\.\w+$/.test(program))
     return [];
   if (
@@ -30,10 +34,7 @@ export function findDeletionByUnlistedProgram({ words, scope }: Invocation): rea
     args.some(isHarmlessAddress)
   )
     return [];
-  const command = listOperands(args, '-p --project -a --app --org --profile -n --namespace --context')
-    .slice(0, 3)
-    .find((arg) => DELETION.test(arg));
-  if (command === undefined || (/^(?:kubectl|oc)$/.test(name) && args.some((arg) => MADE_AGAIN.test(arg)))) return [];
+  if (/^(?:kubectl|oc)$/.test(name) && args.some((arg) => MADE_AGAIN.test(arg))) return [];
   const isInfrastructure = !/^(?:kubectl|oc)$/.test(name) && args.slice(0, 3).some((arg) => INFRASTRUCTURE.test(arg));
   return [
     ruleMatch(

@@ -221,10 +221,8 @@ function describePrintedSecret(name: string, args: readonly string[]): string | 
     );
   if (found !== null) return found[0];
   if (/^(?:pg_dump|pg_dumpall|mysqldump|mongodump)$/.test(name)) return 'database-dump';
-  const file = args.find((arg) => isSecretFile(arg.replace(/^@/, '')));
-  return file !== undefined &&
-    /^(?:gpg|gzip|zip|tar|xz|bzip2|jq|yq|strings|od|hexdump|uuencode|dd|sqlite3|plutil|cp)$/.test(name)
-    ? file
+  return /^(?:gpg|gzip|zip|tar|xz|bzip2|jq|yq|strings|od|hexdump|uuencode|dd|sqlite3|plutil|cp)$/.test(name)
+    ? args.find((arg) => isSecretFile(arg.replace(/^@/, '')))
     : undefined;
 }
 
