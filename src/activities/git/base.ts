@@ -16,8 +16,6 @@ interface Wanted {
 interface FoundBase extends Base {
   /** The remote's name in the checkout. */
   readonly remoteName: string;
-  /** What the checkout has and the agent will not see. */
-  readonly warnings: string[];
 }
 
 // The first version that takes settings from the environment and can ignore the global ones.
@@ -28,7 +26,7 @@ const MAX_NAMED = 3;
 export async function findBase({ folder, remote: wanted, base }: Wanted, options: GitOptions): Promise<FoundBase> {
   const checkout = { ...options, cwd: folder, asUser: true };
   await requireCheckout(checkout);
-  const current = await askGit(['symbolic-ref', '--quiet', '--short', 'HEAD'], checkout);
+  const current = await readCurrentBranch(checkout);
   const remoteName = await chooseRemote(wanted, current, checkout);
   const remote = removeCredentials(await readRemoteUrl(remoteName, checkout));
   const { commits, defaultBranch } = await listBranches(remote, '*', await addAccess(folder, remote, options));
@@ -49,8 +47,7 @@ export async function findBase({ folder, remote: wanted, base }: Wanted, options
         : `The branch ${base} is not on the remote ${remoteName}. Either ${choice}, or push it: git push -u ${remoteName} ${base}`,
     );
   }
-  const found = { remote, remoteName, branch, commit };
-  return { ...found, warnings: await listWarnings(found, current, checkout) };
+  return { remote, remoteName, branch, commit };
 }
 
 async function requireCheckout(checkout: GitCall): Promise<void> {
@@ -67,6 +64,10 @@ async function requireCheckout(checkout: GitCall): Promise<void> {
       ? `The folder ${cwd} is not in a git repository. Change to your repository, or create one: git init`
       : `The repository ${cwd} cannot be read. Git said: ${said}`,
   );
+}
+
+function readCurrentBranch(checkout: GitCall): Promise<string | undefined> {
+  return askGit(['symbolic-ref', '--quiet', '--short', 'HEAD'], checkout);
 }
 
 async function chooseRemote(
@@ -87,15 +88,18 @@ async function chooseRemote(
   );
 }
 
-async function listWarnings(
-  { remoteName, branch, commit }: Omit<FoundBase, 'warnings'>,
-  current: string | undefined,
-  checkout: GitCall,
+/** Returns what the checkout has and an agent that starts from this base will not see. */
+export async function listWarnings(
+  folder: string,
+  { remoteName, branch, commit }: FoundBase,
+  options: GitOptions,
 ): Promise<string[]> {
+  const checkout = { ...options, cwd: folder, asUser: true };
   const count = async (...excluded: string[]): Promise<number> =>
     Number((await askGit(['rev-list', '--count', '--ignore-missing', 'HEAD', '--not', ...excluded], checkout)) ?? 0);
   const start = `${remoteName}/${branch}`;
-  const [status, unpushed, ahead, submodules, lfs] = await Promise.all([
+  const [current, status, unpushed, ahead, submodules, lfs] = await Promise.all([
+    readCurrentBranch(checkout),
     tryGit(['status', '--porcelain', '-z', '--no-renames'], checkout),
     count(commit, `--remotes=${remoteName}`),
     count(commit, `refs/remotes/${start}`),

@@ -9,6 +9,8 @@ export interface GitOptions {
   readonly signal?: AbortSignal | undefined;
   /** Settings of git in addition to the user's global ones. */
   readonly config?: readonly Setting[] | undefined;
+  /** The remote whose access `config` already has. */
+  readonly accessTo?: string;
 }
 
 export type Setting = readonly [name: string, value: string];

@@ -30,7 +30,7 @@ export async function readRemoteUrl(name: string, checkout: GitCall): Promise<st
  * credentials in the remote's address. Adds nothing if the checkout is not on this machine.
  */
 export async function addAccess(folder: string, remote: string, options: GitOptions): Promise<GitOptions> {
-  if (!existsSync(folder)) return options;
+  if (options.accessTo === remote || !existsSync(folder)) return options;
   const checkout = { ...options, cwd: folder, asUser: true };
   const list = async (call: GitCall): Promise<string[]> =>
     splitEntries((await askGit(['config', '--list', '-z'], call)) ?? '').filter((entry) => ACCESS_SETTING.test(entry));
@@ -55,7 +55,7 @@ export async function addAccess(folder: string, remote: string, options: GitOpti
       config.push([`url.${pushUrl}.pushInsteadOf`, remote]);
     break;
   }
-  return { ...options, config: [...(options.config ?? []), ...config] };
+  return { ...options, config: [...(options.config ?? []), ...config], accessTo: remote };
 }
 
 function isSameRepository(one: string, other: string): boolean {

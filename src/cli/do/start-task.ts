@@ -1,5 +1,5 @@
 import { stringify } from 'yaml';
-import { findBase } from '../../activities/git/base.ts';
+import { findBase, listWarnings } from '../../activities/git/base.ts';
 import { requirePushable } from '../../activities/git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
@@ -63,10 +63,9 @@ async function readTask(text: string, options: DoOptions): Promise<{ task: Task;
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
   const checkSeconds = parseCheckSeconds(options.checkTimeout);
   const folder = process.cwd();
-  const { remoteName, warnings, ...base } = await findBase(
-    { folder, remote: options.remote, base: wanted },
-    { env: process.env },
-  );
+  const found = await findBase({ folder, remote: options.remote, base: wanted }, { env: process.env });
+  const { remoteName, ...base } = found;
+  const warnings = await listWarnings(folder, found, { env: process.env });
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
     objective,

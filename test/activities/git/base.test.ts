@@ -2,7 +2,7 @@ import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { parseAddress, removeCredentials } from '../../../src/activities/git/address.ts';
-import { findBase } from '../../../src/activities/git/base.ts';
+import { findBase, listWarnings } from '../../../src/activities/git/base.ts';
 import { GitError } from '../../../src/activities/git/git.ts';
 import { findTip } from '../../../src/activities/git/remote.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
@@ -17,7 +17,8 @@ describe('findBase', () => {
 
     const base = await findBase({ folder: path.join(folder, 'src') }, options);
 
-    expect(base).toEqual({ remote, remoteName: 'origin', branch: 'main', commit, warnings: [] });
+    expect(base).toEqual({ remote, remoteName: 'origin', branch: 'main', commit });
+    expect(await listWarnings(folder, base, options)).toEqual([]);
     expect(() => git(folder, 'cat-file', '-e', commit)).toThrow(/cat-file/);
   });
 
@@ -31,7 +32,7 @@ describe('findBase', () => {
     commit({ 'local.js': '1\n' });
     writeFiles(folder, { 'cart.js': 'changed\n' });
 
-    const { warnings } = await findBase({ folder }, options);
+    const warnings = await listWarnings(folder, await findBase({ folder }, options), options);
 
     expect(warnings).toEqual([
       expect.stringMatching(/uncommitted.*cart\.js/),
@@ -45,8 +46,12 @@ describe('findBase', () => {
     const tip = commit({ 'local.js': '1\n' });
     git(folder, 'push', '--set-upstream', 'origin', 'feature');
 
-    expect((await findBase({ folder }, options)).warnings).toEqual([expect.stringContaining('choose feature')]);
-    expect(await findBase({ folder, base: 'feature' }, options)).toMatchObject({ commit: tip, warnings: [] });
+    const main = await findBase({ folder }, options);
+    const feature = await findBase({ folder, base: 'feature' }, options);
+
+    expect(await listWarnings(folder, main, options)).toEqual([expect.stringContaining('choose feature')]);
+    expect(feature.commit).toBe(tip);
+    expect(await listWarnings(folder, feature, options)).toEqual([]);
   });
 
   it('refuses a missing git, repository, remote or base, and names the next command', async () => {

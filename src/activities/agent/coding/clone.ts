@@ -6,6 +6,7 @@ import { findProjectFolder } from '../../../judge/local-context.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
 import type { CodingState } from '../../../policy/agent/record.ts';
 import { findBase } from '../../git/base.ts';
+import { addAccess } from '../../git/remote.ts';
 import { createClone } from '../../git/clone.ts';
 import { GitError } from '../../git/git.ts';
 import { requirePushable } from '../../git/push.ts';
@@ -65,13 +66,14 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
       options,
     );
     const base = { remote, branch, commit };
+    const access = await addAccess(folder, remote, options);
     if (actions.some(({ kind }) => kind === 'git_push'))
-      await requirePushable({ folder, base, branch: branchOf(spec) }, options);
+      await requirePushable({ folder, base, branch: branchOf(spec) }, access);
     const { rules, faults } = deps.loadRules(findProjectFolder(folder));
     if (faults !== undefined) return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
-    await createClone({ folder, base, tree, gitFolder }, options);
+    await createClone({ folder, base, tree, gitFolder }, access);
     const refusal = agent.adapter === 'command' ? undefined : CLIENTS[agent.adapter].refuseProject?.(tree);
     if (refusal !== undefined) return { fault: refusal };
     const results = await runChecksIn(tree, 'PREFLIGHT', spec, deps, signal);
