@@ -8,6 +8,7 @@ import { measureCommands } from './measure-commands.ts';
 import { measureEvents } from './measure-events.ts';
 import { measureHooks } from './measure-hooks.ts';
 import { measureInbox } from './measure-inbox.ts';
+import { measureJudge } from './measure-judge.ts';
 import { measureLatency } from './measure-latency.ts';
 import { measureMemory } from './measure-memory.ts';
 import { measurePage } from './measure-page.ts';
@@ -72,6 +73,7 @@ try {
     ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
+    ...(isWanted('hooks') ? measureJudge(environment) : []),
     ...(isWanted('start-up') ? await measureStarts(environment, size) : []),
     ...(isWanted('task') ? await measureTask(environment, size.startUps) : []),
   ];

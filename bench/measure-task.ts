@@ -5,7 +5,7 @@ import path from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { createShop, SCRIPTED_AGENT } from '../test/support/shop.ts';
+import { createShop, gitIn, SCRIPTED_AGENT } from '../test/support/shop.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import { environment, PROGRAM } from './measure-start-up.ts';
@@ -15,14 +15,15 @@ import { median } from './statistics.ts';
 const CALLING_AGENT = fileURLToPath(new URL('calling-agent.mjs', import.meta.url));
 const TASK = ['do', 'fix the cart', '--program', SCRIPTED_AGENT, '--json'];
 
-/** `mandate do`, until the sandboxed agent makes its first call. It includes the clone, which has three files. */
+/** `mandate do`, until the sandboxed agent makes its first call, beside a clone and the same agent without Mandate. */
 export async function measureTask({ folder }: BenchEnvironment, repeats: number): Promise<Figure[]> {
   const taken = await repeatMeasurement(repeats, async (turn) => {
     const root = path.join(folder, `task-${turn}`);
     mkdirSync(root);
     const shell = { cwd: createShop(root).checkout, env: environment(path.join(root, 'data')) };
     try {
-      return { first: await timeTask(shell), later: await timeTask(shell), calls: await timeCalls(shell) };
+      const first = await timeTask(shell);
+      return { first, bare: await timeBare(root), later: await timeTask(shell), calls: await timeCalls(shell) };
     } finally {
       await promisify(execFile)(process.execPath, [PROGRAM, 'dev', '--stop'], shell);
     }
@@ -30,12 +31,19 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
   const figure = (name: string, which: 'first' | 'later'): Figure => ({
     name: `mandate do to the agent's first call, ${name}`,
     unit: 'ms',
-    bare: undefined,
+    bare: median(taken.map(({ bare }) => bare)),
     mandate: median(taken.map((each) => each[which])),
-    note: 'with a scripted agent',
+    note: 'with a scripted agent; bare is git clone and the agent alone',
   });
   return [
-    { ...figure('Mandate is running', 'later'), goal: { valueAtMost: 3_000 } },
+    figure('Mandate is running', 'later'),
+    {
+      name: "added to a run's start, without the clone and the agent's own start",
+      unit: 'ms',
+      bare: undefined,
+      mandate: median(taken.map(({ later, bare }) => later - bare)),
+      goal: { valueAtMost: 3_000 },
+    },
     figure('with the first start of Mandate', 'first'),
     {
       name: 'hook for an allowed call in a sandboxed run, p50',
@@ -45,6 +53,18 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
       goal: { valueAtMost: 30 },
     },
   ];
+}
+
+/** Clones the shop, and lets the agent plan with a hook that allows everything. */
+async function timeBare(root: string): Promise<number> {
+  const began = Date.now();
+  gitIn(root, 'clone', 'remote.git', 'bare');
+  const settings = JSON.stringify({ hooks: { PreToolUse: [{ hooks: [{ command: 'cat >/dev/null' }] }] } });
+  const args = ['--permission-mode', 'plan', '--settings', settings];
+  const agent = promisify(execFile)(SCRIPTED_AGENT, args, { cwd: path.join(root, 'bare') });
+  agent.child.stdin?.end();
+  await agent;
+  return Date.now() - began;
 }
 
 /** Follows the task until its plan waits, so that it does not slow down the next one. */
