@@ -18,7 +18,7 @@ import type { Database, LedgerPlace } from './database/database.ts';
 import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 
-interface EntriesQuery {
+export interface EntriesQuery {
   readonly run?: string | undefined;
   readonly agent?: string | undefined;
   readonly type?: LedgerEntryType | undefined;

@@ -9,7 +9,7 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 
 /** An attestation as stored. Its signature is not verified, so the row may have been changed. */
-interface StoredAttestation extends Pick<Tables['attestations'], 'id' | 'signature'> {
+export interface StoredAttestation extends Pick<Tables['attestations'], 'id' | 'signature'> {
   readonly statement: unknown;
   readonly usedBy: string | undefined;
   readonly usedAt: string | undefined;

@@ -28,7 +28,7 @@ export interface LimiterChoice {
 }
 
 /** The limits that an operator resets, and the reason. */
-interface ResetOrder extends LimiterChoice {
+export interface ResetOrder extends LimiterChoice {
   readonly by: string;
   readonly reason: string;
   readonly now: string;

@@ -3,7 +3,7 @@ import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 
-interface TrackedItem {
+export interface TrackedItem {
   readonly run: string;
   readonly item: string;
   readonly title: string;

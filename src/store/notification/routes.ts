@@ -10,7 +10,7 @@ export interface Route extends Omit<Tables['notification_routes'], 'channels'> {
   readonly channels: readonly string[];
 }
 
-interface RouteChange {
+export interface RouteChange {
   readonly route: RouteName;
   readonly channels: readonly string[];
   /** The id of the draft, which changes a route only once. */
@@ -18,7 +18,7 @@ interface RouteChange {
   readonly time: string;
 }
 
-interface Changed {
+export interface Changed {
   readonly route: Route;
   /** The previous version. Missing if the default was changed. */
   readonly previous: Route | undefined;

@@ -9,7 +9,7 @@ import type { Tables } from '../database/tables.ts';
 
 type Row = Tables['github_runs'];
 
-interface NewGithubRun extends Pick<Row, 'run' | 'repo' | 'subject' | 'sha' | 'context' | 'page' | 'createdAt'> {
+export interface NewGithubRun extends Pick<Row, 'run' | 'repo' | 'subject' | 'sha' | 'context' | 'page' | 'createdAt'> {
   readonly authors: readonly string[];
 }
 

@@ -9,7 +9,7 @@ import { appendFacts, isRecorded, isOverruled } from '../ledger.ts';
 import { readRunningWork } from './activity.ts';
 import { addPause } from './pauses.ts';
 
-interface RecordedOrder {
+export interface RecordedOrder {
   readonly orderId: string;
   readonly by: string;
   readonly reason: string;

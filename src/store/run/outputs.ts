@@ -18,7 +18,7 @@ export interface NewOutput {
   readonly time: string;
 }
 
-interface Output extends NewOutput {
+export interface Output extends NewOutput {
   readonly id: string;
   /** `sha256:` and the hash of the content's canonical JSON. */
   readonly checksum: string;

@@ -30,7 +30,7 @@ export interface PauseOrder {
 
 export type ResumeOrder = Omit<PauseOrder, 'reason'> & Partial<Pick<PauseOrder, 'reason'>>;
 
-interface Paused {
+export interface Paused {
   readonly first: boolean;
   readonly pause: Pause;
 }

@@ -15,7 +15,7 @@ import { createRunStateQueries } from './run-states.ts';
 import { insertMissingItems } from '../dispatch/tracked-items.ts';
 
 /** Identifies a call that changes a run. */
-interface Caller {
+export interface Caller {
   readonly id: string;
   /** The version that the caller knows, or 0. */
   readonly seen: number;
@@ -34,7 +34,7 @@ export interface RunChange<Answer> {
   readonly answer: Answer;
 }
 
-interface RunName {
+export interface RunName {
   readonly id: string;
   readonly workflowId: string;
 }
