@@ -18,7 +18,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { askAboutIrreversible } from './ask-about-irreversible.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
-import { drawQrCode, encodeQrCode } from './qr-code.ts';
+import { drawQrCode } from './qr-code.ts';
 
 interface Options {
   readonly irreversible?: boolean;
@@ -132,13 +132,13 @@ async function sendTestNotification(
 
 function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: boolean): string {
   const link = createSubscriptionLink(phone);
-  const code = encodeQrCode(link);
+  const code = drawQrCode(link);
   const { server, topic } = phone;
   return [
     `1. Install the app "ntfy" on the phone of ${id}.`,
     code === undefined
       ? `2. Open this link on the phone: ${link}`
-      : `2. Android: scan this code with the camera.\n\n${drawQrCode(code)}\n`,
+      : `2. Android: scan this code with the camera.\n\n${code}\n`,
     `   iPhone: tap + in the ntfy app and enter the topic ${topic}${isDefaultPublicServer(phone) ? '' : ` and the server ${server}`}`,
     '3. The ntfy app shows a test message, and later each approval request with buttons.',
     '',
