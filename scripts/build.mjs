@@ -1,7 +1,7 @@
 // Compiles src into dist: types by TypeScript, code by esbuild into few files, since reading hundreds takes most of a
 // command's time. The workflows are also bundled ahead for Temporal's worker.
 import { execFileSync } from 'node:child_process';
-import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
@@ -11,11 +11,28 @@ const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const src = join(root, 'src');
 const dist = join(root, 'dist');
 const require = createRequire(import.meta.url);
-const { exports, dependencies } = require('../package.json');
+const { exports, ...manifest } = require('../package.json');
+const dependencies = { ...manifest.dependencies, ...manifest.optionalDependencies, ...manifest.peerDependencies };
 
 // Entry points that the package does not export.
 const PROGRAMS = ['cli/commands', 'cli/mandate', 'worker', 'worker/workflow-bundle'];
 const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
+
+// These dependencies are bundled, because few files load faster than many. The others are loaded as npm installed them.
+const BUNDLED = [
+  'cli-table3',
+  'commander',
+  'fastest-levenshtein',
+  'ipaddr.js',
+  'jsonc-parser',
+  'kysely',
+  'p-limit',
+  'picocolors',
+  'tar',
+  'toml-eslint-parser',
+  'uqr',
+  'yaml',
+];
 
 // The first `npx mandate` in a clone links the package into npm's folder and runs this script again while the user waits.
 const { npm_command: command, npm_lifecycle_event: script } = process.env;
@@ -27,21 +44,21 @@ const REQUIRE = {
 };
 
 rmSync(dist, { recursive: true, force: true });
-const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
-execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
+await buildDeclarations();
 
 const exported = Object.values(exports).flatMap(
   ({ default: file }) => /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1] ?? [],
 );
 const isWorkflow = (entry) => entry.startsWith('workflows/');
 const libraries = exported.filter((entry) => !isWorkflow(entry) && entry !== 'agent');
-const { metafile } = await compile([...PROGRAMS, ...libraries], {
-  // Development dependencies that the source imports are bundled, because few files load faster than many.
-  external: Object.keys(dependencies),
+await compile([...PROGRAMS, ...libraries], {
+  external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
   // Its main file loads others by names that a bundle cannot resolve.
   alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
   banner: REQUIRE,
-  metafile: true,
+  sourcemap: true,
+  // Stack traces need only names and lines.
+  sourcesContent: false,
 });
 // `mandate new` copies this file into projects, where it must work alone.
 await compile(['agent'], {});
@@ -54,14 +71,13 @@ await compile(['cli/agent/hook-program'], { splitting: false, format: 'cjs', min
 await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'external' });
 
 cpSync(src, dist, { recursive: true, filter: (file) => !/\.tsx?$/.test(file) });
-copyLicenses(Object.keys(metafile.inputs));
 const { bundleWorkflows, getPrebuiltBundlePath } = await built('worker/workflow-bundle.js');
 writeFileSync(getPrebuiltBundlePath(), shortenMap((await bundleWorkflows()).code));
 const { helpOutputsByArguments } = await built('cli/commands.js');
 writeFileSync(join(dist, 'cli', 'help.json'), JSON.stringify(await helpOutputsByArguments()));
 
-function compile(entries, options) {
-  return build({
+async function compile(entries, options) {
+  const { metafile } = await build({
     entryPoints: Object.fromEntries(entries.map((entry) => [entry, join(src, `${entry}.ts`)])),
     outdir: dist,
     chunkNames: 'chunks/[name]-[hash]',
@@ -72,14 +88,46 @@ function compile(entries, options) {
     target: 'node20.19',
     absWorkingDir: root,
     logLevel: 'warning',
+    metafile: true,
     ...options,
   });
+  requireDeclaredImports(metafile.inputs);
+  copyLicenses(Object.keys(metafile.inputs));
+}
+
+/** Throws if the source imports a package that is no dependency, such as a test library, which would be bundled. */
+function requireDeclaredImports(inputs) {
+  for (const [file, { imports }] of Object.entries(inputs)) {
+    if (!file.startsWith('src/')) continue;
+    for (const { path, original = path } of imports) {
+      const name = /^(?:@[\w.-]+\/)?\w[\w.-]*(?=\/|$)/.exec(original)?.[0];
+      if (name !== undefined && !Object.hasOwn(dependencies, name))
+        throw new Error(`${file} imports ${name}, which is not among the dependencies in package.json.`);
+    }
+  }
+}
+
+/** Writes the declarations that the package's exports need. */
+async function buildDeclarations() {
+  const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
+  execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
+  const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
+  for (const file of needed) {
+    for (const [, module] of readFileSync(file, 'utf8').matchAll(/(?:from |import\(?\s*)['"](\.[^'"]+)\.[jt]sx?['"]/g))
+      needed.add(join(dirname(file), `${module}.d.ts`));
+  }
+  const texts = [...needed].map((file) => [file, readFileSync(file)]);
+  rmSync(dist, { recursive: true });
+  for (const [file, text] of texts) {
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+  }
 }
 
 /** The licenses of the bundled packages require it. */
 function copyLicenses(files) {
   const folders = new Set(files.map((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0]).filter(Boolean));
-  mkdirSync(join(dist, 'licenses'));
+  mkdirSync(join(dist, 'licenses'), { recursive: true });
   for (const folder of folders) {
     const license = readdirSync(join(root, folder)).find((name) => /^licen[cs]e/i.test(name));
     if (license) copyFileSync(join(root, folder, license), join(dist, 'licenses', `${basename(folder)}.txt`));
