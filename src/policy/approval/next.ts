@@ -29,8 +29,9 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
   if (isFinalStatus(draft.status)) return { do: 'end', result: toDispatchOutcome(draft, question !== undefined) };
   switch (draft.status) {
     case 'approved': {
-      const atMs = draft.deferred?.untilMs ?? nowMs;
-      if (atMs >= draft.expiresAtMs) return { do: 'wait', untilMs: draft.expiresAtMs };
+      // Not `nowMs`: if the worker's clock is ahead of the server's, the workflow would wait a second for a timer.
+      const atMs = draft.deferred?.untilMs ?? 0;
+      if ((draft.deferred?.untilMs ?? nowMs) >= draft.expiresAtMs) return { do: 'wait', untilMs: draft.expiresAtMs };
       return { do: 'carry out', ...executionTimeLimits(draft), atMs, withinMs: FIRST_LOOK_WITHIN_MS };
     }
     case 'executing':
