@@ -21,6 +21,7 @@ import type { Notifications } from '../notification/notifications.ts';
 import { saveUsedProofs } from './proofs.ts';
 import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
+import { RequestWatch } from './request-watch.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
 import { savePromotions } from '../agent/trust.ts';
 import type { LimitTerms } from '../dispatch/permits.ts';
@@ -74,6 +75,7 @@ export interface ClaimCopy {
 export type Requests = ReturnType<typeof createRequests>;
 
 export function createRequests(database: Database, notices: Notifications) {
+  const watchers = new RequestWatch();
   const upsertInTransaction = <Answer>(
     caller: Caller,
     createUpdate: (
@@ -86,6 +88,7 @@ export function createRequests(database: Database, notices: Notifications) {
       const row = await lockRequestRow(database, tx, caller.id);
       if (row?.lastCall === caller.call) return JSON.parse(row.lastAnswer) as Answer;
       const current = row && toStoredRequest(row);
+      database.runAfterCommit(tx, () => watchers.notify(caller.id));
       return saveRequestChange({ database, notices }, tx, caller, current, await createUpdate(current, tx), opening);
     });
 
@@ -180,6 +183,9 @@ export function createRequests(database: Database, notices: Notifications) {
         },
         { execution, given },
       ),
+
+    /** Yields whenever the request may have changed, and first at once. Ends with `signal`. */
+    watch: (id: string, signal: AbortSignal): AsyncIterable<void> => watchers.watch(id, signal),
 
     async get(id: string): Promise<StoredRequest | undefined> {
       const row = await database.read((db) =>

@@ -1,5 +1,4 @@
 import { createHmac } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { ServiceError, WorkflowFailedError } from '@temporalio/client';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
@@ -71,9 +70,8 @@ export async function submitProposal(
   return answer;
 }
 
-// Rules decide immediately. People take longer, and each poll reads the whole request, so polling slows down.
-const FIRST_LOOK_MS = 250;
-const MAX_LOOK_MS = 2_000;
+// The row of a draft is written within this time, unless the database was restored since.
+const WRITTEN_WITHIN_MS = 5_000;
 
 const NEVER_BEGAN: ReadonlySet<string> = new Set(['rejected', 'expired', 'cancelled']);
 
@@ -84,18 +82,12 @@ export async function waitForDraftOutcome(
   store: Pick<Store, 'requests'>,
   signal: AbortSignal,
 ): Promise<DecisionLine | undefined> {
-  for (let lookMs = FIRST_LOOK_MS; !signal.aborted; lookMs = Math.min(lookMs * 1.5, MAX_LOOK_MS)) {
-    const {
-      status,
-      error: reason,
-      receipt,
-      edited,
-    } = (await tryReadDraftStatus(draftId, store, lookMs === MAX_LOOK_MS)) ?? {};
+  const writtenByMs = performance.now() + WRITTEN_WITHIN_MS;
+  for await (const _ of store.requests.watch(draftId, signal)) {
+    const draft = await tryReadDraftStatus(draftId, store, performance.now() > writtenByMs);
+    const { status, error: reason, receipt, edited } = draft ?? {};
     const { data: outcome } = DecisionOutcome.safeParse(status);
-    if (outcome === undefined) {
-      await sleep(lookMs, undefined, { signal }).catch(() => undefined);
-      continue;
-    }
+    if (outcome === undefined) continue;
     const line = { type: 'decision', proposal, outcome, ...omitUndefined({ reason, receipt, edited, note }) } as const;
     // The correction is sent only if the action was never executed.
     return NEVER_BEGAN.has(outcome) ? { ...line, ...omitUndefined({ correction }) } : line;
@@ -113,7 +105,6 @@ async function tryReadDraftStatus(
 ): Promise<DraftStatusAndReceipt | undefined> {
   try {
     const existing = await store.requests.get(draftId);
-    // The row is written within moments, unless the database was restored since.
     return existing === undefined && mayAskTemporal ? await readEndInTemporal(draftId) : existing?.state.draft;
   } catch (error) {
     if (error instanceof StoreUnavailable || error instanceof ServiceError) return undefined;
