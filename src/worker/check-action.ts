@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { ActivityExecutionFailedError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
+import { checkDraft } from '../activities/dispatch/executor-activities.ts';
 import type { ExecutorActivities } from '../activities/dispatch/executor-activities.ts';
+import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
 import type { ActionCheck } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
@@ -11,7 +13,8 @@ import { sanitizeError } from '../lib/without-secrets.ts';
 import type { Store } from '../store/open.ts';
 
 // The activity that opens a request, including this check, has 10 seconds.
-const CHECKED_WITHIN = '5 seconds';
+const CHECK_MS = 5_000;
+const TOO_SLOW: ActionCheck = { unchecked: `the check took longer than ${CHECK_MS / 1_000} seconds` };
 
 /**
  * Returns a function that asks an executor to check an action before people are asked, because only executors have the
@@ -27,13 +30,29 @@ export function createActionChecker(client: Client, { executors }: Store): (draf
         id: `check/${draft.id}/${randomUUID()}`,
         args: [{ draft }],
         taskQueue: TASK_QUEUES.executor,
-        scheduleToCloseTimeout: CHECKED_WITHIN,
+        scheduleToCloseTimeout: CHECK_MS,
         retry: { maximumAttempts: 1 },
       });
     } catch (error) {
       const cause = error instanceof ActivityExecutionFailedError ? error.cause : error;
-      if (cause instanceof TimeoutFailure) return { unchecked: `the check took longer than ${CHECKED_WITHIN}` };
+      if (cause instanceof TimeoutFailure) return TOO_SLOW;
       return { unchecked: sanitizeError(errorMessage(cause)) };
     }
   };
+}
+
+/** Like {@link createActionChecker}, for a process that is an executor itself and so needs no activity. */
+export function createLocalChecker(deps: ExecutorDeps): (draft: Draft) => Promise<ActionCheck> {
+  return (draft) =>
+    new Promise((resolve) => {
+      const late = new AbortController();
+      // A kind may ignore the signal.
+      const timer = setTimeout(() => {
+        resolve(TOO_SLOW);
+        late.abort();
+      }, CHECK_MS);
+      void checkDraft(draft, deps, late.signal)
+        .then(resolve, (error: unknown) => resolve({ unchecked: sanitizeError(errorMessage(error)) }))
+        .finally(() => clearTimeout(timer));
+    });
 }

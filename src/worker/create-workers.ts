@@ -11,6 +11,7 @@ import { createArtifactStore } from '../activities/artifact-store.ts';
 import { getDraftKeyPath, createKeyFileReader } from '../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
 import type { DraftKeys } from '../activities/dispatch/draft-keys.ts';
+import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
 import { parseFounderKeys } from '../activities/dispatch/founder-keys.ts';
 import { createHandlers } from '../activities/enforcement/handlers.ts';
 import type { Handlers } from '../activities/enforcement/handlers.ts';
@@ -43,7 +44,7 @@ import { followGithubRuns } from './follow-github-runs.ts';
 import { createSilenceWatch, failOrphanedActivities, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
 import { logFacts } from './log-facts.ts';
-import { createActionChecker } from './check-action.ts';
+import { createActionChecker, createLocalChecker } from './check-action.ts';
 import { watchExecutors } from './executor-watch.ts';
 import { startExecutorHeartbeat } from './executor-heartbeat.ts';
 import { fenceRestoredDatabase, stopEverythingOnLedgerLoss } from './fence.ts';
@@ -155,6 +156,19 @@ async function createWorker(
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
     trustNamespace: config.trustNamespace ?? false,
   };
+  const executorDeps = (): ExecutorDeps => ({
+    ...shared,
+    keys: createDraftKeyReader(options),
+    founderKeys: config.founderKeys === undefined ? [] : parseFounderKeys(config.founderKeys),
+    settings: {
+      ...config,
+      notifyChannels: listChannelNames(config.notifications),
+      notifyDefaults: config.notifications.defaults,
+      notifyApprovals: config.notifications.approvals.notify,
+      notifyRoutes: config.notifications.routes,
+      kindCredentials: options.credentials,
+    },
+  });
   const comparison = { workflows: new Client({ connection, namespace }).workflow, store };
   const checkForRestore = (stopping: AbortSignal): Promise<void> =>
     fenceRestoredDatabase(
@@ -185,7 +199,9 @@ async function createWorker(
           ...createCommitStatusActivities(deps),
           ...createRequestActivities({
             ...deps,
-            checkAction: createActionChecker(client, store),
+            checkAction: options.roles.includes('executor')
+              ? createLocalChecker(executorDeps())
+              : createActionChecker(client, store),
             verifyMessageReply: (input) => verifyAuthorOfMessageReply(input, store),
           }),
           ...createAnswerActivities({ store, channels, mail: config.mail }),
@@ -229,28 +245,13 @@ async function createWorker(
       );
     }
     case 'executor': {
-      const keys = createDraftKeyReader(options);
       const executor: Worker = await Worker.create({
         ...common,
         // The default would delay heartbeats, and the server could consider the executor lost.
         maxHeartbeatThrottleInterval: '5 seconds',
         interceptors: { activity: [redactingInterceptor, refuseEffectsOnShutdown(() => executor)] },
         maxConcurrentActivityTaskExecutions: MAX_EFFECTS,
-        activities: {
-          ...createExecutorActivities({
-            ...shared,
-            keys,
-            founderKeys: config.founderKeys === undefined ? [] : parseFounderKeys(config.founderKeys),
-            settings: {
-              ...config,
-              notifyChannels: listChannelNames(config.notifications),
-              notifyDefaults: config.notifications.defaults,
-              notifyApprovals: config.notifications.approvals.notify,
-              notifyRoutes: config.notifications.routes,
-              kindCredentials: options.credentials,
-            },
-          }),
-        },
+        activities: { ...createExecutorActivities(executorDeps()) },
       });
       return createRoleWorker(
         executor,

@@ -48,14 +48,7 @@ export function createExecutorActivities(deps: ExecutorDeps): ExecutorActivities
       );
     },
 
-    async check({ draft }) {
-      const { kind, target, payload } = draft;
-      const action = parseActionWithItsKind({ kind, target, payload });
-      if (!action.ok) return { obstacle: action.reason };
-      const context = { ...deps, draft, signal: Context.current().cancellationSignal };
-      const obstacle = await action.check(context);
-      return omitUndefined(obstacle === undefined ? { details: await action.inspect(context) } : { obstacle });
-    },
+    check: ({ draft }) => checkDraft(draft, deps, Context.current().cancellationSignal),
 
     lookUp({ seen, error }) {
       const call = requireCallFromWorkflow();
@@ -68,6 +61,16 @@ export function createExecutorActivities(deps: ExecutorDeps): ExecutorActivities
       );
     },
   };
+}
+
+/** Checks an action before people are asked about it. Changes nothing. */
+export async function checkDraft(draft: Draft, deps: ExecutorDeps, signal: AbortSignal): Promise<ActionCheck> {
+  const { kind, target, payload } = draft;
+  const action = parseActionWithItsKind({ kind, target, payload });
+  if (!action.ok) return { obstacle: action.reason };
+  const context = { ...deps, draft, signal };
+  const obstacle = await action.check(context);
+  return omitUndefined(obstacle === undefined ? { details: await action.inspect(context) } : { obstacle });
 }
 
 /**

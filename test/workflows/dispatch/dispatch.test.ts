@@ -1,6 +1,9 @@
-import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
+import { NativeConnection } from '@temporalio/worker';
+import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
+import { createWorkers, endUnstartedWorker } from '../../../src/worker/create-workers.ts';
+import { withClockAhead } from '../../support/clock-ahead.ts';
 import { aDispatch, becomes, dispatchApproved, requestOf, startDispatch } from '../../support/dispatches.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
@@ -46,9 +49,42 @@ describe('an approved draft', () => {
     ]);
     expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
   });
+
+  it("starts without a timer if the worker's clock is ahead of the server's", async () => {
+    const handle = await withClockAhead(5_000, async () => {
+      const started = await startDispatch(mandate.client, to('/ok', { approval: 'none' }));
+      expect(await started.result()).toMatchObject({ status: 'completed' });
+      return started;
+    });
+
+    const { events } = await handle.fetchHistory();
+    expect(events?.filter((event) => event.timerStartedEventAttributes)).toEqual([]);
+  });
 });
 
-it('asks no one about actions that an executor finds impossible', async () => {
+it('checks an action without an activity if the process is an executor too', async () => {
+  await mandate.rest();
+  const { namespace, config, store } = mandate;
+  const connection = await NativeConnection.connect({ address: mandate.address });
+  const bundle = { codePath: inject('workflowBundle') };
+  const roles = ['worker', 'executor'] as const;
+  const [worker, executor] = await createWorkers({ connection, namespace, config, store, roles, bundle, makeDraftKey: true });
+  // The executor does not poll, so it cannot answer an activity.
+  const running = worker?.run();
+  try {
+    const action = { kind: 'ledger_done', target: { item: 'missing' }, payload: {} };
+    const handle = await startDispatch(mandate.client, to('', { action }));
+
+    expect(await handle.result()).toMatchObject({ status: 'rejected', error: expect.stringContaining('"missing"') });
+  } finally {
+    worker?.shutdown();
+    await Promise.all([running, executor && endUnstartedWorker(executor)]);
+    await connection.close();
+  }
+});
+
+// Each role of `mandate` has a worker of its own, as in separate processes.
+it('asks no one about actions that a separate executor finds impossible', async () => {
   const action = { kind: 'ledger_done', target: { item: 'missing' }, payload: {} };
   const requests = Array.from({ length: 10 }, () => to('', { action, run: 'run-of-ten' }));
 
