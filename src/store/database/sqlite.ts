@@ -2,7 +2,7 @@ import { statSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { CamelCasePlugin, Kysely, SqliteAdapter, SqliteDriver, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
-import type { DatabaseConnection } from 'kysely';
+import type { DatabaseConnection, SqliteStatement } from 'kysely';
 import Sqlite from 'libsql';
 import type { Connection } from './database.ts';
 import type { Tables } from './tables.ts';
@@ -13,6 +13,8 @@ type SqliteDatabase = InstanceType<typeof Sqlite>;
 // Waiting for a lock blocks the whole process, so this timeout is short. `retryDatabaseWork` waits longer without
 // blocking.
 const BUSY_TIMEOUT_MS = 20;
+// Queries with lists have a statement for each length.
+const MAX_STATEMENTS = 200;
 
 /** Opens a SQLite file. Creates a missing file and its folder, which only this user can access. */
 export async function openSqlite(file: string): Promise<Connection> {
@@ -80,6 +82,8 @@ class SqliteFile {
   readonly #path: string;
   #database: SqliteDatabase;
   #inode: number;
+  /** Idle statements, the least recently used first. */
+  readonly #statements = new Map<string, SqliteStatement>();
 
   constructor(path: string) {
     this.#path = path;
@@ -91,8 +95,27 @@ class SqliteFile {
     return this.#database.inTransaction;
   }
 
-  prepare(sql: string): ReturnType<SqliteDatabase['prepare']> {
-    return this.#database.prepare(sql);
+  /** Reuses statements that have completed. One that failed or was read in part may hold a lock, so it is dropped. */
+  prepare(sql: string): SqliteStatement {
+    const idle = this.#statements.get(sql);
+    if (idle !== undefined) {
+      this.#statements.delete(sql);
+      return idle;
+    }
+    const prepared = this.#database.prepare(sql);
+    const keep = <Result>(result: Result): Result => {
+      this.#statements.set(sql, statement);
+      const [oldest] = this.#statements.size > MAX_STATEMENTS ? this.#statements.keys() : [];
+      if (oldest !== undefined) this.#statements.delete(oldest);
+      return result;
+    };
+    const statement: SqliteStatement = {
+      reader: prepared.reader,
+      all: (parameters) => keep(prepared.all(parameters)),
+      run: (parameters) => keep(prepared.run(parameters)),
+      iterate: (parameters) => prepared.iterate(parameters),
+    };
+    return statement;
   }
 
   exec(sql: string): void {
@@ -100,6 +123,7 @@ class SqliteFile {
   }
 
   close(): void {
+    this.#statements.clear();
     this.#database.close();
   }
 
@@ -107,7 +131,7 @@ class SqliteFile {
     const inode = statSync(this.#path, { throwIfNoEntry: false })?.ino;
     if (inode === undefined || inode === this.#inode) return;
     const replacement = openDatabase(this.#path);
-    this.#database.close();
+    this.close();
     this.#database = replacement;
     this.#inode = inode;
   }
