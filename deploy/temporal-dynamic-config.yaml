@@ -9,3 +9,6 @@ history.maxInFlightUpdatePayloads:
 # Lists are read, and people are told, by activities that no workflow starts. Without them no worker starts.
 activity.enableStandalone:
   - value: true
+# A worker gets the activities of its own workflows with the answer to their task. Effects never start this way.
+system.enableActivityEagerExecution:
+  - value: true

@@ -160,6 +160,8 @@ function createServerArguments(options: TemporalServerOptions, port: number, uiP
   args.push('--dynamic-config-value', 'frontend.enableServerVersionCheck=false');
   // The default of 20 polls per second delays each message between workflows by up to 50 ms.
   args.push('--dynamic-config-value', 'history.transferProcessorMaxPollRPS=1000');
+  // A worker gets the activities of its own workflows with the answer to their task. Effects never start this way.
+  args.push('--dynamic-config-value', 'system.enableActivityEagerExecution=true');
   // Workers cannot answer an update above 2 MiB. With the server's default of 20 MiB, such an update would be retried
   // forever and block all decisions about its request.
   args.push('--dynamic-config-value', 'history.maxInFlightUpdatePayloads=1572864');
