@@ -1,5 +1,5 @@
 import { proxyActivities } from '@temporalio/workflow';
-import type { ActivityOptions } from '@temporalio/workflow';
+import type { ActivityInterfaceFor, ActivityOptions } from '@temporalio/workflow';
 import type {
   AgentActivities,
   EndAgentActivities,
@@ -17,14 +17,14 @@ import { unwrapFailure } from './failures.ts';
 // The activities that may be retried, by their names in the history. `carryOut` is in request/dispatch-once.ts.
 
 /** Like `proxyActivities`, but a call throws the activity's own failure, with its type. */
-function proxy<Activities>(options: ActivityOptions): Activities {
+function proxy<Activities>(options: ActivityOptions): ActivityInterfaceFor<Activities> {
   const activities = proxyActivities<Record<string, (...args: unknown[]) => Promise<unknown>>>(options);
   return new Proxy(activities, {
     get: (target, name: string) => {
       const call = target[name];
       return call && ((...args: unknown[]) => unwrapFailure(call(...args)));
     },
-  }) as Activities;
+  }) as ActivityInterfaceFor<Activities>;
 }
 
 /** For activities that judge and record. They are idempotent, and retried until they succeed. */
