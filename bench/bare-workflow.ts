@@ -14,3 +14,8 @@ export async function bare(input: BareInput): Promise<'done' | 'expired'> {
   await post(input);
   return 'done';
 }
+
+/** The least that acts without a person: one activity. */
+export function bareAllowed(input: BareInput): Promise<void> {
+  return post(input);
+}

@@ -10,6 +10,7 @@ import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
+import { createDatabase } from './postgresql.ts';
 import { startReceiver } from './receiver.ts';
 import type { Receiver } from './receiver.ts';
 import { bareVariant, mandateVariant } from './variant.ts';
@@ -23,6 +24,8 @@ export interface BenchEnvironment {
   readonly connection: Connection;
   readonly binaryPath: string;
   readonly folder: string;
+  /** The name of Mandate's database system. Temporal's server always uses SQLite. */
+  readonly database: string;
   readonly receiver: Receiver;
   readonly variants: readonly [bare: Variant, mandate: Variant];
   /** Starts the workers of a variant; on the default cache when no size is given, and with no agents' programs. */
@@ -30,7 +33,14 @@ export interface BenchEnvironment {
   close(): Promise<void>;
 }
 
-export async function openBenchEnvironment(onProgress: (line: string) => void): Promise<BenchEnvironment> {
+const ALLOWS_WEBHOOKS = 'approvals: { rules: { irreversible: { allowNone: true } } }';
+
+/** `postgresql` is the URL of a server, on which a temporary database is created. Default: SQLite. */
+export async function openBenchEnvironment(
+  onProgress: (line: string) => void,
+  postgresql?: string,
+): Promise<BenchEnvironment> {
+  const database = postgresql === undefined ? undefined : await createDatabase(postgresql);
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-bench-'));
   const binary = await ensureTemporal({
     env: process.env,
@@ -47,7 +57,11 @@ export async function openBenchEnvironment(onProgress: (line: string) => void): 
   const client = new Client({ connection });
   const receiver = await startReceiver();
   const bundles = await writeBundles(folder);
+  const config = path.join(folder, 'mandate.yaml');
+  await writeFile(config, ALLOWS_WEBHOOKS);
   const env = {
+    ...(database && { DATABASE_URL: database.url }),
+    MANDATE_CONFIG: config,
     MANDATE_DATA: path.join(folder, 'data'),
     MANDATE_TRUST_NAMESPACE: 'yes',
     MANDATE_WEBHOOK_URLS: receiver.url,
@@ -58,6 +72,7 @@ export async function openBenchEnvironment(onProgress: (line: string) => void): 
     connection,
     binaryPath: binary.path,
     folder,
+    database: database?.name ?? 'SQLite',
     receiver,
     variants: [bareVariant(client, receiver.url), mandateVariant(client, receiver.url)],
     startWorker: ({ name }, maxCachedWorkflows, withAgents = false) =>
@@ -73,6 +88,7 @@ export async function openBenchEnvironment(onProgress: (line: string) => void): 
       await receiver.close();
       await connection.close();
       await server.stop();
+      await database?.drop();
       await rm(folder, { recursive: true, force: true });
     },
   };

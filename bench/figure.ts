@@ -25,13 +25,13 @@ export interface Times {
 }
 
 /** The time within which a share of the samples was done: 0.5 for the median. */
-export function figureOfTimes(name: string, times: readonly Times[], share: number, goal: Goal): Figure {
+export function figureOfTimes(name: string, times: readonly Times[], share: number, goal?: Goal): Figure {
   const within = (way: keyof Times) =>
     percentile(
       times.map((time) => time[way]),
       share,
     );
-  return { name, unit: 'ms', bare: within('bare'), mandate: within('mandate'), goal };
+  return { name, unit: 'ms', bare: within('bare'), mandate: within('mandate'), ...(goal && { goal }) };
 }
 
 export function ratioOf({ bare, mandate }: Figure): number | undefined {

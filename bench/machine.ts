@@ -13,7 +13,7 @@ export interface Machine {
   readonly database: string;
 }
 
-export async function describeMachine(connection: Connection): Promise<Machine> {
+export async function describeMachine(connection: Connection, database: string): Promise<Machine> {
   const { serverVersion } = await connection.workflowService.getSystemInfo({});
   return {
     cpu: os.cpus()[0]?.model ?? 'unknown processor',
@@ -22,6 +22,6 @@ export async function describeMachine(connection: Connection): Promise<Machine> 
     load: Number((os.loadavg()[0] ?? 0).toFixed(1)),
     node: process.version,
     temporalServer: serverVersion ?? 'unknown',
-    database: 'SQLite files',
+    database,
   };
 }

@@ -1,29 +1,24 @@
 import { parseArgs } from 'node:util';
-import { approveAll, newIds, startAndWait } from './actions.ts';
 import { openBenchEnvironment } from './bench-environment.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import { describeMachine } from './machine.ts';
+import { measureAction } from './measure-action.ts';
 import { measureCommands } from './measure-commands.ts';
-import { measureEvents } from './measure-events.ts';
 import { measureHooks } from './measure-hooks.ts';
 import { measureInbox } from './measure-inbox.ts';
 import { measureJudge } from './measure-judge.ts';
-import { measureLatency } from './measure-latency.ts';
-import { measureMemory } from './measure-memory.ts';
 import { measurePage } from './measure-page.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
 import { measureTask } from './measure-task.ts';
-import { measureThroughput } from './measure-throughput.ts';
-import { measureTransactions } from './measure-transactions.ts';
 import { formatReport, toJson } from './print.ts';
 import { formatScaled } from './scale.ts';
 
 const FULL = {
   warmUp: 50,
-  latencySamples: 100,
-  transactions: 20,
+  latencySamples: 60,
+  transactions: 10,
   rounds: 5,
   actionsPerRound: 100,
   parked: 500,
@@ -56,20 +51,26 @@ const { values: options } = parseArgs({
     quick: { type: 'boolean', default: false },
     json: { type: 'boolean', default: false },
     only: { type: 'string' },
+    postgresql: { type: 'string' },
   },
 });
 const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks'];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
+// The other parts start Mandate as a user would, with a database of its own.
+const ON_POSTGRESQL = ['action', 'inbox', 'revocation'];
+if (options.postgresql !== undefined && !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))) {
+  throw new Error(`--postgresql takes the URL of a server, and needs --only with one of ${ON_POSTGRESQL.join(', ')}.`);
+}
 const isWanted = (part: string): boolean => options.only === undefined || options.only === part;
 
-const environment = await openBenchEnvironment(progress);
+const environment = await openBenchEnvironment(progress, options.postgresql);
 try {
-  const machine = await describeMachine(environment.connection);
+  const machine = await describeMachine(environment.connection, environment.database);
   const size = options.quick ? QUICK : FULL;
   const figures = [
-    ...(isWanted('action') ? await measure(environment, size) : []),
+    ...(isWanted('action') ? await measureAction(environment, size, progress) : []),
     ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
@@ -85,32 +86,6 @@ try {
   }
 } finally {
   await environment.close();
-}
-
-async function measure(environment: BenchEnvironment, size: Size): Promise<Figure[]> {
-  const { client, variants, startWorker } = environment;
-  const [bare, mandate] = variants;
-  const workers = { bare: await startWorker(bare), mandate: await startWorker(mandate) };
-  progress(`Warming up: ${size.warmUp} actions each`);
-  for (const variant of variants) {
-    const ids = newIds(size.warmUp);
-    await startAndWait(client, variant, ids);
-    await approveAll(client, variant, ids);
-  }
-  progress(`Latency and events: ${size.latencySamples} actions each, one at a time`);
-  const latency = await measureLatency(environment, size.latencySamples);
-  const events = await measureEvents(environment, latency.ids);
-  const transactions = await measureTransactions(environment, size.transactions);
-  progress(`Throughput: ${size.rounds} rounds of ${size.actionsPerRound} actions each`);
-  const throughput = await measureThroughput(environment, workers, {
-    rounds: size.rounds,
-    actions: size.actionsPerRound,
-  });
-  await workers.bare.stop();
-  await workers.mandate.stop();
-  progress(`Memory: ${size.parked} parked actions each`);
-  const memory = await measureMemory(environment, { parked: size.parked, warmUp: size.warmUp });
-  return [events, transactions, ...latency.figures, ...throughput, memory];
 }
 
 async function measureStarts(environment: BenchEnvironment, size: Size): Promise<Figure[]> {

@@ -15,7 +15,6 @@ export async function measureEvents(
     unit: 'events',
     bare: await eventsOf(bare),
     mandate: await eventsOf(mandate),
-    goal: { atMost: 1.8 },
   };
 }
 

@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { newIds, startAndWait } from './actions.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
-import { figureOfTimes } from './figure.ts';
-import type { Figure, Times } from './figure.ts';
+import type { Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import type { Variant } from './variant.ts';
 
-const GOAL = { atMost: 2 };
 // Wait for the action's remaining work, which would otherwise delay the next one.
 const BETWEEN_MS = 50;
 const PARKED_AT_ONCE = 10;
@@ -15,7 +13,7 @@ const PARKED_AT_ONCE = 10;
 export async function measureLatency(
   { client, receiver, variants }: BenchEnvironment,
   samples: number,
-): Promise<{ figures: Figure[]; ids: readonly string[] }> {
+): Promise<{ times: Times[]; ids: readonly string[] }> {
   const timeOne = async (variant: Variant, id: string): Promise<number> => {
     const arrival = receiver.arrival(id);
     const began = performance.now();
@@ -33,8 +31,5 @@ export async function measureLatency(
     for (const variant of variants) await startAndWait(client, variant, parked);
     for (const id of parked) times.push({ bare: await timeOne(bare, id), mandate: await timeOne(mandate, id) });
   });
-
-  const figure = (name: string, share: number): Figure =>
-    figureOfTimes(`approve to effect begun, ${name}`, times, share, GOAL);
-  return { figures: [figure('p50', 0.5), figure('p95', 0.95)], ids: ids.slice(0, times.length) };
+  return { times, ids: ids.slice(0, times.length) };
 }

@@ -31,7 +31,6 @@ export async function measureTransactions(
     unit: 'commits',
     bare: 0,
     mandate: median(counts),
-    goal: { valueAtMost: 4 },
   };
 }
 

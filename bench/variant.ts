@@ -15,7 +15,7 @@ export interface Variant {
   approve(id: string): Promise<void>;
 }
 
-const BODY = { text: 'The figures of the third quarter are out.', to: ['ana', 'ben'] };
+export const BODY = { text: 'The figures of the third quarter are out.', to: ['ana', 'ben'] };
 
 export function bareVariant({ workflow }: Client, url: string): Variant {
   const workflowId = (id: string): string => `bare/${id}`;

@@ -7,6 +7,8 @@ const ENTRY = fileURLToPath(new URL('./worker-process.ts', import.meta.url));
 
 export interface WorkerChild {
   ask(question: WorkerQuestion): Promise<number>;
+  /** Sets the process's clock ahead of the server's. */
+  advanceClock(ms: number): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -29,6 +31,10 @@ export async function startWorkerChild(settings: WorkerSettings): Promise<Worker
     async ask(question) {
       child.send(question);
       return (await answer()) as number;
+    },
+    async advanceClock(ms) {
+      child.send(ms);
+      await answer();
     },
     async stop() {
       child.disconnect();

@@ -20,8 +20,9 @@ const workers = settings.variant === 'bare' ? [await createBareWorker()] : await
 const running = Promise.all(workers.map((worker) => worker.run()));
 
 const answers: Record<WorkerQuestion, () => number | Promise<number>> = { cpuSeconds, rssBytes };
-process.on('message', (question: WorkerQuestion) => {
-  void Promise.resolve(answers[question]()).then((answer) => process.send?.(answer));
+process.on('message', (message: WorkerQuestion | number) => {
+  const answer = typeof message === 'number' ? advanceClock(message) : answers[message]();
+  void Promise.resolve(answer).then((value) => process.send?.(value));
 });
 // Also when the benchmark was killed.
 process.on('disconnect', () => {
@@ -55,6 +56,17 @@ async function createMandateWorkers(): Promise<RoleWorker[]> {
     makeDraftKey: true,
     bundle: { codePath: settings.bundlePath },
   });
+}
+
+/** Shifts the time of activities, and returns the new time. Workflows use the server's time. */
+function advanceClock(ms: number): number {
+  const RealDate = Date;
+  const now = (): number => RealDate.now() + ms;
+  globalThis.Date = new Proxy(RealDate, {
+    construct: (target, args) => Reflect.construct(target, args.length === 0 ? [now()] : args) as Date,
+    get: (target, name) => (name === 'now' ? now : (Reflect.get(target, name) as unknown)),
+  });
+  return Date.now();
 }
 
 function cpuSeconds(): number {
