@@ -16,6 +16,8 @@ const dependencies = { ...manifest.dependencies, ...manifest.optionalDependencie
 
 // Entry points that the package does not export.
 const PROGRAMS = ['cli/commands', 'cli/mandate', 'worker', 'worker/workflow-bundle'];
+// `mandate new` copies these files into projects, where they must work alone.
+const STANDALONE = ['agent', 'tools'];
 const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
 
 // These dependencies are bundled, because few files load faster than many. The others are loaded as npm installed them.
@@ -50,7 +52,7 @@ const exported = Object.values(exports).flatMap(
   ({ default: file }) => /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1] ?? [],
 );
 const isWorkflow = (entry) => entry.startsWith('workflows/');
-const libraries = exported.filter((entry) => !isWorkflow(entry) && entry !== 'agent');
+const libraries = exported.filter((entry) => !isWorkflow(entry) && !STANDALONE.includes(entry));
 await compile([...PROGRAMS, ...libraries], {
   external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
   // Its main file loads others by names that a bundle cannot resolve.
@@ -60,8 +62,7 @@ await compile([...PROGRAMS, ...libraries], {
   // Stack traces need only names and lines.
   sourcesContent: false,
 });
-// `mandate new` copies this file into projects, where it must work alone.
-await compile(['agent'], {});
+await compile(STANDALONE, { splitting: false });
 // `mandate init` copies these files to the data folder. A hook starts them for each call while Mandate is not running.
 await compile(['cli/agent/hook'], { splitting: false, format: 'cjs', minify: true });
 // It runs as a script, which V8 can cache.

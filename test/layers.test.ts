@@ -36,6 +36,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   cli: [],
   // Loaded by every agent, and copied into projects without Mandate.
   agent: [/^(?!node:)/],
+  tools: [/./],
 };
 
 interface Import {

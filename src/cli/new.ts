@@ -16,11 +16,28 @@ const PROGRAMS = ['write', 'check', 'publish'];
 
 type Language = 'typescript' | 'javascript' | 'python';
 
+interface Options {
+  readonly template: 'pipeline' | 'tools';
+  readonly language: Language;
+}
+
+/** The copies of `mandate/tools`, and their sources in dist. */
+const TOOLS_FILES: Readonly<Record<Language, Readonly<Record<string, string>>>> = {
+  typescript: { 'mandate-tools.mjs': 'tools.js', 'mandate-tools.d.mts': 'tools.d.ts' },
+  javascript: { 'mandate-tools.mjs': 'tools.js' },
+  python: { 'mandate_tools.py': 'mandate_tools.py' },
+};
+
 export function addCreatePipelineCommand(program: Command): void {
   program
     .command('new')
-    .description('create a pipeline with two agents')
-    .argument('<name>', 'path of the new folder, whose name becomes the name of the pipeline')
+    .description('create a pipeline with two agents, or a copy of govern')
+    .argument('[name]', 'path of the new folder, whose name becomes the name of the pipeline')
+    .addOption(
+      new Option('--template <template>', 'with tools, copy govern into a project (default: the current folder)')
+        .choices(['pipeline', 'tools'])
+        .default('pipeline'),
+    )
     .addOption(
       new Option('--language <language>', 'write the agents in this language')
         .choices(['typescript', 'javascript', 'python'])
@@ -28,12 +45,35 @@ export function addCreatePipelineCommand(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate new release-notes\n  mandate new work/release-notes --language python',
+      '\nExamples:\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new src --template tools',
     )
-    .action(createPipelineFolder);
+    .action(async (name: string | undefined, options: Options, command: Command) => {
+      if (options.template === 'tools') return copyToolsClient(name ?? '.', options.language);
+      if (name === undefined)
+        command.error("error: missing required argument 'name'", { code: 'commander.missingArgument' });
+      return createPipelineFolder(name, options);
+    });
 }
 
-async function createPipelineFolder(folderPath: string, { language }: { readonly language: Language }): Promise<void> {
+/** Copies `mandate/tools` into a project that does not install the package. */
+async function copyToolsClient(folderPath: string, language: Language): Promise<void> {
+  const folder = path.resolve(expandHome(folderPath));
+  const copies = Object.entries(TOOLS_FILES[language]);
+  const present = await openFolder(folder);
+  const taken = copies.find(([file]) => present.includes(file))?.[0];
+  if (taken !== undefined) {
+    throw new CommandError('NotCreated', `The file ${path.join(folder, taken)} exists, so nothing was created.`, {
+      hint: `To update the copy, delete ${copies.map(([file]) => file).join(' and ')} first.`,
+    });
+  }
+  for (const [file, source] of copies) await copyFile(path.join(ROOT, 'dist', source), path.join(folder, file));
+  const files = copies.map(([file]) => escapeControls(path.relative('', path.join(folder, file))));
+  const usage =
+    language === 'python' ? 'from mandate_tools import govern' : "import { govern } from './mandate-tools.mjs';";
+  process.stdout.write(`Created ${files.join(', ')}\nUse it: ${usage}\nGet a key: mandate keys create NAME\n`);
+}
+
+async function createPipelineFolder(folderPath: string, { language }: Options): Promise<void> {
   const folder = path.resolve(expandHome(folderPath));
   const pipeline = path.basename(folder);
   requireValidPipelineName(folderPath, pipeline);
@@ -80,20 +120,23 @@ const REASONS: Readonly<Partial<Record<string, string>>> = {
   ENOSPC: 'the disk is full',
 };
 
-async function createEmptyFolder(folder: string): Promise<void> {
-  let present: readonly string[];
+/** Returns the names in a folder, which it creates if necessary. */
+async function openFolder(folder: string): Promise<readonly string[]> {
   try {
     await createFolderWithParents(folder);
-    present = await readdir(folder);
+    return await readdir(folder);
   } catch (cause) {
     const code = String((cause as NodeJS.ErrnoException).code);
     const message = `Cannot create the folder ${folder}: ${REASONS[code] ?? code}.`;
     throw new CommandError('NotCreated', message, {
       cause,
-      hint: 'Create the pipeline in another folder with: mandate new PATH/NAME',
+      hint: 'Choose another folder with: mandate new PATH/NAME',
     });
   }
-  if (present.length === 0) return;
+}
+
+async function createEmptyFolder(folder: string): Promise<void> {
+  if ((await openFolder(folder)).length === 0) return;
   throw new CommandError(
     'NotCreated',
     `The folder ${folder} already has files, so nothing was created. Choose a new or an empty folder.`,

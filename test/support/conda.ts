@@ -4,7 +4,7 @@ import { execa } from 'execa';
 const INSTALL_MS = 240_000;
 const ATTEMPTS = 3;
 
-/** Installs a package of conda-forge in a folder. Does nothing without micromamba. */
+/** Installs packages of conda-forge, separated by spaces, in a folder. Does nothing without micromamba. */
 export async function installFromConda(specification: string, folder: string): Promise<void> {
   const micromamba = (args: readonly string[]) => execa('micromamba', args, { reject: false, timeout: INSTALL_MS });
   if ((await micromamba(['--version'])).exitCode !== 0) return;
@@ -20,7 +20,7 @@ export async function installFromConda(specification: string, folder: string): P
       folder,
       '-c',
       'conda-forge',
-      specification,
+      ...specification.split(' '),
     ]);
     if (exitCode === 0) return;
     process.stderr.write(`${stderr}\n`);

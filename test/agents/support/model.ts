@@ -44,8 +44,9 @@ export async function startModel(next: NextReply): Promise<Model> {
         return;
       }
       const events = protocol.write(reply);
-      if (body['stream'] === false || path.endsWith(':generateContent')) {
-        response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(events[0]));
+      const whole = body['stream'] === true ? undefined : protocol.writeWhole?.(reply);
+      if (whole !== undefined || body['stream'] === false || path.endsWith(':generateContent')) {
+        response.writeHead(200, { 'Content-Type': 'application/json' }).end(JSON.stringify(whole ?? events[0]));
         return;
       }
       response.writeHead(200, { 'Content-Type': 'text/event-stream' });

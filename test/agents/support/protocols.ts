@@ -1,3 +1,5 @@
+import { randomUUID } from 'node:crypto';
+
 /** A command that the model wants to run, or the text that ends its turn. */
 export type Reply = { readonly id: string; readonly tool: string; readonly input: object } | { readonly text: string };
 
@@ -16,6 +18,8 @@ export interface Protocol {
   readonly path: RegExp;
   read(body: Body): Conversation;
   write(reply: Reply): readonly Event[];
+  /** The answer to a request without streaming. */
+  writeWhole?(reply: Reply): object;
 }
 
 type Body = Readonly<Record<string, unknown>>;
@@ -81,6 +85,11 @@ const completions: Protocol = {
     const called = { name: reply.tool, arguments: JSON.stringify(reply.input) };
     const call = { index: 0, id: reply.id, type: 'function', function: called };
     return [chunk({ role: 'assistant', tool_calls: [call] }, null), chunk({}, 'tool_calls'), '[DONE]'];
+  },
+  writeWhole(reply) {
+    const [first, last] = this.write(reply) as readonly { choices: readonly Item[] }[];
+    const choice = { ...last?.choices[0], delta: undefined, message: first?.choices[0]?.['delta'] };
+    return { ...last, id: randomUUID(), object: 'chat.completion', choices: [choice] };
   },
 };
 

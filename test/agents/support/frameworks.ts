@@ -1,0 +1,122 @@
+import { cpSync, existsSync, mkdirSync, mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { execa } from 'execa';
+import { getCacheFolder } from '../../../src/config/cache-folder.ts';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import { withFileLock } from '../../../src/dev/lock.ts';
+import { createFileOnce } from '../../../src/dev/make-once.ts';
+import { installFromConda } from '../../support/conda.ts';
+import { nodePackage } from '../../support/verdaccio.ts';
+
+/** The versions that were tried last. */
+const PACKAGES = {
+  ai: '7.1.5',
+  '@ai-sdk/openai-compatible': '3.0.103',
+  ai6: 'npm:ai@6.0.347',
+  'ai6-openai-compatible': 'npm:@ai-sdk/openai-compatible@2.0.92',
+  '@openai/agents': '0.20.0',
+  langchain: '1.6.7',
+  '@langchain/core': '1.5.1',
+  '@langchain/langgraph': '1.7.5',
+  '@langchain/openai': '1.5.8',
+  '@mastra/core': '1.85.0',
+  '@mastra/libsql': '1.31.1',
+  '@anthropic-ai/claude-agent-sdk': '0.3.358',
+  zod: '4.6.7',
+  '@types/node': '20.19.43',
+  [nodePackage()]: '24.21.0',
+};
+const PYTHON_PACKAGES = 'python=3.12 langgraph=1.1.3 langchain-openai=1.1.11';
+
+export const FRAMEWORKS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra', 'claude', 'python'] as const;
+export type Framework = (typeof FRAMEWORKS)[number];
+
+/** These run on the oldest Node that Mandate supports. The others, or their providers, need Node 22. */
+const ANY_NODE: readonly Framework[] = ['ai6', 'claude'];
+
+const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
+const AGENTS = join(ROOT, 'test', 'agents', 'frameworks');
+const CACHE = join(getCacheFolder(process.env), 'frameworks');
+
+/** A folder with the frameworks, and a refund agent for each. */
+export interface FrameworkProject {
+  readonly folder: string;
+  /** Returns the command of an agent, or undefined if it cannot run on this machine. */
+  command(framework: Framework): readonly [string, string] | undefined;
+}
+
+/** Installs the frameworks once per machine. The caller removes the folder. */
+export async function createFrameworkProject(): Promise<FrameworkProject> {
+  const [modules, python] = await Promise.all([installPackages(), installPython()]);
+  const folder = mkdtempSync(join(tmpdir(), 'mandate-frameworks-'));
+  symlinkSync(modules, join(folder, 'node_modules'), 'junction');
+  cpSync(AGENTS, folder, { recursive: true });
+  cpSync(join(ROOT, 'src', 'mandate_tools.py'), join(folder, 'mandate_tools.py'));
+  await build({
+    entryPoints: FRAMEWORKS.filter((each) => each !== 'python').map((each) => join(folder, `${each}.mts`)),
+    alias: { 'mandate/tools': join(ROOT, 'src', 'tools.ts') },
+    packages: 'external',
+    bundle: true,
+    format: 'esm',
+    platform: 'node',
+    outdir: folder,
+    outExtension: { '.js': '.mjs' },
+  });
+  return {
+    folder,
+    command(framework) {
+      if (framework === 'python') return python === undefined ? undefined : [python, join(folder, 'python.py')];
+      const node = ANY_NODE.includes(framework) ? process.execPath : join(modules, nodePackage(), 'bin', 'node');
+      return [node, join(folder, `${framework}.mjs`)];
+    },
+  };
+}
+
+/** Compiles the agents against the frameworks' types, and returns the errors. */
+export async function compileAgents({ folder }: FrameworkProject): Promise<string> {
+  const paths = { 'mandate/tools': ['./tools.mts'] };
+  const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', skipLibCheck: true, noEmit: true };
+  const options = { ...compilerOptions, allowImportingTsExtensions: true, types: ['node'], paths };
+  cpSync(join(ROOT, 'src', 'tools.ts'), join(folder, 'tools.mts'));
+  writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: ['*.mts'] }));
+  const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });
+  return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;
+}
+
+async function installPackages(): Promise<string> {
+  const folder = join(CACHE, 'npm', shortDigest(PACKAGES));
+  mkdirSync(join(CACHE, 'npm'), { recursive: true });
+  await createFileOnce(folder, report, async (target) => {
+    report('Installing the agent frameworks, once');
+    mkdirSync(target);
+    writeFileSync(join(target, 'package.json'), JSON.stringify({ private: true, dependencies: PACKAGES }));
+    await execa('npm', ['install', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'], { cwd: target });
+    return 'npm';
+  });
+  return join(folder, 'node_modules');
+}
+
+async function installPython(): Promise<string | undefined> {
+  const folder = join(CACHE, 'python', shortDigest(PYTHON_PACKAGES));
+  const python = join(folder, 'bin', 'python');
+  const canImport = async (): Promise<boolean> =>
+    existsSync(python) && !(await execa(python, ['-c', 'import langgraph'], { reject: false })).failed;
+  // An environment of conda cannot be moved, so it is made in its place.
+  await withFileLock(join(CACHE, 'python', 'lock'), {}, async () => {
+    if (!(await canImport())) await installFromConda(PYTHON_PACKAGES, folder);
+  });
+  if (await canImport()) return python;
+  report("NOT RUN: the tests with Python's LangGraph, which micromamba installs from conda-forge.");
+  return undefined;
+}
+
+function shortDigest(value: string | Record<string, string>): string {
+  return digestOf(value).slice(-12);
+}
+
+function report(line: string): void {
+  process.stderr.write(`${line}\n`);
+}
