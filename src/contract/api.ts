@@ -7,6 +7,7 @@ import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
 import { ApprovalStatus } from './approval/terms.ts';
+import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_REPORT_BYTES, OutcomeAnswer, ToolCall } from './call/call.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
@@ -35,6 +36,8 @@ export interface Operation {
   readonly streams?: 'events' | 'lines';
   /** Requires an operator. Operations with their own proof check it themselves. */
   readonly operators?: true;
+  /** Requires an agent key in place of a person's proof, and limits the body. */
+  readonly agents?: { readonly maxBytes: number };
 }
 
 const defineGet = <const Path extends `/${string}`, More extends Omit<Operation, 'method' | 'path'>>(
@@ -217,6 +220,19 @@ export const OPERATIONS = {
     answer: AgentSessionView,
   }),
 
+  call: definePost('/calls', {
+    what: 'ask whether a tool may run, and claim the call once it may; can be repeated',
+    input: ToolCall,
+    answer: CallAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
+  }),
+  reportCall: definePost('/calls/{actionId}/outcome', {
+    what: 'report the outcome of a claimed call; can be repeated',
+    input: CallOutcome,
+    answer: OutcomeAnswer,
+    agents: { maxBytes: MAX_REPORT_BYTES },
+  }),
+
   unknowns: defineGet('/unknowns', {
     what: 'list drafts with an unknown outcome',
     answer: z.array(DispatchOutcome).readonly(),
@@ -316,6 +332,11 @@ export const OPERATIONS = {
 } as const satisfies Readonly<Record<string, Operation>>;
 
 export type OperationName = keyof typeof OPERATIONS;
+
+/** The operations of agents with a key. */
+export type AgentOperationName = {
+  [Name in OperationName]: (typeof OPERATIONS)[Name] extends { readonly agents: object } ? Name : never;
+}[OperationName];
 
 type NamesIn<Path extends string> = Path extends `${string}{${infer Name}}${infer Rest}` ? Name | NamesIn<Rest> : never;
 

@@ -64,6 +64,11 @@ export function notificationActivityId(notificationId: string): string {
   return `notice/${notificationId}`;
 }
 
+/** Returns the id of the activity that copies the claim of a tool call. `origin` is the ledger's first hash. */
+export function callActivityId(origin: string, draftId: string): string {
+  return `call/${origin.slice(-16)}/${draftId}`;
+}
+
 export function replyWorkflowId(evidenceId: string): string {
   return `reply/${evidenceId}`;
 }
@@ -74,6 +79,9 @@ export const TASK_QUEUES = {
   executor: 'mandate-effects',
   agents: 'mandate-agents',
 } as const;
+
+/** The task queue of tool calls. No worker polls it, because the callers execute them. */
+export const CALLS_QUEUE = 'mandate-calls';
 
 /** Search attributes for Temporal's web interface, with their types. */
 export const SEARCH_ATTRIBUTES = {

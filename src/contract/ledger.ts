@@ -77,6 +77,7 @@ export const LedgerEntryType = z.enum([
   'mandate.granted',
   'mandate.used',
   'mandate.withdrawn',
+  'call.allowed',
   'call.denied',
   'call.asked',
   'call.approved',

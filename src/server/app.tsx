@@ -12,6 +12,8 @@ import { missingPermissionText, roleOf } from '../policy/roles.ts';
 import type { Permission, Role } from '../policy/roles.ts';
 import { AGENT_CALLS_PATH } from './agent-calls.ts';
 import type { AgentCallHandler } from './agent-calls.ts';
+import { isAgentPath } from './api/agent-handlers.ts';
+import { authenticateAgent } from './api/agent-key.ts';
 import { createApiRoutes } from './api/api.ts';
 import { authenticateCaller } from './api/caller.ts';
 import { ASSETS } from './assets.ts';
@@ -89,13 +91,12 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   });
   // The API accepts no cookies, so it comes before the rules for browsers.
   app.use('/api/*', async (context, next) => {
-    const caller = authenticateCaller(context.req.header('Authorization'), options);
-    context.set('caller', caller);
-    const message = await applyRateLimit(
-      context,
-      'by the API',
-      await caller.then(({ id }) => id).catch(() => undefined),
-    );
+    const authorization = context.req.header('Authorization');
+    const isAgent = isAgentPath(context.req.path);
+    if (isAgent) context.set('agent', authenticateAgent(authorization, store));
+    else context.set('caller', authenticateCaller(authorization, options));
+    const id = await context.get(isAgent ? 'agent' : 'caller').then((known) => known.id, () => undefined);
+    const message = await applyRateLimit(context, isAgent && id !== undefined ? 'by an agent' : 'by the API', id);
     return message === undefined ? next() : context.json({ error: { type: 'Unavailable', message } }, 429);
   });
   app.route('/api', createApiRoutes(options));

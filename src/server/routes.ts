@@ -1,5 +1,6 @@
 import type { Hono } from 'hono';
 import type { ArtifactStore } from '../activities/artifact-store.ts';
+import type { Calls } from '../activities/call/calls.ts';
 import type { Mandate } from '../client.ts';
 import type { StandingRequestStatus } from '../contract/standing-approval.ts';
 import type { PageSettings } from '../config/page.ts';
@@ -9,6 +10,7 @@ import type { LoadedRules } from '../judge/rule-set.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
 import type { Dependencies } from './health.ts';
+import type { KeyHolder } from './api/agent-key.ts';
 import type { Caller } from './api/caller.ts';
 import type { Viewer } from './frame/frame.tsx';
 import type { PageEvent } from './log.ts';
@@ -59,6 +61,8 @@ export interface ServerOptions extends Roles {
   readonly temporal?: Dependencies['temporal'];
   /** Receives each request for the metrics. */
   readonly onServed?: ((request: ServedRequest) => void) | undefined;
+  /** Governs the calls of tools. Default: they are refused. */
+  readonly calls?: Calls | undefined;
   /** Default: standard error. */
   readonly log?: (event: PageEvent) => void;
 }
@@ -72,6 +76,8 @@ export interface Env {
     installation: string;
     /** The caller of the API; rejects without a valid token. */
     caller: Promise<Caller>;
+    /** The agent whose key a request to an operation for agents has; rejects without a valid key. */
+    agent: Promise<KeyHolder>;
     session: Session;
     viewer: Viewer;
   };

@@ -33,6 +33,7 @@ import { createRuns } from './run/runs.ts';
 import { createLoginSessions } from './approval/sessions.ts';
 import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
+import { createToolCalls } from './call/tool-calls.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
 import { createTrust } from './agent/trust.ts';
@@ -101,6 +102,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     globalStops: createGlobalStops(database),
     pauses: createPauses(database),
     accessSettings: createSavedAccessSettings(database),
+    toolCalls: createToolCalls(database),
     tokens: createTokens(database),
     sessions: createLoginSessions(database),
     identities: createIdentities(database),

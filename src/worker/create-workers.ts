@@ -4,6 +4,7 @@ import { Context } from '@temporalio/activity';
 import { Client } from '@temporalio/client';
 import { Runtime, Worker } from '@temporalio/worker';
 import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
+import { attendCalls } from '../activities/call/unattended-calls.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
 import { validateAgentUser } from '../activities/agent/agent-user.ts';
@@ -80,6 +81,7 @@ const SHUTDOWN_GRACE = { worker: '90 seconds', executor: '3630 seconds', agents:
 const WORKFLOW_STEP = { isolateExecutionTimeout: '60 seconds' };
 
 const TELL_EVERY_MS = 1_000;
+const ATTEND_CALLS_EVERY_MS = 5_000;
 const CHECK_EXECUTORS_EVERY_MS = 15_000;
 
 // An effect whose provider does not answer occupies a slot for up to an hour. The other effects need free slots.
@@ -225,6 +227,11 @@ async function createWorker(
             limits: shared.limits,
             onTrouble: createWarningLogger('cannot clean up after a closed workflow; retrying'),
           }),
+          runInBackground(
+            () => attendCalls({ ...shared, client }),
+            createWarningLogger('cannot check for tool calls without a report; retrying'),
+            ATTEND_CALLS_EVERY_MS,
+          ),
           runInBackground(
             createSilenceWatch(client),
             createWarningLogger('cannot check the heartbeats of agents; retrying'),

@@ -29,7 +29,9 @@ export function watchExecutors({ store, now = () => performance.now() }: WatchOp
       if (isReported) await recordExecutorChange('executor.returned', missing, store, { count: alive.length });
       return;
     }
-    const waiting = await store.requests.listStates({ openStatus: 'approved', limit: MOST_COUNTED });
+    const approved = await store.requests.listStates({ openStatus: 'approved', limit: MAX_READ });
+    // Tool calls wait for their callers.
+    const waiting = approved.filter(({ draft }) => draft?.call === undefined).slice(0, MOST_COUNTED);
     waitingSince = waiting.length === 0 ? undefined : (waitingSince ?? now());
     if (isReported || waitingSince === undefined || now() - waitingSince < MISSING_AFTER_MS) return;
     await recordExecutorChange('executor.missing', returned, store, {
@@ -38,6 +40,7 @@ export function watchExecutors({ store, now = () => performance.now() }: WatchOp
   };
 }
 
+const MAX_READ = 500;
 const MOST_COUNTED = 20;
 
 async function findLastEntry(

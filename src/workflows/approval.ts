@@ -1,7 +1,7 @@
 import { CancellationScope, continueAsNew, setHandler } from '@temporalio/workflow';
 import type { ApprovalResult } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
-import { approveSignal, decideUpdate, reconcileUpdate, rejectSignal, supersedeSignal } from './messages.ts';
+import { approveSignal, decideUpdate, goOnSignal, reconcileUpdate, rejectSignal, supersedeSignal } from './messages.ts';
 import { Request } from './request/request.ts';
 import { handleSignals } from './shared/signals.ts';
 
@@ -25,6 +25,7 @@ export async function runRequest(
       [approveSignal.name]: (payload) => request.receive('approve', payload),
       [rejectSignal.name]: (payload) => request.receive('reject', payload),
       [supersedeSignal.name]: (payload) => request.receive('supersede', payload),
+      [goOnSignal.name]: () => request.receive('changed'),
     });
     // Signals of the first task were sent before its updates, so they are handled first.
     setHandler(decideUpdate, (payload) => request.decide(payload), DECIDE);

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
 import { Client } from 'pg';
-import { afterEach, describe, inject } from 'vitest';
+import { afterAll, afterEach, describe, inject } from 'vitest';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
 
 /** A separate, empty database for one test, dropped afterwards. */
@@ -142,6 +142,23 @@ export async function makeTemplate(): Promise<{ readonly name: string; readonly 
   await store.migrate();
   await store.close();
   return { name, drop };
+}
+
+/** Defines tests that share one database of each kind. `use` returns the settings that select it. */
+export function describeOnSharedDatabases(title: string, define: (use: () => Promise<Record<string, string>>) => void): void {
+  for (const { name, missing } of DATABASES) {
+    describe.skipIf(missing)(`${title} (${name})`, () => {
+      let drop: (() => Promise<void>) | undefined;
+      // Registered first, so that it runs after the hooks that close the stores.
+      afterAll(() => drop?.());
+      define(async () => {
+        if (name === 'SQLite') return {};
+        const created = await createPostgresql(inject('postgresqlTemplate'));
+        ({ drop } = created);
+        return { DATABASE_URL: created.url };
+      });
+    });
+  }
 }
 
 async function createPostgresql(

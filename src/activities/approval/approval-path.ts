@@ -14,26 +14,21 @@ import {
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
-import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { checkActionForApproval } from '../dispatch/admission.ts';
 import type { AdmittedAction } from '../dispatch/admission.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import { findStandingApproval } from '../standing-approval.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import { findCallPath } from '../call/call-path.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
 import { askOperators } from './ask-operators.ts';
 import { findRejection } from './earlier-rejections.ts';
 import { isRunRequesterTrusted, explainMissingProof } from './requester.ts';
-import type { ActionCheck, RequestDeps } from './request-deps.ts';
+import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
 import { prepareQuestion } from './prepare-question.ts';
-
-/** How an action is approved: refused, no approval needed, covered by a standing approval, or a request to people. */
-export type ApprovalPath =
-  | { readonly kind: 'refused' | 'withdrawn'; readonly reason: string }
-  | { readonly kind: 'free' }
-  | { readonly kind: 'covered'; readonly mandate: string }
-  | { readonly kind: 'asked'; readonly question: ApprovalQuestion };
 
 interface ApprovalPathOptions {
   readonly mayUseStandingApproval: boolean;
@@ -82,7 +77,10 @@ export async function findApprovalPath(
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
 }
 
-/** Returns how a draft is approved whose standing approval turned out not to cover it. Undefined for other drafts. */
+/**
+ * Returns how a draft is approved that a standing approval or a line of the rules file does not cover. Undefined for
+ * other drafts.
+ */
 export async function findPathForUncoveredDraft(
   state: RequestState,
   nowMs: number,
@@ -90,6 +88,7 @@ export async function findPathForUncoveredDraft(
 ): Promise<ApprovalPath | undefined> {
   const { draft, question } = state;
   if (draft?.status !== 'pending' || question !== undefined) return undefined;
+  if (isCall(state)) return findCallPath(state.draft, nowMs, deps);
   const isProven = await isRunRequesterTrusted(draft.request.run, deps);
   const { notCoveredBy } = draft;
   // Drafts that an earlier version reopened lack this field.

@@ -20,6 +20,7 @@ import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
+import { refuseCallEdit } from '../call/call-path.ts';
 import { requireOwnWorkflow } from './activity-call.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { findEntitled } from './current-rights.ts';
@@ -28,8 +29,7 @@ import { findEarlierRejections } from './earlier-rejections.ts';
 import type { EarlierRejections } from './earlier-rejections.ts';
 import { dependsOnArrivalTimes, replaceWithArrivalTimes } from './arrival-times.ts';
 import { findPathForUncoveredDraft, applyApprovalPath } from './approval-path.ts';
-import type { ApprovalPath } from './approval-path.ts';
-import type { RequestDeps } from './request-deps.ts';
+import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 import { prepareMessage } from './prepare-message.ts';
 import type { PreparedMessage } from './prepare-message.ts';
 import {
@@ -218,7 +218,7 @@ function applyMessage(
       else if (before !== undefined) answer = before;
       else if (verified.ok && areDecisionsFrozen(globalStop) && !asked.hasAcceptedDecision(wire))
         answer = asked.countRefusal(createFrozenAnswer(asked, globalStop), { ...wire, by: verified.by });
-      else answer = asked.applyDecision(wire, verified, atMs, (action) => vetEdit(action, rejected));
+      else answer = asked.applyDecision(wire, verified, atMs, (action) => vetEdit(action, state, rejected));
       // A proof counts once. If it is sent again, it gets the same answer.
       if (answer.outcome !== 'accepted' && wire.proof !== undefined && verified.genuine !== undefined) {
         changes.refusedProofs.push({ proof: wire.proof, answer });
@@ -237,6 +237,7 @@ function applyMessage(
       asked?.supersede(message.by, message.atMs);
       break;
     case 'rejected alike':
+    case 'changed':
       break;
     case 'cancel':
       asked?.cancel(message.atMs);
@@ -258,12 +259,11 @@ function applyMessage(
   };
 }
 
-/** Refuses edits that would restore an action that people have rejected in the run. */
-function vetEdit(action: Action, rejected: EarlierRejections): EditAdmission {
+/** Refuses edits that would restore an action that people have rejected in the run, or evade a rule for calls. */
+function vetEdit(action: Action, { draft }: RequestState, rejected: EarlierRejections): EditAdmission {
   const earlier = rejected.get(digestOf(action));
-  return earlier === undefined
-    ? checkEditedActionForApproval(action)
-    : { ok: false, reason: earlierRejectionText(earlier) };
+  const reason = earlier === undefined ? refuseCallEdit(draft, action) : earlierRejectionText(earlier);
+  return reason === undefined ? checkEditedActionForApproval(action) : { ok: false, reason };
 }
 
 function applyDueEvents(state: RequestState, changes: RequestChanges, nowMs: number): RequestState {

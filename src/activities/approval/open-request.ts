@@ -16,6 +16,7 @@ import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft } from '../../policy/dispatch/draft-state.ts';
 import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
+import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { applyTimingRules } from './approval-rules.ts';
 import { GIVES_RIGHTS } from './current-rights.ts';
@@ -24,9 +25,8 @@ import { isRunRequesterTrusted, setRequesterFromOptionalProof, explainUnprovenRi
 import type { ResolvedRequest } from './requester.ts';
 import { cancelUnstartedParts, isRequestClosed, buildRequestUpdate } from './request-change.ts';
 import { validateApproverLetterCase } from './prepare-request.ts';
-import type { RequestDeps } from './request-deps.ts';
-import { applyApprovalPath, findApprovalPath } from './approval-path.ts';
-import type { ApprovalPath } from './approval-path.ts';
+import type { ApprovalPath, RequestDeps } from './request-deps.ts';
+import { applyApprovalPath, findApprovalPath, findPathForUncoveredDraft } from './approval-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
 
 /** The first call of a request's workflow. */
@@ -158,6 +158,26 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
     const draft = new DraftLifecycle(createDraft(request, nowMs), changes);
     draft.recordCreation();
     return applyApprovalPath(made, draft, approvalPath, changes);
+  });
+}
+
+/** Gives a tool call its workflow, and asks people if it needs them. The server has saved the call before. */
+export async function openCallRequest(
+  read: StoredRequest,
+  { call, execution, nowMs }: Opening,
+  deps: RequestDeps,
+): Promise<RequestProgress> {
+  const approvalPath = await findPathForUncoveredDraft(read.state, nowMs, deps);
+  return deps.store.requests.updateRequest<RequestProgress>({ id: read.state.requestId, call, nowMs }, (current = read) => {
+    if (current.execution !== NO_WORKFLOW) return takeOverRequest(current, execution, nowMs);
+    const { state } = current;
+    const changes = createEmptyChanges();
+    const isUnchanged = current.version === read.version;
+    const opened =
+      approvalPath !== undefined && state.draft !== undefined && isUnchanged
+        ? applyApprovalPath(state, new DraftLifecycle(state.draft, changes), approvalPath, changes)
+        : state;
+    return { ...buildRequestUpdate(opened, changes, nowMs), execution };
   });
 }
 

@@ -30,6 +30,8 @@ export type PreparedMessage =
    * messages.
    */
   | { readonly kind: 'rejected alike' }
+  /** The caller of a tool has changed the request, which the workflow reads again. */
+  | { readonly kind: 'changed' }
   | { readonly kind: 'cancel'; readonly atMs: number }
   | { readonly kind: 'lost'; readonly error: string };
 
@@ -44,6 +46,8 @@ export async function prepareMessage(
   switch (kind) {
     case 'cancel':
       return { kind, atMs };
+    case 'changed':
+      return { kind };
     case 'lost':
       return { kind, error: String(payload) };
     case 'supersede': {

@@ -16,7 +16,7 @@ import type { ActivityCall } from './activity-call.ts';
 import { endDuplicateRequests } from './earlier-rejections.ts';
 import { judgeMessages } from './judge-messages.ts';
 import { buildRequestUpdate } from './request-change.ts';
-import { openActionRequest, openApprovalRequest } from './open-request.ts';
+import { openActionRequest, openApprovalRequest, openCallRequest } from './open-request.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { showNeededDecisionsOnRun } from './show-on-run.ts';
 
@@ -45,6 +45,8 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
         const update = buildRequestUpdate(existing.state, undefined, call.nowMs);
         return showNeededDecisionsOnRun(requestId, update.createCallerAnswer(existing.version));
       }
+      if (existing?.state.draft?.call !== undefined && existing.state.workflowId === call.workflowId)
+        return showNeededDecisionsOnRun(requestId, await openCallRequest(existing, call, deps));
       const open = kind === 'approval' ? openApprovalRequest : openActionRequest;
       return showNeededDecisionsOnRun(requestId, await open(given, call, deps));
     },

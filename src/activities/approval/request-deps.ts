@@ -5,6 +5,7 @@ import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import type { Channels } from '../notification/channels.ts';
 import type { OperatorDeps } from '../run/verify-order.ts';
+import type { ApprovalQuestion } from '../../policy/approval/request-state.ts';
 import type { VerifyDeps } from './verify-decision.ts';
 
 /** The result of an executor's check of an action before its approval. */
@@ -27,3 +28,10 @@ export interface RequestDeps extends VerifyDeps, OperatorDeps {
   /** Has an executor check an action before people are asked. By default, it is only checked before its execution. */
   readonly checkAction?: (draft: Draft) => Promise<ActionCheck>;
 }
+
+/** How an action is approved: refused, no approval needed, covered by a standing approval, or a request to people. */
+export type ApprovalPath =
+  | { readonly kind: 'refused' | 'withdrawn'; readonly reason: string }
+  | { readonly kind: 'free' }
+  | { readonly kind: 'covered'; readonly mandate: string }
+  | { readonly kind: 'asked'; readonly question: ApprovalQuestion };

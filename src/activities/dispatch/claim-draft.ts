@@ -234,7 +234,7 @@ async function tryClaim(
 }
 
 /** Records why the claim was refused. Nothing was used up. */
-function applyClaimRefusal(
+export function applyClaimRefusal(
   changing: DraftLifecycle,
   result: Extract<ClaimResult, { claimed: false }>,
   draft: Draft,

@@ -64,11 +64,11 @@ function deferExecution(
 }
 
 /** Counts as a failure for the circuit breaker, even if the effect happened. */
-function markOutcomeUnknown(
+export function markOutcomeUnknown(
   id: string,
   error: string,
-  { call }: ActivityCall,
-  { store, limits }: ExecutorDeps,
+  { call }: Pick<ActivityCall, 'call'>,
+  { store, limits }: Pick<ExecutorDeps, 'store' | 'limits'>,
 ): Promise<RequestProgress> {
   const nowMs = Date.now();
   const unknown = { draftId: id, outcome: 'unknown', by: 'witness', time: new Date(nowMs).toISOString() } as const;

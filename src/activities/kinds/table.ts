@@ -18,6 +18,7 @@ import { notifyRouting } from './notify-routing.ts';
 import { publishArtifact } from './publish/publish-artifact.ts';
 import { parseWithSchema } from './read-with.ts';
 import { socialPost } from './social/social-post.ts';
+import { toolCall } from './tool-call.ts';
 import { webhook } from './webhook.ts';
 
 /** An action whose target and payload were parsed by its kind. */
@@ -49,6 +50,7 @@ const BUILT_IN: Record<BuiltInKind, ActionParser> = {
   ledger_done: createBuiltInActionParser(ledgerDone),
   notify_routing_update: createBuiltInActionParser(notifyRouting),
   social_post: createBuiltInActionParser(socialPost),
+  tool_call: createBuiltInActionParser(toolCall),
   webhook: createBuiltInActionParser(webhook),
 };
 

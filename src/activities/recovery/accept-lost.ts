@@ -1,6 +1,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
+import { restoreCall } from './lost-calls.ts';
 import { tryRecordingWorkflowEnd } from './record-end.ts';
 import type { RecoveryDeps } from './record-end.ts';
 
@@ -26,7 +27,8 @@ export async function acceptLostWorkflows(
   return accepted;
 }
 
-async function tryRecordEnd({ id, runId }: LostWorkflow, deps: RecoveryDeps): Promise<string | undefined> {
+async function tryRecordEnd({ id, runId, type }: LostWorkflow, deps: RecoveryDeps): Promise<string | undefined> {
+  if (type === 'toolCall') return (await restoreCall(id, deps)) ? undefined : 'Temporal has deleted its copy of this call';
   try {
     return (await tryRecordingWorkflowEnd(id, deps, runId))
       ? undefined

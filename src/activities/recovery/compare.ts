@@ -4,11 +4,12 @@ import { TASK_QUEUES } from '../../contract/ids.ts';
 import type { LostWorkflowType } from '../../store/database/tables.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
+import { findLostCalls } from './lost-calls.ts';
 import { readWorkflowStart } from './workflow-history.ts';
 
 export interface Comparison {
   readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'ledger' | 'recovery'>;
+  readonly store: Pick<Store, 'ledger' | 'recovery' | 'toolCalls'>;
 }
 
 // The server may list the end of a workflow with this delay.
@@ -20,8 +21,8 @@ const PAGE = 1_000;
 const NOT_FOUND = 5;
 
 /**
- * Compares the database with the Temporal server. A workflow completes only after the database has recorded its end. If
- * that record is missing, the database was restored, and everything is stopped until an operator accepts the lost
+ * Compares the database with the Temporal server. A workflow completes only after the database has recorded its end,
+ * and the claim of a tool call is copied after its commit. If such a record is missing, the database was restored, and everything is stopped until an operator accepts the lost
  * outcomes. A database without a ledger is new.
  */
 export async function guardAgainstLoss({ workflows, store }: Comparison): Promise<void> {
@@ -33,8 +34,9 @@ export async function guardAgainstLoss({ workflows, store }: Comparison): Promis
   const before = await recovery.getComparedUntil(namespace);
   const since = before ?? new Date(Date.parse(origin.time) - CLOCKS_DIFFER_BY_MS).toISOString();
   const query = `WorkflowType IN ("action", "approval", "governedRun") AND ExecutionStatus = "Completed" AND CloseTime > "${since}"`;
-  const lost: LostWorkflow[] = [];
-  let lastMs = 0;
+  const calls = await findLostCalls({ origin: origin.hash, since }, { workflows, store });
+  const lost = [...calls.lost];
+  let { lastMs } = calls;
   let page: WorkflowExecutionInfo[] = [];
   const flushPage = async (): Promise<void> => {
     lost.push(...(await findWorkflowsWithLostEnds(page, { workflows, store })));

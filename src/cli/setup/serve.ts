@@ -8,6 +8,7 @@ import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { findEnvironment } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
@@ -110,13 +111,21 @@ export async function startApproverPage(
       config.metrics &&
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
     cleanUps.push(() => metrics?.stop());
+    const { createCalls } = await import('../../activities/call/calls.ts');
+    const user = isTrusted ? await ensureCurrentUser(store) : undefined;
+    const loadRules = (): LoadedRules => loadToolRules(config);
     const options = {
       temporal: environment,
       onServed: metrics?.onServed,
-      loadRules: () => loadToolRules(config),
+      loadRules,
+      calls: createCalls({
+        ...config,
+        ...{ client, store, loadRules, user, trustNamespace: isTrusted },
+        limits: { limits, perAgent: limits?.perAgent },
+      }),
       agentCalls: {
         hookSecret,
-        user: isTrusted ? await ensureCurrentUser(store) : undefined,
+        user,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
       },
       store,

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { ApprovalStatus } from '../approval/terms.ts';
+import { DraftStatus } from '../dispatch/dispatch.ts';
 
 /** A session of a coding agent, such as Claude Code. Times are ISO 8601 in UTC. */
 export const AgentSession = z.object({
@@ -21,9 +22,9 @@ export const AgentSession = z.object({
 });
 export type AgentSession = Readonly<z.infer<typeof AgentSession>>;
 
-/** A call that a rule denied, that people were asked about, or that ran with their approval. */
+/** A call that a rule denied, that people were asked about, or that was claimed. Allowed calls of hooks are only counted. */
 export const AgentSessionCall = z.object({
-  result: z.enum(['denied', 'asked', 'approved']),
+  result: z.enum(['denied', 'asked', 'approved', 'allowed']),
   time: z.string(),
   /** One line with the command, or with the tool and its file. */
   call: z.string(),
@@ -31,9 +32,13 @@ export const AgentSessionCall = z.object({
   because: z.string(),
   requestId: z.string().exactOptional(),
   status: ApprovalStatus.exactOptional(),
+  /** The status of the call's action. */
+  draftStatus: DraftStatus.exactOptional(),
+  /** The start of the call's result or error. */
+  output: z.string().exactOptional(),
 });
 export type AgentSessionCall = Readonly<z.infer<typeof AgentSessionCall>>;
 
-/** A session with its latest calls that were not simply allowed, newest first. */
+/** A session with its latest calls, newest first. */
 export const AgentSessionView = AgentSession.extend({ calls: z.array(AgentSessionCall).readonly() });
 export type AgentSessionView = Readonly<z.infer<typeof AgentSessionView>>;

@@ -40,7 +40,7 @@ export interface RequestProgress {
 
 /** A message to a request. `atMs` is the time at which its workflow received it. */
 export interface RequestMessage {
-  readonly kind: 'approve' | 'reject' | 'decide' | 'supersede' | 'cancel' | 'lost';
+  readonly kind: 'approve' | 'reject' | 'decide' | 'supersede' | 'cancel' | 'lost' | 'changed';
   readonly payload?: unknown;
   readonly atMs: number;
 }

@@ -31,7 +31,7 @@ export const ApprovalRequest = z.strictObject({
   ).default({}),
   priority: Priority.default('P1'),
   risk: Title.optional(),
-  run: Line.min(1).max(200).optional(),
+  run: Line.min(1).max(500).optional(),
   stage: Line.min(1).max(200).optional(),
 });
 export type ApprovalRequest = z.infer<typeof ApprovalRequest>;

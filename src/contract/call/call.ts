@@ -5,6 +5,9 @@ import { Line } from '../text.ts';
 /** The kind of the actions that their callers execute. */
 export const TOOL_CALL = 'tool_call';
 
+/** The largest call, in bytes of JSON. People must be able to read it. */
+export const MAX_CALL_BYTES = 250_000;
+
 /** The largest report of an outcome, in bytes of JSON. */
 export const MAX_REPORT_BYTES = 16 * 1_024 * 1_024;
 
@@ -13,7 +16,7 @@ const Attempt = Line.min(16).max(100);
 /** A call of a tool. Agent, session, tool and input identify its action. */
 export const ToolCall = z.strictObject({
   /** The conversation or job. Equal calls of one session are one action. */
-  session: z.string().regex(/^[\w.:@-]{1,100}$/, 'a session must be 1 to 100 letters, digits or _ . : @ -'),
+  session: Line.min(1).max(200),
   tool: Line.min(1).max(200),
   input: JsonObject,
   /** The framework's id of the call. Default: `attempt`. */

@@ -45,7 +45,7 @@ export const DispatchInput = z.strictObject({
   draftId: z.string(A_DRAFT_ID).regex(/^[A-Za-z0-9_-]{22,100}$/, A_DRAFT_ID),
   action: Action,
   agent: PrincipalId,
-  run: Line.min(1).max(200),
+  run: Line.min(1).max(500),
   requester: PrincipalId,
   title: Title.optional(),
   stage: Line.max(200).optional(),

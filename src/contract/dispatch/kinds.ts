@@ -9,6 +9,7 @@ export const BuiltInKind = z.enum([
   'ledger_done',
   'notify_routing_update',
   'social_post',
+  'tool_call',
   'webhook',
 ]);
 export type BuiltInKind = z.infer<typeof BuiltInKind>;
@@ -39,6 +40,7 @@ export const BUILT_IN_UNDO: Readonly<Record<BuiltInKind, UndoText>> = {
   ledger_done: 'yes: The action only marks an item of this run as done, and changes nothing outside Mandate.',
   notify_routing_update: 'yes: The route can be changed back at any time.',
   social_post: 'partly: The post can be deleted, but people may have read it.',
+  tool_call: 'no: Mandate does not know how to undo what a tool does.',
   webhook: 'no: A sent request cannot be recalled.',
 };
 

@@ -15,6 +15,8 @@ const FIRST_LOOK_WITHIN_MS = 20_000;
 // An attempt of an earlier execution may still be running. An unknown outcome must be visible within a minute.
 const OTHERS_ATTEMPT_MS = 30_000;
 
+const LOOK_AT_CALL_MS = 86_400_000;
+
 export function nextRequestStep(state: RequestState, nowMs: number): NextRequestStep {
   const { question, draft } = state;
   if (draft === undefined) {
@@ -27,6 +29,9 @@ export function nextRequestStep(state: RequestState, nowMs: number): NextRequest
       : createWaitStep(state, Infinity);
   }
   if (isFinalStatus(draft.status)) return { do: 'end', result: toDispatchOutcome(draft, question !== undefined) };
+  // The caller claims and reports a call, and signals its end. The timer makes up for a lost signal.
+  if (draft.call !== undefined && draft.status !== 'pending')
+    return { do: 'wait', untilMs: draft.status === 'approved' ? draft.expiresAtMs : nowMs + LOOK_AT_CALL_MS };
   switch (draft.status) {
     case 'approved': {
       // Not `nowMs`: if the worker's clock is ahead of the server's, the workflow would wait a second for a timer.

@@ -46,13 +46,13 @@ export class DraftLifecycle {
     this.changes = changes;
   }
 
-  recordCreation(): void {
-    const { action, approval, requester, stage, declared } = this.draft.request;
+  recordCreation(needsApproval = this.draft.request.approval !== 'none'): void {
+    const { action, requester, stage, declared } = this.draft.request;
     this.addFact('draft.created', {
       action,
       digest: currentDigest(this.draft),
       requester,
-      needsApproval: approval !== 'none',
+      needsApproval,
       expiresAt: new Date(this.draft.expiresAtMs).toISOString(),
       ...omitUndefined({ stage }),
       ...(declared.length === 0 ? {} : { declared }),
@@ -142,7 +142,13 @@ export class DraftLifecycle {
 
   /** Ends a draft that was not started before it expired. */
   expireDraft(): void {
-    const { deferred } = this.draft;
+    const { deferred, call } = this.draft;
+    if (call !== undefined && deferred === undefined) {
+      const reason = 'The approval expired before the agent made the call again.';
+      // Operators are not notified: agents often move on.
+      this.setStatus('expired', { error: reason });
+      return this.addFact('draft.ended', { status: 'expired', reason });
+    }
     if (deferred === undefined || deferred.result === 'nothing_started') {
       return this.endWithoutExecution(
         'expired',

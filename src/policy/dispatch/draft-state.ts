@@ -10,6 +10,7 @@ import type {
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { CallState } from '../call/call-state.ts';
 
 /** An action that is approved and executed, as plain JSON. */
 export interface DraftState {
@@ -45,6 +46,8 @@ export interface DraftState {
   readonly looks: number;
   /** The time of the next lookup. Without one, only a person can settle the outcome. */
   readonly lookAtMs?: number;
+  /** Set for the call of a tool, which its caller claims and executes. */
+  readonly call?: CallState;
 }
 
 export type Outcome = { readonly receipt: JsonObject } | { readonly error: string };

@@ -1,5 +1,5 @@
 import { Hono } from 'hono';
-import type { Context } from 'hono';
+import type { Context, MiddlewareHandler } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { streamSSE } from 'hono/streaming';
@@ -12,6 +12,8 @@ import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts
 import { logToStderr } from '../log.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
+import { createAgentHandlers } from './agent-handlers.ts';
+import type { AgentRequest } from './agent-handlers.ts';
 import { createHandlers } from './handlers.ts';
 import type { ApiRequest } from './handlers.ts';
 import { requirePermission } from './caller.ts';
@@ -19,6 +21,8 @@ import { createOpenApiDocument } from './document.ts';
 
 // Fits an action and a pipeline, of at most 256 KB each.
 const MAX_BODY_BYTES = 1024 * 1024;
+
+const MAX_DISCARDED_BYTES = 128 * 1024 * 1024;
 
 export function createApiRoutes(options: ServerOptions): Page {
   const api: Page = new Hono<Env>();
@@ -35,6 +39,17 @@ export function createApiRoutes(options: ServerOptions): Page {
     if (!(error instanceof MandateError)) logFailure(context.req, error);
     return sendErrorResponse(context, error);
   });
+  const operations = Object.entries<Operation>(OPERATIONS);
+  const agentAnswers = createAgentHandlers(options) as Readonly<Record<string, (request: AgentRequest<never>) => unknown>>;
+  for (const [name, operation] of operations) {
+    if (operation.agents === undefined) continue;
+    api.post(toRoute(operation), ...guardAgentBody(operation.agents.maxBytes), async (context) => {
+      const { id: agent } = await context.get('agent');
+      const input = (await readInput(context, operation)) as never;
+      const request = { agent, path: context.req.param() as never, input, signal: context.req.raw.signal };
+      return context.json((await agentAnswers[name]?.(request)) as object);
+    });
+  }
   api.use(
     bodyLimit({
       maxSize: MAX_BODY_BYTES,
@@ -44,8 +59,8 @@ export function createApiRoutes(options: ServerOptions): Page {
     }),
   );
   api.get('/openapi.json', (context) => context.json(document));
-  for (const [name, operation] of Object.entries<Operation>(OPERATIONS)) {
-    api.on(operation.method, operation.path.replaceAll(/\{(\w+)\}/g, ':$1'), async (context) => {
+  for (const [name, operation] of operations.filter(([, { agents }]) => agents === undefined)) {
+    api.on(operation.method, toRoute(operation), async (context) => {
       context.header('Cache-Control', 'no-store');
       const caller = await context.get('caller');
       const act = operation.method === 'get' ? 'read' : operation.operators === true ? 'operate' : 'decide';
@@ -76,7 +91,33 @@ export function createApiRoutes(options: ServerOptions): Page {
   return api;
 }
 
-async function readInput({ req }: Context, { method, input }: Operation): Promise<unknown> {
+function toRoute({ path }: Operation): string {
+  return path.replaceAll(/\{(\w+)\}/g, ':$1');
+}
+
+/** Checks the key before the body is read, and then the body's size. */
+function guardAgentBody(maxSize: number): [MiddlewareHandler<Env>, MiddlewareHandler<Env>] {
+  const message = `The request is larger than ${maxSize} bytes, so nothing was done. Send less data, or refer to it by a path or an address.`;
+  return [
+    (context, next) => context.get('agent').then(next),
+    bodyLimit({
+      maxSize,
+      async onError(context) {
+        await discardBody(context.req.raw.body);
+        return context.json<ApiError>({ error: { type: 'InvalidInput', message } }, 413);
+      },
+    }),
+  ];
+}
+
+/** Reads on, because a client that is still sending would see a closed connection instead of the answer. */
+async function discardBody(body: ReadableStream<Uint8Array> | null): Promise<void> {
+  if (body === null || body.locked) return;
+  let bytes = 0;
+  for await (const chunk of body.values({ preventCancel: true })) if ((bytes += chunk.length) > MAX_DISCARDED_BYTES) return;
+}
+
+async function readInput({ req }: Context, { method, input, agents }: Operation): Promise<unknown> {
   const given = method === 'get' ? req.query() : await requireValidJsonBody(await req.text());
   if (input === undefined) return undefined;
   const { data, error } = input.safeParse(given);
@@ -84,8 +125,8 @@ async function readInput({ req }: Context, { method, input }: Operation): Promis
     const faults = listFaults(error, given);
     throw new MandateError('InvalidInput', summarizeFaults(faults), { faults });
   }
-  // The input may be signed, so it is passed on without defaults.
-  return method === 'get' ? data : given;
+  // The input of people may be signed, so it is passed on without defaults.
+  return method === 'get' || agents !== undefined ? data : given;
 }
 
 function requireValidJsonBody(text: string): unknown {

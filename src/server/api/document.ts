@@ -6,6 +6,7 @@ import * as api from '../../contract/api.ts';
 import type { Operation } from '../../contract/api.ts';
 import * as inbox from '../../contract/approval/inbox-row.ts';
 import * as request from '../../contract/approval/request.ts';
+import * as call from '../../contract/call/call.ts';
 import * as dispatch from '../../contract/dispatch/dispatch.ts';
 import * as limits from '../../contract/dispatch/limits.ts';
 import * as grant from '../../contract/standing-approval.ts';
@@ -25,6 +26,7 @@ const MODULES = [
   api,
   inbox,
   request,
+  call,
   dispatch,
   limits,
   grant,
@@ -83,6 +85,7 @@ export function createOpenApiDocument(): Schema {
     paths,
     components: {
       securitySchemes: {
+        agentKey: { type: 'http', scheme: 'bearer', description: 'The key that `mandate keys create` prints.' },
         proof: {
           type: 'http',
           scheme: 'bearer',
@@ -101,7 +104,7 @@ const WRONG = { 'application/json': { schema: { $ref: '#/$defs/ApiError' } } };
 
 function describeOperation(
   name: string,
-  { method, path, what, streams, operators }: Operation,
+  { method, path, what, streams, operators, agents }: Operation,
   input: Schema | undefined,
   answer: Schema | undefined,
 ): Schema {
@@ -117,6 +120,10 @@ function describeOperation(
     operationId: name,
     summary: capitalizeFirstLetter(what),
     ...(operators === true && { description: 'For operators.' }),
+    ...(agents !== undefined && {
+      description: `For agents. The body may have ${agents.maxBytes} bytes.`,
+      security: [{ agentKey: [] }],
+    }),
     parameters: [
       ...inPath,
       ...inQuery.map(([each, schema]) => ({ name: each, in: 'query', schema })),

@@ -5,7 +5,7 @@ import { createAgentPromotionRequest } from '../../client/approval/request.ts';
 import { MandateError } from '../../client/error.ts';
 import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
-import type { AnswerOf, InputOf, OPERATIONS, OperationName, PathOf } from '../../contract/api.ts';
+import type { AgentOperationName, AnswerOf, InputOf, OPERATIONS, OperationName, PathOf } from '../../contract/api.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
@@ -53,7 +53,7 @@ type Answer<Name extends OperationName> = (typeof OPERATIONS)[Name] extends { re
   : AnswerOf<Name>;
 
 export type ApiHandlers = {
-  readonly [Name in OperationName]: (asking: ApiRequest<Name>) => Answer<Name> | Promise<Answer<Name>>;
+  readonly [Name in Exclude<OperationName, AgentOperationName>]: (asking: ApiRequest<Name>) => Answer<Name> | Promise<Answer<Name>>;
 };
 
 /** Creates the handlers. They read from the database, and change state through the library. */

@@ -17,6 +17,8 @@ const MOST_A_MINUTE = {
   'without a session': 300,
   // By person, or by address without a valid token.
   'by the API': 3_000,
+  // By agent. A call is two requests, and all sessions of an agent count together.
+  'by an agent': 12_000,
   // By person. Each open page sends one request for every change.
   'with a session': 1_200,
 } as const;

@@ -18,6 +18,8 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { saveStandingApprovals } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import { saveCall } from '../call/save-call.ts';
 import { saveUsedProofs } from './proofs.ts';
 import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
@@ -261,6 +263,7 @@ async function saveRequestChange<Answer>(
     toLedgerFact(fact, `${state.workflowId}/${version}/${index}`, nowMs),
   );
   await appendFacts(database, tx, facts);
+  if (isCall(state)) await saveCall(database, tx, state, current?.state.draft);
   return result;
 }
 

@@ -21,6 +21,7 @@ import { editsByMessage } from './migrations/0021-edits-by-message.ts';
 import { githubRuns } from './migrations/0022-github-runs.ts';
 import { waitingCalls } from './migrations/0023-waiting-calls.ts';
 import { partialMessages } from './migrations/0024-partial-messages.ts';
+import { toolCalls } from './migrations/0026-tool-calls.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -58,4 +59,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0022_github_runs': { ...githubRuns, worksFrom: '0012_compatibility' },
   '0023_waiting_calls': { ...waitingCalls, worksFrom: '0012_compatibility' },
   '0024_partial_messages': { ...partialMessages, worksFrom: '0012_compatibility' },
+  '0026_tool_calls': { ...toolCalls, worksFrom: '0012_compatibility' },
 };

@@ -4,8 +4,8 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RouteName } from '../../contract/notification.ts';
 import type { RunStatus } from '../../contract/run/run.ts';
 
-/** Types of workflows whose results are rows of the database. */
-export type LostWorkflowType = 'action' | 'approval' | 'governedRun';
+/** Types of workflows whose results are rows of the database, and the copy of a tool call's claim. */
+export type LostWorkflowType = 'action' | 'approval' | 'governedRun' | 'toolCall';
 
 interface Column<Value> {
   readonly type: 'text' | 'bigint';
@@ -368,6 +368,34 @@ export const TABLES = {
   /** Approvals that coding agents have used. Each allows one call. */
   used_approvals: {
     requestId: asKey(text),
+    usedAt: text,
+  },
+
+  /** The requests of tool calls, with what is searched. */
+  tool_calls: {
+    id: asKey(text),
+    /** The digest that equal calls share. */
+    identity: text,
+    repetition: whole,
+    session: text,
+    callId: text,
+    ended: whole,
+    /** The deadline of the report, while the call is running. */
+    dueAt: asNullable(text),
+  },
+
+  /** Results of tool calls that are too large for a receipt, as JSON. */
+  call_results: {
+    id: asKey(text),
+    result: text,
+  },
+
+  /** What allowed calls took from budgets, in millionths. */
+  budget_uses: {
+    draftId: asKey(text),
+    agent: text,
+    budget: text,
+    amount: whole,
     usedAt: text,
   },
 

@@ -3,6 +3,8 @@ import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts'
 import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import { fitsBudget, useBudget } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns } from './claim.ts';
 import type { Claim, ClaimRequest, Settlement } from './claim.ts';
@@ -21,6 +23,8 @@ export interface ClaimTerms extends LimitTerms {
   readonly attestations: readonly string[];
   /** The standing approval that covers the draft. The claim uses it once. */
   readonly mandate?: string | undefined;
+  /** What the claim takes from the budget of its agent. */
+  readonly budget?: BudgetUse | undefined;
 }
 
 export type ClaimResult =
@@ -32,7 +36,7 @@ export type ClaimResult =
       readonly answer: Exclude<LimitAnswer, { kind: 'granted' }>;
       readonly alerts: readonly LimitAlert[];
     }
-  /** Another draft has used the attestation, or the standing approval is used up, withdrawn or expired. */
+  /** Another draft has used the attestation, the standing approval has ended, or the budget is spent. */
   | { readonly claimed: false; readonly why: 'attestation_used' | 'not_covered' };
 
 /** An unknown outcome only counts for the limits. The claim stays open. */
@@ -64,7 +68,7 @@ export async function claimEffect(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
-  { limits, perAgent, attestations, mandate }: ClaimTerms,
+  { limits, perAgent, attestations, mandate, budget }: ClaimTerms,
 ): Promise<ClaimResult> {
   const { draftId, time } = request;
   const aimed = { ...request, target: request.signed.draft.target };
@@ -80,6 +84,11 @@ export async function claimEffect(
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
   if (mandate !== undefined && use === undefined) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
   if (database.kind === 'postgresql') await requireUnstopped(database, tx, aimed);
+  if (budget !== undefined) {
+    // No other claim can add to the sum: this one has the ledger's lock, or is SQLite's only writer.
+    if (!(await fitsBudget(tx, request, budget))) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
+    await useBudget(tx, request, budget);
+  }
   return { claimed: true, alerts: permit.alerts, ...(use === undefined ? {} : { use }) };
 }
 
@@ -103,7 +112,7 @@ export async function restoreClaim(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
-  { limits, perAgent, attestations, mandate }: ClaimTerms,
+  { limits, perAgent, attestations, mandate, budget }: ClaimTerms,
 ): Promise<{ readonly use: StandingApprovalUse | undefined } | undefined> {
   const { draftId, time, signed } = request;
   if ((await selectClaims(tx).where('draftId', '=', draftId).executeTakeFirst()) !== undefined) return undefined;
@@ -114,6 +123,7 @@ export async function restoreClaim(
   );
   await tx.insertInto('effect_claims').values(toClaimRow(request)).execute();
   await tryMarkingEachAttestationUsed(tx, attestations, draftId, time);
+  if (budget !== undefined) await useBudget(tx, request, budget);
   return { use: mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time) };
 }
 

@@ -1,0 +1,59 @@
+import type { Action } from '../../contract/action.ts';
+import { ApprovalRequest } from '../../contract/approval/request.ts';
+import { summarizeIssues } from '../../contract/issues.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { withConditions } from '../../judge/conditions.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { refuseEdit } from '../../judge/tool-rules.ts';
+import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
+import { tightenTerms } from '../../policy/approval/call-terms.ts';
+import { getTool } from '../../policy/call/call-request.ts';
+import type { CallDraft } from '../../policy/call/call-request.ts';
+import type { CallQuestion } from '../../policy/call/call-state.ts';
+import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { prepareQuestion } from '../approval/prepare-question.ts';
+import type { ApprovalPath, RequestDeps } from '../approval/request-deps.ts';
+import { findStandingApproval } from '../standing-approval.ts';
+
+const NO_APPROVERS =
+  'A person must approve this call, but the rules name no approvers. Ask the person who runs you to add "approvers" to mandate.rules.yaml.';
+
+/** Returns how a call is approved that no line of the rules allows: by a standing approval, or by people. */
+export async function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
+  const { draftId, action, agent, run } = draft.request;
+  const { rule, because, concern } = draft.call;
+  const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
+  const mandate = concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy));
+  if (typeof mandate === 'string') return { kind: 'covered', mandate };
+  const question = applyApprovalRules(draft, deps);
+  if (question.approvers === undefined) return { kind: 'refused', reason: NO_APPROVERS };
+  const given = { ...question, action };
+  const { data: request, error } = ApprovalRequest.safeParse(given);
+  if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
+  const context = { ...request.context, rule, because, ...omitUndefined({ concern }) };
+  const asked = await prepareQuestion({ ...request, context }, nowMs, deps);
+  return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
+}
+
+/** Raises the terms of a question to those of the operator's approval rules. */
+function applyApprovalRules({ request, call: { question } }: CallDraft, { approvalRules }: RequestDeps): CallQuestion {
+  const minimum = minimumRuleForCall(approvalRules, request.action);
+  if (minimum.where.length === 0) return question;
+  const { approvers, timeoutSeconds, rule } = question;
+  const { quorum = 1, ...terms } = tightenTerms(
+    omitUndefined({
+      approvers: approvers?.map((each) => ('id' in each ? { id: each.id } : each)),
+      quorum: typeof rule?.quorum === 'number' ? rule.quorum : undefined,
+      timeoutSeconds: typeof timeoutSeconds === 'number' ? timeoutSeconds : undefined,
+    }),
+    minimum,
+  );
+  return { ...question, ...terms, rule: { ...rule, quorum } };
+}
+
+/** Judges the edit of a call like a new call. Returns why it is refused, or undefined. */
+export function refuseCallEdit(draft: DraftState | undefined, { payload }: Action): string | undefined {
+  if (draft?.call?.rules === undefined) return undefined;
+  const rules = withConditions(JSON.parse(draft.call.rules) as RuleSet);
+  return refuseEdit({ tool: getTool(draft), input: draft.request.action.payload }, payload, { rules });
+}

@@ -1,0 +1,47 @@
+import { WorkflowNotFoundError } from '@temporalio/client';
+import type { Client, WorkflowOptions } from '@temporalio/client';
+import { TASK_QUEUES } from '../../contract/ids.ts';
+import { truncate } from '../../contract/text.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+
+// Makes the workflow read its request again.
+const GO_ON = 'goOn';
+
+const ANSWER_WITHIN_MS = 20_000;
+
+/** Starts the workflow of an open call, or tells the running one that the call has changed. */
+export async function wakeWorkflow(client: Client, request: CallRequest): Promise<void> {
+  await withinTime(client, () =>
+    client.workflow.signalWithStart('action', { ...createStart(request), signal: GO_ON, signalArgs: [] }),
+  );
+}
+
+/** Starts the workflow of an open call, unless it is running. */
+export async function startWorkflow(client: Client, request: CallRequest): Promise<void> {
+  await withinTime(client, () => client.workflow.start('action', createStart(request)));
+}
+
+/** Tells the workflow of an ended call, if it has one. Without the signal, it ends at its next timer. */
+export async function endWorkflow(client: Client, { workflowId }: CallRequest): Promise<void> {
+  try {
+    await withinTime(client, () => client.workflow.getHandle(workflowId).signal(GO_ON));
+  } catch (error) {
+    if (!(error instanceof WorkflowNotFoundError)) throw error;
+  }
+}
+
+/** Limits a request to Temporal, which the SDK would retry for longer than an agent waits. */
+export function withinTime<Result>(client: Client, request: () => Promise<Result>): Promise<Result> {
+  return client.withDeadline(Date.now() + ANSWER_WITHIN_MS, request);
+}
+
+function createStart({ workflowId, draft }: CallRequest): WorkflowOptions & { readonly args: unknown[] } {
+  return {
+    workflowId,
+    taskQueue: TASK_QUEUES.worker,
+    args: [draft.request],
+    workflowIdReusePolicy: 'ALLOW_DUPLICATE',
+    workflowIdConflictPolicy: 'USE_EXISTING',
+    staticSummary: truncate(draft.call.question.title, 100),
+  };
+}

@@ -1,0 +1,40 @@
+import { randomUUID } from 'node:crypto';
+import { createEmptyChanges } from '../../policy/approval/request-changes.ts';
+import type { CallDraft, CallRequest } from '../../policy/call/call-request.ts';
+import type { CallState } from '../../policy/call/call-state.ts';
+import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import type { RequestUpdate } from '../../store/approval/requests.ts';
+import type { StoredCall } from '../../store/call/tool-calls.ts';
+import type { Store } from '../../store/open.ts';
+
+/** The new version of a call, or `changed` if another process was faster. */
+export type Changed = StoredCall | 'changed';
+
+/** Builds the update of a call's draft, whose answer is the new version number. `call` replaces parts of the call. */
+export function buildCallUpdate(
+  state: CallRequest,
+  change: (draft: DraftLifecycle) => Partial<CallState> | void,
+): RequestUpdate<number> & { readonly state: CallRequest } {
+  const changes = createEmptyChanges();
+  const changing = new DraftLifecycle(state.draft, changes);
+  const call = { ...state.draft.call, ...change(changing) };
+  const draft: CallDraft = { ...changing.draft, call };
+  return { state: { ...state, draft }, changes, createCallerAnswer: (version) => version };
+}
+
+/** Changes the draft of a call, unless the call has changed since it was read. */
+export async function changeCall(
+  stored: StoredCall,
+  { requests }: Pick<Store, 'requests'>,
+  change: (draft: DraftLifecycle) => Partial<CallState> | void,
+): Promise<Changed> {
+  const update = buildCallUpdate(stored.state, change);
+  const version = await requests.updateRequest<number | null>(createCaller(stored.state.requestId), (current) =>
+    current?.version === stored.version ? update : { createCallerAnswer: () => null },
+  );
+  return version === null ? 'changed' : { ...stored, version, state: update.state };
+}
+
+export function createCaller(id: string): { readonly id: string; readonly call: string; readonly nowMs: number } {
+  return { id, call: `call/${randomUUID()}`, nowMs: Date.now() };
+}

@@ -1,0 +1,73 @@
+import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import { callActivityId, CALLS_QUEUE } from '../../contract/ids.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { Outcome } from '../../policy/dispatch/draft-state.ts';
+import type { Store } from '../../store/open.ts';
+import type { OutcomeDeps } from './call-deps.ts';
+import { withinTime } from './call-workflow.ts';
+
+// Temporal keeps a copy of each claim as a standalone activity, which no worker executes and the report completes. Its
+// id can be used once, so a claim that a restored database has lost cannot be made again.
+
+/** The input of the activity. */
+export interface ClaimCopy {
+  readonly state: CallRequest;
+  readonly version: number;
+  readonly budget?: BudgetUse;
+}
+
+// Reports that are this late still reach the copy.
+const LATE_SECONDS = 600;
+
+const ORIGINS = new WeakMap<Store, string>();
+
+/** Stores the copy of a claim. Returns false if Temporal has the copy of another claim of the same action. */
+export async function storeCopy(copy: ClaimCopy, { client, store }: OutcomeDeps): Promise<boolean> {
+  const { requestId, draft } = copy.state;
+  const id = await getCopyId(requestId, store);
+  try {
+    await withinTime(client, () =>
+      client.activity.start(TOOL_CALL, {
+        id,
+        args: [copy],
+        taskQueue: CALLS_QUEUE,
+        scheduleToCloseTimeout: (draft.request.timeoutSeconds + LATE_SECONDS) * 1_000,
+        retry: { maximumAttempts: 1 },
+        idReusePolicy: 'REJECT_DUPLICATE',
+        idConflictPolicy: 'FAIL',
+      }),
+    );
+    return true;
+  } catch (error) {
+    if (!(error instanceof ActivityExecutionAlreadyStartedError)) throw error;
+    const first = (await readCopy(client, id)).copy?.state.draft;
+    return first !== undefined && first.call.holder === draft.call.holder && first.begunAtMs === draft.begunAtMs;
+  }
+}
+
+/** Adds the outcome of a call to its copy. */
+export async function completeCopy(id: string, outcome: Outcome, { client, store }: OutcomeDeps): Promise<void> {
+  const activityId = await getCopyId(id, store);
+  await withinTime(client, () => client.activity.complete({ activityId }, outcome));
+}
+
+export async function readCopy(
+  client: Client,
+  activityId: string,
+): Promise<{ readonly copy: ClaimCopy | undefined; readonly outcome: Outcome | undefined }> {
+  const description = await withinTime(client, () =>
+    client.activity.getHandle(activityId).describe({ includeInput: true, includeOutcome: true }),
+  );
+  const [copy] = (await description.getInput<[ClaimCopy]>()) ?? [];
+  return { copy, outcome: await description.getResult<Outcome>() };
+}
+
+/** The id names the database, because several may share a namespace. A claim is in the ledger, so that is not empty. */
+export async function getCopyId(id: string, store: Store): Promise<string> {
+  const origin = ORIGINS.get(store) ?? (await store.ledger.getFirstEntry())?.hash ?? '';
+  ORIGINS.set(store, origin);
+  return callActivityId(origin, id);
+}

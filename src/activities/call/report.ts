@@ -1,0 +1,91 @@
+import type { CallOutcome, OutcomeAnswer } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { sanitizeError } from '../../lib/without-secrets.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
+import type { StoredCall } from '../../store/call/tool-calls.ts';
+import type { Store } from '../../store/open.ts';
+import { markOutcomeUnknown } from '../dispatch/look-up-outcome.ts';
+import { recordOutcome } from '../dispatch/settle-outcome.ts';
+import type { OutcomeDeps } from './call-deps.ts';
+import { endWorkflow, wakeWorkflow } from './call-workflow.ts';
+import { completeCopy } from './claim-copy.ts';
+
+// A receipt is also in the ledger and in Temporal.
+const MAX_RECEIPT_BYTES = 60_000;
+
+/** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
+export async function reportOutcome(
+  agent: string,
+  id: string,
+  { attempt, outcome, result, error }: CallOutcome,
+  deps: OutcomeDeps,
+): Promise<OutcomeAnswer> {
+  const stored = await findCall(agent, id, deps.store);
+  if (stored === undefined) return { status: 'refused', message: `Agent ${agent} has no call with the id ${id}.` };
+  const { state } = stored;
+  const { status, call } = state.draft;
+  const isHolder = attempt !== undefined && call.holder === digestOf(attempt);
+  const isFound = outcome === 'happened' && (status === 'needs_reconciliation' || status === 'completed');
+  if (!isHolder && !isFound) {
+    const message = `This attempt has not claimed action ${id}, so it can only report that an unknown effect happened.`;
+    return { status: 'refused', message };
+  }
+  if (!isHolder && status === 'completed') return { status: 'recorded', id };
+  if (outcome === 'unknown') {
+    if (status === 'executing') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
+    return { status: 'recorded', id };
+  }
+  const acted =
+    outcome === 'happened'
+      ? { happened: await createReceipt(id, call.store ? result : undefined, deps.store) }
+      : { failed: sanitizeError(error ?? 'the tool reported that nothing happened') };
+  const source = isHolder ? ({ kind: 'attempt', provider: undefined } as const) : ({ kind: 'witness' } as const);
+  await recordOutcome(draftIdentity(state.draft), acted, source, `report/${source.kind}/${outcome}`, deps);
+  if (isFinalStatus(status)) return { status: 'recorded', id };
+  // The caller does not wait for Temporal. Without the outcome, a copy restores the call as unknown.
+  const copied = acted.happened === undefined ? { error: acted.failed } : { receipt: acted.happened };
+  void completeCopy(id, copied, deps).catch(() => undefined);
+  if (stored.execution !== NO_WORKFLOW || status !== 'executing')
+    void endWorkflow(deps.client, state).catch(() => undefined);
+  return { status: 'recorded', id };
+}
+
+/** Returns a call of an agent. */
+export async function findCall(agent: string, id: string, { requests }: Store): Promise<StoredCall | undefined> {
+  const stored = await requests.get(id);
+  if (stored === undefined || !isCall(stored.state)) return undefined;
+  return stored.state.draft.request.agent === agent ? { ...stored, state: stored.state } : undefined;
+}
+
+/** Marks the outcome of a claimed call as unknown, and starts the workflow that takes a person's settlement. */
+export async function markUnknown(request: CallRequest, error: string, deps: OutcomeDeps): Promise<void> {
+  const why = sanitizeError(error);
+  await markOutcomeUnknown(request.requestId, why, { call: 'report/unknown' }, deps);
+  // Workers start a missing workflow later.
+  await wakeWorkflow(deps.client, request).catch(() => undefined);
+}
+
+export function markOverdue(request: CallRequest, deps: OutcomeDeps): Promise<void> {
+  const { timeoutSeconds } = request.draft.request;
+  return markUnknown(request, `The agent did not report the outcome within ${timeoutSeconds} seconds.`, deps);
+}
+
+async function createReceipt(id: string, result: Json | undefined, { toolCalls }: Store): Promise<JsonObject> {
+  if (result === undefined) return {};
+  const json = JSON.stringify(result);
+  const size = Buffer.byteLength(json);
+  if (size <= MAX_RECEIPT_BYTES) return { result };
+  await toolCalls.saveResult(id, json);
+  return { resultDigest: digestOf(result), size };
+}
+
+/** Returns the result of a completed call, or undefined if none is stored. */
+export async function readResult({ requestId, draft }: CallRequest, store: Store): Promise<Json | undefined> {
+  const { result, resultDigest } = draft.receipt ?? {};
+  return resultDigest === undefined ? result : store.toolCalls.getResult(requestId);
+}

@@ -1,0 +1,102 @@
+import { ActivityNotFoundError, Client } from '@temporalio/client';
+import type { ActivityExecutionInfo, WorkflowClient } from '@temporalio/client';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import { callActivityId } from '../../contract/ids.ts';
+import { isCall } from '../../policy/call/call-request.ts';
+import type { CallDraft } from '../../policy/call/call-request.ts';
+import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
+import type { LimitTerms } from '../../store/dispatch/permits.ts';
+import type { Store } from '../../store/open.ts';
+import type { LostWorkflow } from '../../store/recovery.ts';
+import { wakeWorkflow } from '../call/call-workflow.ts';
+import { buildCallUpdate, createCaller } from '../call/change-call.ts';
+import { toClaim } from '../call/claim-call.ts';
+import { readCopy } from '../call/claim-copy.ts';
+import { NOT_STARTED } from '../call/grant-claim.ts';
+
+const PAGE = 500;
+
+const UNKNOWN = 'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
+
+/**
+ * Returns the claims of tool calls that Temporal has copied since a time and that the database lacks, and the time of
+ * the latest copy. A claim is committed before it is copied.
+ */
+export async function findLostCalls(
+  { origin, since }: { readonly origin: string; readonly since: string },
+  { workflows, store }: { readonly workflows: WorkflowClient; readonly store: Pick<Store, 'toolCalls'> },
+): Promise<{ readonly lost: LostWorkflow[]; readonly lastMs: number }> {
+  const prefix = callActivityId(origin, '');
+  const lost: LostWorkflow[] = [];
+  const page = new Map<string, ActivityExecutionInfo>();
+  let lastMs = 0;
+  const checkPage = async (): Promise<void> => {
+    for (const id of await store.toolCalls.findUnclaimed([...page.keys()])) {
+      const { activityRunId: runId = '', scheduleTime } = page.get(id) ?? {};
+      lost.push({ id: prefix + id, runId, type: 'toolCall', closedAt: scheduleTime?.toISOString() ?? '' });
+    }
+    page.clear();
+  };
+  for await (const copy of toClient(workflows).activity.list(`ActivityType = "${TOOL_CALL}" AND StartTime > "${since}"`)) {
+    lastMs = Math.max(lastMs, copy.scheduleTime?.getTime() ?? 0);
+    if (copy.activityId.startsWith(prefix)) page.set(copy.activityId.slice(prefix.length), copy);
+    if (page.size === PAGE) await checkPage();
+  }
+  await checkPage();
+  return { lost, lastMs };
+}
+
+interface RestoreDeps {
+  readonly workflows: WorkflowClient;
+  readonly store: Pick<Store, 'requests'>;
+  readonly limits: LimitTerms;
+}
+
+/** Writes a lost claim with its outcome, or as unknown. Returns false if Temporal no longer has its copy. */
+export async function restoreCall(activityId: string, { workflows, store, limits }: RestoreDeps): Promise<boolean> {
+  const client = toClient(workflows);
+  const { copy, outcome } = await readCopy(client, activityId).catch((error: unknown) => {
+    if (error instanceof ActivityNotFoundError) return { copy: undefined, outcome: undefined };
+    throw error;
+  });
+  if (copy === undefined) return false;
+  const { state, version, budget } = copy;
+  const { requestId: draftId, draft } = state;
+  const existing = (await store.requests.get(draftId))?.state;
+  const known = existing !== undefined && isCall(existing) ? existing.draft : undefined;
+  if (known !== undefined && isAsGood(known, draft, outcome !== undefined)) return true;
+  const caller = createCaller(draftId);
+  // A copy that was made after the end of its call belongs to a claim that no caller received.
+  const ended = draft.status === 'executing' ? outcome : { error: NOT_STARTED };
+  const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
+  const update = buildCallUpdate(state, (changing) => {
+    if (existing === undefined) changing.recordCreation();
+    if (draft.status !== 'executing') return;
+    if (ended === undefined) changing.markUnknown(UNKNOWN, caller.nowMs);
+    else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });
+  });
+  await store.requests.settleRequestEffect(
+    caller,
+    { draftId, outcome: status, by: 'temporal', time: new Date(caller.nowMs).toISOString(), ...ended },
+    limits,
+    () => update,
+    {
+      claim: toClaim(state, draft.begunAtMs ?? state.createdAtMs),
+      terms: { ...limits, attestations: [], mandate: draft.mandate, budget },
+      request: { version, execution: NO_WORKFLOW, given: draft.call.identity, lastCall: '', state },
+    },
+  );
+  if (ended === undefined) await wakeWorkflow(client, state);
+  return true;
+}
+
+/** Returns whether the database already says as much about a claim as its copy. */
+function isAsGood(known: CallDraft, copied: CallDraft, hasOutcome: boolean): boolean {
+  if (known.call.holder === undefined) return false;
+  const isSameClaim = known.call.holder === copied.call.holder && known.begunAtMs === copied.begunAtMs;
+  return isSameClaim || (!hasOutcome && known.error !== NOT_STARTED);
+}
+
+function toClient({ connection, options }: WorkflowClient): Client {
+  return new Client({ connection, namespace: options.namespace, dataConverter: options.dataConverter });
+}

@@ -1,0 +1,72 @@
+import type { CallAnswer } from '../../contract/call/call.ts';
+import type { Json } from '../../contract/json.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { truncate } from '../../contract/text.ts';
+import { currentAction } from '../dispatch/draft-state.ts';
+import { findEdits, getTool } from './call-request.ts';
+import type { CallRequest } from './call-request.ts';
+import { isRejectedByPeople } from './choose-call.ts';
+
+const AGAIN = 'Continue with other work, and make exactly the same call again later.';
+
+/** Returns how an action stands, for a call that does not claim it. `result` is the stored result of its tool. */
+export function describeCall(request: CallRequest, callId: string, result?: Json): CallAnswer {
+  const { requestId: id, draft } = request;
+  const action = { id, ...omitUndefined({ edits: findEdits(draft) }) };
+  const wait = (why: string): CallAnswer => ({ status: 'waiting', ...action, message: `${why} ${AGAIN}` });
+  const error = endSentence(draft.error ?? '');
+  switch (draft.status) {
+    case 'pending':
+      return request.question === undefined
+        ? wait(`Not executed yet: no worker of Mandate has opened request ${id}.`)
+        : wait(`Not executed yet: request ${id} waits for approval.`);
+    case 'approved':
+      return draft.deferred === undefined || draft.deferred.untilMs <= Date.now()
+        ? { status: 'ready', ...action }
+        : wait(`Not executed yet: ${endSentence(draft.deferred.reason)}`);
+    case 'executing':
+      return wait(`An equal call is running as action ${id}.`);
+    case 'needs_reconciliation':
+      return {
+        status: 'unknown',
+        ...action,
+        message: `It is not known whether this call took effect (action ${id}). A person will check. Do not try to do the same in another way.`,
+      };
+    case 'completed':
+      return {
+        status: 'done',
+        ...action,
+        at: new Date(draft.begunAtMs ?? request.createdAtMs).toISOString(),
+        isReplay: callId !== '' && draft.call.callId === callId,
+        ...(result === undefined ? { message: explainMissingResult(request) } : { result }),
+      };
+    case 'completed_with_error':
+      return { status: 'failed', id, message: `This call did not take effect: ${error} You may call it again.` };
+    case 'rejected':
+    case 'expired':
+    case 'cancelled':
+    case 'verify_failed':
+    case 'terminal_unrecoverable':
+      return isRejectedByPeople(request)
+        ? { status: 'rejected', id, message: `Not executed: ${error} Do not try to do the same in another way.` }
+        : { status: 'failed', id, message: `Not executed: ${error}` };
+  }
+}
+
+/** Returns the answer to a call whose key belongs to an action with other arguments. */
+export function describeConflict({ requestId: id, draft }: CallRequest): CallAnswer {
+  const its = truncate(JSON.stringify(currentAction(draft).payload), 1_000);
+  const state = draft.status === 'completed' ? 'was already executed' : 'was already requested';
+  const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id}): ${its}`;
+  return { status: 'conflict', id, message };
+}
+
+function explainMissingResult({ draft: { receipt = {} } }: CallRequest): string {
+  const { settledBy, reason } = receipt;
+  if (typeof settledBy !== 'string') return 'This call took effect. Its result was not stored.';
+  return `A person (${settledBy}) has confirmed that this call took effect${typeof reason === 'string' ? `: ${endSentence(reason)}` : '.'}`;
+}
+
+function endSentence(text: string): string {
+  return /[.!?]$/.test(text) ? text : `${text}.`;
+}

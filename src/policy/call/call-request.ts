@@ -1,0 +1,42 @@
+import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { RequestState } from '../approval/request-state.ts';
+import type { DraftState } from '../dispatch/draft-state.ts';
+import { currentAction } from '../dispatch/draft-state.ts';
+import type { CallState } from './call-state.ts';
+
+export type CallDraft = DraftState & { readonly call: CallState };
+
+/** The request of a tool call. */
+export type CallRequest = RequestState & { readonly draft: CallDraft };
+
+export function isCall(state: RequestState): state is CallRequest {
+  return state.draft?.call !== undefined;
+}
+
+/** Returns the id of an action. It is derived, so that a restored database gives a lost call the same id again. */
+export function deriveCallId(identity: string, repetition: number): string {
+  const id = Buffer.from(digestOf({ digest: identity, repetition }).slice(7, 43), 'hex').toString('base64url');
+  // A hyphen at the start would look like an option on the command line.
+  return id.replace(/^-/, '_');
+}
+
+export function getTool({ request }: DraftState): string {
+  const { tool } = request.action.target;
+  return typeof tool === 'string' ? tool : '';
+}
+
+/** Returns the arguments that approvers have changed, or undefined if there are none. */
+export function findEdits(draft: DraftState): JsonObject | undefined {
+  if (draft.edited === undefined) return undefined;
+  const proposed = new Map(Object.entries(draft.request.action.payload));
+  const edits = Object.entries(currentAction(draft).payload).filter(
+    ([name, value]) => !proposed.has(name) || digestOf(value) !== digestOf(proposed.get(name) ?? null),
+  );
+  return edits.length === 0 ? undefined : Object.fromEntries(edits);
+}
+
+/** Returns the time at which the outcome of a claimed call becomes unknown. */
+export function getDueMs({ begunAtMs = 0, request }: DraftState): number {
+  return begunAtMs + request.timeoutSeconds * 1_000;
+}

@@ -1,0 +1,39 @@
+import type { z } from 'zod';
+import type { Calls } from '../../activities/call/calls.ts';
+import { MandateError } from '../../client/error.ts';
+import { OPERATIONS } from '../../contract/api.ts';
+import type { AgentOperationName, AnswerOf, Operation, PathOf } from '../../contract/api.ts';
+import type { ServerOptions } from '../routes.ts';
+
+/** A request of an agent with a key. */
+export interface AgentRequest<Name extends AgentOperationName> {
+  readonly agent: string;
+  readonly path: PathOf<Name>;
+  readonly input: z.output<(typeof OPERATIONS)[Name]['input']>;
+  /** Aborts when the agent closes the connection. */
+  readonly signal: AbortSignal;
+}
+
+type AgentHandlers = {
+  readonly [Name in AgentOperationName]: (request: AgentRequest<Name>) => Promise<AnswerOf<Name>>;
+};
+
+export function createAgentHandlers({ calls }: ServerOptions): AgentHandlers {
+  const requireCalls = (): Calls => {
+    if (calls === undefined) throw new MandateError('Unavailable', 'This server does not govern the calls of tools.');
+    return calls;
+  };
+  return {
+    call: ({ agent, input, signal }) => requireCalls().govern(agent, input, { signal }),
+    reportCall: ({ agent, path, input }) => requireCalls().report(agent, path.actionId, input),
+  };
+}
+
+const AGENT_PATHS = Object.values<Operation>(OPERATIONS)
+  .filter(({ agents }) => agents !== undefined)
+  .map(({ path }) => new RegExp(`^/api${path.replaceAll(/\{\w+\}/g, '[^/]+')}$`));
+
+/** Returns whether a path belongs to an operation for agents. */
+export function isAgentPath(path: string): boolean {
+  return AGENT_PATHS.some((pattern) => pattern.test(path));
+}

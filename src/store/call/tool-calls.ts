@@ -1,0 +1,138 @@
+import { sql } from 'kysely';
+import type { Kysely } from 'kysely';
+import type { Json } from '../../contract/json.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { StoredRequest } from '../approval/requests.ts';
+import type { Database } from '../database/database.ts';
+import type { Tables } from '../database/tables.ts';
+import { fitsBudget } from './budgets.ts';
+import { CHANGED_CALLS } from './save-call.ts';
+
+export interface StoredCall extends StoredRequest {
+  readonly state: CallRequest;
+}
+
+/** The `execution` of a call without a workflow. */
+export const NO_WORKFLOW = '';
+
+/** The requests of tool calls. They are written like all requests. */
+export interface ToolCalls {
+  /** Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. */
+  listEqual(query: { identity: string; callId: string; joinedId: string | undefined }): Promise<StoredCall[]>;
+  /** Returns the actions of an identity about which people were asked, newest first. */
+  listAsked(identity: string, limit: number): Promise<StoredCall[]>;
+  /** Returns the actions that a session has requested or claimed, newest first. */
+  listForSession(sessionId: string, limit: number): Promise<StoredCall[]>;
+  /** Returns claimed calls whose report is overdue, and other open calls without a workflow that are older than `before`. */
+  listUnattended(query: { now: string; before: string; limit: number }): Promise<StoredCall[]>;
+  /** Returns those of the ids that have no claim. */
+  findUnclaimed(ids: readonly string[]): Promise<string[]>;
+  fitsBudget(agent: string, budget: BudgetUse): Promise<boolean>;
+  /** Stores a result that is too large for a receipt. The first one stays. */
+  saveResult(id: string, json: string): Promise<void>;
+  getResult(id: string): Promise<Json | undefined>;
+  /** Resolves when this process changes the call, after `ms`, or when `signal` aborts. */
+  waitForChange(id: string, ms: number, signal?: AbortSignal): Promise<void>;
+}
+
+// A literal condition, because databases do not use a partial index for parameters.
+const OPEN = sql<boolean>`tool_calls.ended = 0`;
+
+type Row = Omit<StoredCall, 'state'> & { readonly state: string };
+
+export function createToolCalls(database: Database): ToolCalls {
+  const list = async (read: (db: Kysely<Tables>) => Promise<readonly Row[]>): Promise<StoredCall[]> =>
+    (await database.read(read)).map((row) => ({ ...row, state: JSON.parse(row.state) as CallRequest }));
+
+  return {
+    listEqual: ({ identity, callId, joinedId = '' }) =>
+      list(async (db) => {
+        // One statement, because each call waits for it. A tool that is repeated often has many ended actions.
+        const { rows } = await sql<Row>`
+          select version, execution, given, last_call, state from requests join (
+            select id, repetition from tool_calls where identity = ${identity} and ended = 0
+            union select id, repetition from tool_calls where identity = ${identity} and call_id = ${callId} and call_id <> ''
+            union select id, repetition from tool_calls where id = ${joinedId}
+            union select id, repetition from tool_calls where identity = ${identity}
+              and repetition = (select max(repetition) from tool_calls where identity = ${identity})
+          ) equal on equal.id = requests.id order by repetition`.execute(db);
+        return rows;
+      }),
+
+    listAsked: (identity, limit) =>
+      list((db) =>
+        selectCalls(db)
+          .where('identity', '=', identity)
+          .where('decidedAt', 'is not', null)
+          .orderBy('repetition', 'desc')
+          .limit(limit)
+          .execute(),
+      ),
+
+    listForSession: (sessionId, limit) =>
+      list((db) => selectCalls(db).where('session', '=', sessionId).orderBy('createdAt', 'desc').limit(limit).execute()),
+
+    listUnattended: ({ now, before, limit }) =>
+      list((db) =>
+        selectCalls(db)
+          .where(OPEN)
+          .where((eb) =>
+            eb.or([
+              eb('dueAt', '<', now),
+              eb.and([eb('dueAt', 'is', null), eb('execution', '=', NO_WORKFLOW), eb('createdAt', '<', before)]),
+            ]),
+          )
+          .limit(limit)
+          .execute(),
+      ),
+
+    async findUnclaimed(ids) {
+      if (ids.length === 0) return [];
+      const rows = await database.read((db) =>
+        db.selectFrom('effect_claims').select('draftId').where('draftId', 'in', ids).execute(),
+      );
+      const claimed = new Set(rows.map(({ draftId }) => draftId));
+      return ids.filter((id) => !claimed.has(id));
+    },
+
+    fitsBudget: (agent, budget) => database.read((db) => fitsBudget(db, { agent, time: new Date().toISOString() }, budget)),
+
+    async saveResult(id, result) {
+      await database.write((tx) =>
+        tx
+          .insertInto('call_results')
+          .values({ id, result })
+          .onConflict((conflict) => conflict.doNothing())
+          .execute(),
+      );
+    },
+
+    async getResult(id) {
+      const row = await database.read((db) =>
+        db.selectFrom('call_results').select('result').where('id', '=', id).executeTakeFirst(),
+      );
+      return row && (JSON.parse(row.result) as Json);
+    },
+
+    waitForChange: (id, ms, signal) =>
+      new Promise((resolve) => {
+        const end = (): void => {
+          clearTimeout(timer);
+          CHANGED_CALLS.off(id, end);
+          signal?.removeEventListener('abort', end);
+          resolve();
+        };
+        const timer = setTimeout(end, signal?.aborted === true ? 0 : ms);
+        CHANGED_CALLS.on(id, end);
+        signal?.addEventListener('abort', end);
+      }),
+  };
+}
+
+function selectCalls(db: Kysely<Tables>) {
+  return db
+    .selectFrom('tool_calls')
+    .innerJoin('requests', 'requests.id', 'tool_calls.id')
+    .select(['version', 'execution', 'given', 'lastCall', 'state']);
+}

@@ -1,0 +1,135 @@
+import { randomUUID } from 'node:crypto';
+import { join } from 'node:path';
+import { Client, Connection } from '@temporalio/client';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { getCopyId } from '../../../src/activities/call/claim-copy.ts';
+import type { Calls } from '../../../src/activities/call/calls.ts';
+import { acceptLostWorkflows } from '../../../src/activities/recovery/accept-lost.ts';
+import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
+import { ToolCall } from '../../../src/contract/call/call.ts';
+import type { ToolCallInput } from '../../../src/contract/call/call.ts';
+import { openStore } from '../../../src/store/open.ts';
+import type { Store } from '../../../src/store/open.ts';
+import { backUp, copyPostgresql } from '../../support/backup.ts';
+import { CallWorld, createCallsOn } from '../../support/call-world.ts';
+import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { until } from '../../support/until.ts';
+
+const RULES = 'allow: [{ tool: ping }, { tool: mail, budget: { max: 1, per: 1h } }]';
+const NO_LIMITS = { limits: undefined, perAgent: undefined };
+
+describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
+  let world: CallWorld;
+  const stores: Store[] = [];
+  beforeAll(async () => {
+    world = await CallWorld.start({ rules: RULES, env: await useDatabase(), roles: [] });
+  });
+  afterAll(async () => {
+    for (const store of stores) await store.close();
+    await world.stop();
+  });
+
+  const aCall = (tool = 'ping'): ToolCallInput => ({ session: randomUUID(), tool, input: {} });
+  const toAttempt = (call: ToolCallInput): ToolCall => ToolCall.parse({ ...call, attempt: randomUUID() });
+  const locate = (): { url: string } | { file: string } => {
+    const { config, folder } = world.mandate;
+    return config.databaseUrl === undefined ? { file: join(folder, 'mandate.db') } : { url: config.databaseUrl };
+  };
+  const copyDatabase = async (): Promise<{ restore(): void | Promise<void> }> => {
+    const location = locate();
+    return 'url' in location ? copyPostgresql(location.url) : backUp(location.file);
+  };
+
+  /** Acts as a process that started after the restore, and so has never seen the lost ledger entries. */
+  async function restart(client = world.mandate.client): Promise<{ store: Store; calls: Calls }> {
+    const store = await openStore(locate());
+    stores.push(store);
+    return { store, calls: createCallsOn({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml')) };
+  }
+
+  async function execute(call: ToolCallInput): Promise<string> {
+    const attempt = randomUUID();
+    const { id = '', status } = await world.call({ ...call, attempt });
+    expect(status).toBe('run');
+    await world.report(id, { attempt, outcome: 'happened', result: 'paid' });
+    await world.mandate.client.activity.getHandle(await getCopyId(id, world.mandate.store)).result();
+    return id;
+  }
+
+  /** Waits until the comparison has found the lost calls, accepts them, and lifts the global stop. */
+  async function recover(store: Store, ids: readonly string[]): Promise<void> {
+    const workflows = world.mandate.client.workflow;
+    await until('the lost calls', async () => {
+      await guardAgainstLoss({ workflows, store });
+      const lost = await store.recovery.listUnacceptedLostWorkflows();
+      return ids.every((id) => lost.some((each) => each.type === 'toolCall' && each.id.endsWith(id)));
+    });
+    expect(await store.globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
+    // The first store notices the restore too, and must not stop everything again later.
+    await world.mandate.store.recovery.guardLedger();
+    await acceptLostWorkflows({ workflows, store, limits: NO_LIMITS });
+    await world.mandate.work(['worker']);
+    for (let step = 0; step < 3; step += 1) await world.client.orderAll({ by: 'ana', order: 'start', reason: 'checked' });
+    await world.mandate.rest();
+  }
+
+  it('finds lost calls, and restores their results, their budget and their unknown outcomes', async () => {
+    const [done, running] = [aCall('mail'), aCall()];
+    const backup = await copyDatabase();
+    const ids = [await execute(done), (await world.call(running)).id ?? ''];
+    await backup.restore();
+    const { store } = await restart();
+    await recover(store, ids);
+
+    expect(await world.call(done)).toMatchObject({ status: 'done', id: ids[0], result: 'paid' });
+    expect(await world.call(running)).toMatchObject({ status: 'unknown', id: ids[1] });
+    const budget = { name: 'tool mail: calls', amount: 1e6, max: 1e6, seconds: 3_600, text: '' };
+    expect(await store.toolCalls.fitsBudget('support', budget)).toBe(false);
+    expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it('does not run a lost call again before any comparison', async () => {
+    const call = aCall();
+    const backup = await copyDatabase();
+    const id = await execute(call);
+    await backup.restore();
+    const { store, calls } = await restart();
+
+    expect(await calls.govern('support', toAttempt(call))).toMatchObject({ status: 'unknown', id });
+    expect(await calls.govern('support', toAttempt(aCall()))).toMatchObject({ status: 'stopped' });
+    await recover(store, [id]);
+    expect(await world.call(call)).toMatchObject({ status: 'done', result: 'paid' });
+  });
+
+  it('does not use a restored approval again', async () => {
+    const call = aCall('other');
+    await world.mandate.work(['worker']);
+    await world.client.decide((await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
+    await world.mandate.rest();
+    const backup = await copyDatabase();
+    const id = await execute(call);
+    await backup.restore();
+    const { store, calls } = await restart();
+
+    expect(await calls.govern('support', toAttempt(call))).toMatchObject({ status: 'unknown', id });
+    await recover(store, [id]);
+    expect(await world.call(call)).toMatchObject({ status: 'done', result: 'paid' });
+  });
+
+  it('starts no call while Temporal is away, and still notices afterwards that one had run', async () => {
+    const [lost, fresh] = [aCall(), aCall()];
+    const backup = await copyDatabase();
+    const id = await execute(lost);
+    await backup.restore();
+    const connection = Connection.lazy({ address: world.mandate.address });
+    const away = await restart(new Client({ connection, namespace: world.mandate.namespace }));
+    await connection.close();
+    for (const call of [lost, fresh]) await expect(away.calls.govern('support', toAttempt(call))).rejects.toThrow();
+    const { store, calls } = await restart();
+
+    expect(await calls.govern('support', toAttempt(fresh))).toMatchObject({ status: 'run' });
+    expect(await calls.govern('support', toAttempt(lost))).toMatchObject({ status: 'stopped' });
+    await recover(store, [id]);
+    expect(await world.call(lost)).toMatchObject({ status: 'done', result: 'paid' });
+  });
+});

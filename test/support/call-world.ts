@@ -1,0 +1,122 @@
+import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createCalls } from '../../src/activities/call/calls.ts';
+import type { Calls } from '../../src/activities/call/calls.ts';
+import { createMandate } from '../../src/client.ts';
+import type { Mandate as Client } from '../../src/client.ts';
+import { loadToolRules } from '../../src/config/agent-rules.ts';
+import { CallAnswer, OutcomeAnswer } from '../../src/contract/call/call.ts';
+import type { CallOutcome, ToolCallInput } from '../../src/contract/call/call.ts';
+import type { ServerOptions } from '../../src/server/routes.ts';
+import { startPageServer } from '../../src/server/server.ts';
+import type { PageServer } from '../../src/server/server.ts';
+import { issueAgentKey } from './agent-key.ts';
+import { startMandate } from './mandate.ts';
+import type { Mandate } from './mandate.ts';
+
+type StartOptions = NonNullable<Parameters<typeof startMandate>[0]> & {
+  /** The text of the rules file. Default: every call asks ana. */
+  readonly rules?: string;
+  readonly server?: Partial<ServerOptions>;
+};
+
+/** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
+export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
+  const { client, config, store } = mandate;
+  return createCalls({
+    ...config,
+    ...{ client, store, user: 'ana', trustNamespace: config.trustNamespace ?? false },
+    limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
+    loadRules: rulesFile === undefined ? undefined : () => loadToolRules({ ...config, rulesFile }),
+  });
+}
+
+/** A running Mandate with its API and a key of the agent `support`. */
+export class CallWorld {
+  readonly mandate: Mandate;
+  readonly client: Client;
+  readonly key: string;
+  readonly calls: Calls;
+  private readonly rulesFile: string;
+  private readonly options: Partial<ServerOptions>;
+  private server: PageServer | undefined;
+  private port = 0;
+
+  private constructor(mandate: Mandate, key: string, options: Partial<ServerOptions>) {
+    this.mandate = mandate;
+    this.client = createMandate(mandate.client);
+    this.key = key;
+    this.options = options;
+    this.rulesFile = join(mandate.folder, 'mandate.rules.yaml');
+    this.calls = createCallsOn(mandate, this.rulesFile);
+  }
+
+  static async start({ rules = '', server = {}, ...options }: StartOptions = {}): Promise<CallWorld> {
+    const mandate = await startMandate({ roles: ['worker'], approvalRules: {}, ...options });
+    const world = new CallWorld(mandate, await issueAgentKey(mandate.store, 'support'), server);
+    world.writeRules(rules);
+    await world.startServer();
+    return world;
+  }
+
+  get url(): string {
+    return `http://127.0.0.1:${this.port}`;
+  }
+
+  writeRules(text: string): void {
+    writeFileSync(this.rulesFile, text);
+  }
+
+  /** Starts the server, at the same address after `stopServer`. */
+  async startServer(): Promise<void> {
+    const { mandate, client, calls, rulesFile } = this;
+    const options: ServerOptions = {
+      store: mandate.store,
+      mandate: client,
+      cancelStandingApproval: () => Promise.resolve(undefined),
+      operators: undefined,
+      loadRules: () => loadToolRules({ ...mandate.config, rulesFile }),
+      log: () => undefined,
+      calls,
+      ...this.options,
+    };
+    this.server = await startPageServer(options, '127.0.0.1', this.port);
+    this.port = this.server.port;
+  }
+
+  async stopServer(): Promise<void> {
+    await this.server?.close();
+    this.server = undefined;
+  }
+
+  async stop(): Promise<void> {
+    await this.stopServer();
+    await this.mandate.stop();
+  }
+
+  /** Sends a text or JSON to a path below `/api`. */
+  post(path: string, body: unknown, { key = this.key, signal }: { key?: string; signal?: AbortSignal } = {}): Promise<Response> {
+    return fetch(`${this.url}/api${path}`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${key}` },
+      body: typeof body === 'string' ? body : JSON.stringify(body),
+      ...(signal !== undefined && { signal }),
+    });
+  }
+
+  /** Sends a call with a new attempt, unless it has one or `undefined`. */
+  async call(call: ToolCallInput, signal?: AbortSignal): Promise<CallAnswer> {
+    const response = await this.post('/calls', { attempt: randomUUID(), ...call }, signal && { signal });
+    return CallAnswer.parse(await readAnswer(response));
+  }
+
+  async report(id: string, outcome: CallOutcome): Promise<OutcomeAnswer> {
+    return OutcomeAnswer.parse(await readAnswer(await this.post(`/calls/${id}/outcome`, outcome)));
+  }
+}
+
+async function readAnswer(response: Response): Promise<unknown> {
+  if (!response.ok) throw new Error(`${response.status}: ${await response.text()}`);
+  return response.json();
+}
