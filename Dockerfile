@@ -3,8 +3,8 @@ WORKDIR /app
 COPY package.json package-lock.json .npmrc tsconfig.json tsconfig.build.json ./
 COPY scripts scripts
 COPY src src
-# Installing builds dist too; afterwards only what it needs to run is kept.
-RUN npm ci && npm prune --omit=dev --ignore-scripts
+# Installing builds dist too; afterwards only what it needs to run is kept, with the interceptors for traces.
+RUN npm ci && npm install --omit=dev --ignore-scripts --save-prod @temporalio/interceptors-opentelemetry
 
 FROM node:20.20.2-bookworm-slim
 # Temporal's core reads the system's certificates, which the slim image does not have. Pipelines need git.

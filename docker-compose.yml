@@ -38,6 +38,8 @@ x-settings: &settings
   DATABASE_URL_FILE: /run/secrets/database_url
   MANDATE_DATA: /var/lib/mandate
   MANDATE_CONFIG: /app/mandate.yaml
+  MANDATE_PAYLOAD_KEYS: ${MANDATE_PAYLOAD_KEYS:-}
+  OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
   MANDATE_LOG: ${MANDATE_LOG:-}
   MANDATE_LOG_LEVEL: ${MANDATE_LOG_LEVEL:-}
 
@@ -260,6 +262,8 @@ services:
       TEMPORAL_NAMESPACE: mandate
       MANDATE_LOG: ${MANDATE_LOG:-}
       MANDATE_LOG_LEVEL: ${MANDATE_LOG_LEVEL:-}
+      MANDATE_PAYLOAD_KEYS: ${MANDATE_PAYLOAD_KEYS:-}
+      OTEL_EXPORTER_OTLP_ENDPOINT: ${OTEL_EXPORTER_OTLP_ENDPOINT:-}
       MANDATE_IMAP_URL: ${MANDATE_IMAP_URL:-}
       MANDATE_MAIL_OAUTH: ${MANDATE_MAIL_OAUTH:-}
       MANDATE_MAIL_AUTHSERV_ID: ${MANDATE_MAIL_AUTHSERV_ID:-}
@@ -278,6 +282,17 @@ services:
     ports:
       - 127.0.0.1:9090:9090
 
+  # Decrypts payloads for Temporal's interface: docker compose --profile codec up --detach. Agents cannot reach its network.
+  mandate-codec:
+    <<: *mandate
+    profiles: [codec]
+    command: [codec, --listen, '0.0.0.0:8888']
+    environment:
+      MANDATE_PAYLOAD_KEYS: ${MANDATE_PAYLOAD_KEYS:-}
+    networks: [codec]
+    ports:
+      - 127.0.0.1:8888:8888
+
   # The command line: docker compose run --rm mandate inbox
   mandate:
     <<: *mandate
@@ -290,6 +305,9 @@ services:
     volumes:
       - *pipelines
       - artifacts:/var/lib/mandate/artifacts:ro
+
+networks:
+  codec:
 
 volumes:
   postgresql:

@@ -7,6 +7,7 @@ const UNIT = [
   'test/activities/kinds/{git,github,publish,social}/**/*.test.ts',
   'test/client/run/schedule-times.test.ts',
   'test/server/sign-in/groups.test.ts',
+  'test/operations/keys.test.ts',
   'test/*.test.ts',
 ];
 

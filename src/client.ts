@@ -49,6 +49,7 @@ export type { ApiAccess } from './client/api-client.ts';
 export type { DecisionRequest, Mandate, OrderRequest } from './client/mandate.ts';
 export { definePipeline } from './contract/run/pipeline.ts';
 export { loadPipeline } from './client/load-pipeline.ts';
+export { createDataConverter } from './temporal/encryption.ts';
 export { MandateError } from './client/error.ts';
 export { proveDecision } from './client/approval/prove-decision.ts';
 export type { DecisionToProve } from './client/approval/prove-decision.ts';

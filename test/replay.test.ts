@@ -1,3 +1,4 @@
+import { createRequire } from 'node:module';
 import { readdirSync, readFileSync } from 'node:fs';
 import { Worker } from '@temporalio/worker';
 import { beforeAll, describe, expect, it } from 'vitest';
@@ -56,6 +57,16 @@ describe('every path through the workflows', () => {
   it.each(files)('is taken again by the code of today: %s', (file) => {
     expect(results.has(file)).toBe(true);
     expect(results.get(file)).toBeUndefined();
+  });
+
+  it('is taken again after an operator has turned on encryption and traces', async () => {
+    const { resolve } = createRequire(import.meta.url);
+    const extended = await bundleWorkflows({
+      failureConverterPath: resolve('../src/workflows/shared/failure-converter.cjs'),
+      workflowInterceptorModules: [resolve('@temporalio/interceptors-opentelemetry/lib/workflow-interceptors')],
+    });
+
+    expect(await replay(extended, new Map(files.map((file) => [file, read(file)])))).toEqual(results);
   });
 
   it('fails to replay if the code has changed its commands', async () => {

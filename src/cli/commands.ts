@@ -73,6 +73,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     },
     tokens: async () => (await import('./approval/tokens.ts')).addTokensCommands,
     keys: async () => (await import('./agent/keys.ts')).addKeysCommands,
+    codec: async () => (await import('./operations/codec.ts')).addCodecCommand,
     migrate: async () => (await import('./setup/migrate.ts')).addMigrateCommand,
     worker: async () => (await import('./setup/worker.ts')).addWorkerCommand,
     executor: async () => (await import('./dispatch/executor.ts')).addExecutorCommands,

@@ -2,6 +2,7 @@ import { MandateError } from '../client/error.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { toEscapedJson, escapeControls } from '../policy/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
+import { ENCRYPTED } from '../contract/encrypted.ts';
 
 /** Details for programs, printed with `--json`. */
 interface ErrorDetails extends ErrorOptions {
@@ -73,6 +74,10 @@ function toCommandError(error: unknown): CommandError {
   // Compares the name because Temporal's libraries load slowly.
   if (error.name === 'NamespaceNotFoundError' && 'namespace' in error) {
     return toCommandError(createUnknownNamespaceError(String(error.namespace), error));
+  }
+  if (joinErrorMessages(error).includes(`Unknown encoding: ${ENCRYPTED}`)) {
+    const message = "Temporal's data is encrypted. Set MANDATE_PAYLOAD_KEYS as for the workers.";
+    return toCommandError(new BadConfiguration(message, { cause: error }));
   }
   // Mandate's own errors are complete. Errors of libraries often have the reason only in their cause.
   if (error.name !== 'Error' && error.name !== 'ServiceError') {

@@ -24,6 +24,7 @@ import { expandHome } from '../files/home.ts';
 import { describeReadError, readUserFile } from '../files/read-file.ts';
 import type { LogLevel, LogSettings } from './log.ts';
 import { MAIL_VARIABLES } from './mail.ts';
+import { parsePayloadKeys } from './payload-keys.ts';
 
 /** All settings from the environment and the configuration file. */
 export type Config = Readonly<ReturnType<typeof createConfig>>;
@@ -33,7 +34,7 @@ type Environment = Readonly<Record<string, string | undefined>>;
 const WebhookSecret = z
   .string()
   .regex(
-    /^whsec_[A-Za-z0-9+/]{32,}={0,2}$/,
+    /^whsec_[A-Za-z0-9+/]{32,}={0,2}(?:, *whsec_[A-Za-z0-9+/]{32,}={0,2})*$/,
     'a webhook secret must be whsec_ and at least 24 bytes in base64; create a secret with: echo whsec_$(openssl rand -base64 32)',
   );
 
@@ -51,6 +52,7 @@ const Variables = z.object({
     .optional(),
   MANDATE_DRAFT_KEYS: z.string().min(1).optional(),
   MANDATE_FOUNDER_KEYS: z.string().min(1).optional(),
+  MANDATE_PAYLOAD_KEYS: z.string().optional(),
   MANDATE_WEBHOOK_URLS: Listed.pipe(z.array(z.url({ protocol: /^https?$/ }))).default([]),
   MANDATE_WEBHOOK_SECRET: WebhookSecret.optional(),
   MANDATE_NPM_REGISTRIES: z.string().optional(),
@@ -112,6 +114,7 @@ export function readConfig(env: Environment): Config {
   return rethrowAsBadConfiguration(() => {
     if (variables.MANDATE_DRAFT_KEYS !== undefined) parseDraftKeys(variables.MANDATE_DRAFT_KEYS);
     if (variables.MANDATE_FOUNDER_KEYS !== undefined) parseFounderKeys(variables.MANDATE_FOUNDER_KEYS);
+    if (variables.MANDATE_PAYLOAD_KEYS !== undefined) parsePayloadKeys(variables.MANDATE_PAYLOAD_KEYS);
     return createConfig(variables, loadConfigFile(variables.MANDATE_CONFIG), env);
   });
 }
@@ -143,6 +146,13 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     draftKeys: variables.MANDATE_DRAFT_KEYS,
     /** `founder:base64,…`: public keys for attestations. Default: none. */
     founderKeys: variables.MANDATE_FOUNDER_KEYS,
+    /** `id:hex,…`: the keys of Temporal's payloads. Default: no encryption. */
+    payloadKeys: variables.MANDATE_PAYLOAD_KEYS,
+    /** Whether OpenTelemetry's variables name a collector for traces. */
+    isTraced:
+      Boolean(env['OTEL_EXPORTER_OTLP_ENDPOINT'] || env['OTEL_EXPORTER_OTLP_TRACES_ENDPOINT']) &&
+      env['OTEL_SDK_DISABLED'] !== 'true' &&
+      env['OTEL_TRACES_EXPORTER'] !== 'none',
     registriesFolder: path.resolve(variables.MANDATE_REGISTRIES ?? path.join(dataFolder, 'registries')),
     webhookUrls: variables.MANDATE_WEBHOOK_URLS,
     webhookSecret: variables.MANDATE_WEBHOOK_SECRET,
@@ -240,6 +250,7 @@ function loadConfigFile(file: string | undefined): ConfigFile {
 /** The secrets, which can also be read from files, and the worker roles that may read each. */
 const ROLES_BY_SECRET: Readonly<Record<string, readonly string[]>> = {
   DATABASE_URL: ['worker', 'executor', 'agents'],
+  MANDATE_PAYLOAD_KEYS: ['worker', 'executor', 'agents', 'mail'],
   MANDATE_DRAFT_KEYS: ['executor'],
   MANDATE_FOUNDER_KEYS: ['executor'],
   MANDATE_WEBHOOK_SECRET: ['executor'],

@@ -56,7 +56,7 @@ export function readIncomingMailSettings({
 const Secret = z
   .string()
   .regex(
-    /^[A-Za-z0-9+/]{43,}={0,2}$/,
+    /^[A-Za-z0-9+/]{43,}={0,2}(?:, *[A-Za-z0-9+/]{43,}={0,2})*$/,
     'the mail secret must be at least 32 bytes in base64; create a secret with: openssl rand -base64 32',
   );
 

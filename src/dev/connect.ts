@@ -2,6 +2,7 @@ import { Client, Connection, defaultGrpcRetryOptions, makeGrpcRetryInterceptor }
 import type { ConnectionOptions } from '@temporalio/client';
 import type { Services } from '../temporal/registration.ts';
 import { GRPC } from '../temporal/status-codes.ts';
+import type { Extensions } from '../temporal/extensions.ts';
 
 export interface TemporalConnection {
   readonly client: Client;
@@ -31,11 +32,20 @@ const retryCall: typeof patient = (options, next) =>
 export async function connectToTemporal(
   options: ConnectionOptions,
   namespace = 'default',
+  extensions?: Extensions,
 ): Promise<TemporalConnection> {
   const connection = await Connection.connect({
     interceptors: [retryCall],
     ...options,
     connectTimeout: CONNECT_WITHIN_MS,
   });
-  return { client: new Client({ connection, namespace }), connection, namespace, close: () => connection.close() };
+  return {
+    client: new Client({ connection, namespace, ...extensions?.options }),
+    connection,
+    namespace,
+    async close() {
+      await connection.close();
+      await extensions?.traces?.flush();
+    },
+  };
 }

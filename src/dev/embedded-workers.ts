@@ -18,6 +18,7 @@ import { getMetricsOptions, startMonitoring } from '../worker/monitoring.ts';
 import type { BackgroundTask } from '../worker/role-worker.ts';
 import type { TemporalConnection } from './connect.ts';
 import type { TemporalServer } from './temporal-server.ts';
+import { loadExtensions } from '../temporal/extensions.ts';
 
 const NAMESPACE = 'default';
 
@@ -66,7 +67,8 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
     const running = workers.map((worker) => worker.run());
     let isEnding = false;
     const reads = createReadActivities({ store, isEnding: () => isEnding || server.hasEnded() });
-    const client = new Client({ connection, namespace: NAMESPACE });
+    const { options, traces } = await loadExtensions(config);
+    const client = new Client({ connection, namespace: NAMESPACE, ...options });
     registerDirectReads(client, {
       ...reads,
       async readEvents(input) {
@@ -87,6 +89,7 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
         await monitoring?.stop();
         await connection.close();
         await store.close();
+        await traces?.flush();
       },
     };
   } catch (error) {

@@ -6,6 +6,8 @@ import type { Config } from '../config/config.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
 import { isProcessAlive } from './is-alive.ts';
+import { loadExtensions } from '../temporal/extensions.ts';
+import type { Extensions } from '../temporal/extensions.ts';
 
 export interface TemporalEnvironment extends TemporalConnection {
   readonly address: string;
@@ -43,18 +45,18 @@ export async function findEnvironment(
   config: Config,
   env: NodeJS.ProcessEnv,
 ): Promise<TemporalEnvironment | undefined> {
-  if (isTemporalConfigured(env)) return connectToConfiguredServer(env);
+  if (isTemporalConfigured(env)) return connectToConfiguredServer(env, await loadExtensions(config));
   const server = await findDevServer(config);
-  return server && connectToDevServer(server);
+  return server && connectToDevServer(server, await loadExtensions(config));
 }
 
-async function connectToConfiguredServer(env: NodeJS.ProcessEnv): Promise<TemporalEnvironment> {
+async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Extensions): Promise<TemporalEnvironment> {
   const { DEFAULT_ADDRESS, readTemporalSettings } = await import('../temporal/settings.ts');
   const { connectionOptions, namespace } = readTemporalSettings(env);
   const { address = DEFAULT_ADDRESS } = connectionOptions;
   const { connectToTemporal } = await import('./connect.ts');
   try {
-    return { ...(await connectToTemporal(connectionOptions, namespace)), address, source: 'given' };
+    return { ...(await connectToTemporal(connectionOptions, namespace, extensions)), address, source: 'given' };
   } catch (cause) {
     throw new NoServer(
       `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
@@ -63,10 +65,18 @@ async function connectToConfiguredServer(env: NodeJS.ProcessEnv): Promise<Tempor
   }
 }
 
-async function connectToDevServer({ address, uiAddress }: DevServer): Promise<TemporalEnvironment | undefined> {
+async function connectToDevServer(
+  { address, uiAddress }: DevServer,
+  extensions: Extensions,
+): Promise<TemporalEnvironment | undefined> {
   const { connectToTemporal } = await import('./connect.ts');
   try {
-    return { ...(await connectToTemporal({ address })), address, ...omitUndefined({ uiAddress }), source: 'dev' };
+    return {
+      ...(await connectToTemporal({ address }, 'default', extensions)),
+      address,
+      ...omitUndefined({ uiAddress }),
+      source: 'dev',
+    };
   } catch {
     // The server's process was killed, and another process has received its ID.
     return undefined;

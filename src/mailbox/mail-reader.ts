@@ -1,6 +1,5 @@
-import { Client } from '@temporalio/client';
+import type { Client } from '@temporalio/client';
 import { Runtime } from '@temporalio/worker';
-import type { NativeConnection } from '@temporalio/worker';
 import { createAccessTokenProvider } from '../activities/notification/mail-oauth.ts';
 import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
 import { startWorkflowOnce } from '../lib/start-workflow-once.ts';
@@ -15,18 +14,11 @@ export interface MailReader {
   end(): void;
 }
 
-export interface MailReaderOptions {
-  readonly connection: NativeConnection;
-  readonly namespace: string;
-  readonly incoming: IncomingMail;
-}
-
 /**
  * Creates the role `mail`, which reads the mailbox. It has no database and no credentials except the mailbox's. All
  * it can do is submit signed evidence.
  */
-export function createMailReader({ connection, namespace, incoming }: MailReaderOptions): MailReader {
-  const client = new Client({ connection, namespace });
+export function createMailReader(client: Client, incoming: IncomingMail): MailReader {
   const secret = createMailCodeDeriver(incoming.secret);
   const { url, authservId, oauth } = incoming;
   const ending = new AbortController();

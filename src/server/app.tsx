@@ -52,7 +52,16 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   const app: Page = new Hono<Env>();
   let installation: string | undefined;
   const readReadiness = createReadiness(options);
-  const { onServed } = options;
+  const { onServed, traces } = options;
+  if (traces !== undefined) {
+    for (const path of ['/api/*', '/mcp/*', '/channels/*', '/events/*', AGENT_CALLS_PATH])
+      app.use(path, (context, next) =>
+        traces.traceRequest(context.req.raw, async () => {
+          await next();
+          return { route: routePath(context), status: context.res.status };
+        }),
+      );
+  }
   if (onServed !== undefined) {
     app.use(async (context, next) => {
       const startMs = performance.now();

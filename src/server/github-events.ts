@@ -1,4 +1,3 @@
-import { createHmac } from 'node:crypto';
 import { tryParseJson } from '../lib/http/api.ts';
 import { MandateError } from '../client/error.ts';
 import { summarizeIssues } from '../contract/issues.ts';
@@ -9,7 +8,7 @@ import type { Drop } from '../policy/github/filters.ts';
 import { UnknownPlaceholder } from '../policy/run/template.ts';
 import { startEventRun } from './github-run.ts';
 import type { EventDeps } from './github-run.ts';
-import { isSameSecret } from './is-same-secret.ts';
+import { isSignedWith } from './is-same-secret.ts';
 import { logToStderr } from './log.ts';
 import type { Page, ServerOptions } from './routes.ts';
 
@@ -65,7 +64,7 @@ async function answerDelivery({ id, type, signature, body }: Delivery, deps: Eve
   const { secret, rules } = deps;
   if (secret === undefined)
     return refuse(503, 'Events cannot be verified. Set MANDATE_GITHUB_EVENTS_SECRET for mandate serve.');
-  if (!isSameSecret(signature, `sha256=${createHmac('sha256', secret).update(body).digest('hex')}`))
+  if (!isSignedWith(secret, 'sha256=', body, signature))
     return refuse(401, "The signature is missing or wrong. Set the web hook's secret to MANDATE_GITHUB_EVENTS_SECRET.");
   if (!/^[\w-]{1,100}$/.test(id))
     return refuse(400, 'The header X-GitHub-Delivery is missing or invalid. Let your proxy pass it on.');

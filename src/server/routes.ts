@@ -17,6 +17,7 @@ import type { PageEvent } from './log.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
 import type { Session } from './sign-in/session.ts';
 import type { GithubEvents, SlackRequests } from './signed-requests.ts';
+import type { Traces } from '../temporal/traces.ts';
 
 /** The hooks of coding agents on this machine. */
 export interface AgentCallSettings {
@@ -59,6 +60,7 @@ export interface ServerOptions extends Roles {
   readonly loadRules?: () => LoadedRules;
   /** The Temporal server that `/ready` and the status page check. */
   readonly temporal?: Dependencies['temporal'];
+  readonly traces?: Pick<Traces, 'traceRequest'> | undefined;
   /** Receives each request for the metrics. */
   readonly onServed?: ((request: ServedRequest) => void) | undefined;
   /** Governs the calls of tools. Default: they are refused. */

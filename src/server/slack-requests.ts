@@ -1,8 +1,7 @@
-import { createHmac } from 'node:crypto';
 import { handleInteraction } from '../activities/notification/slack/interaction.ts';
 import { tryParseJson } from '../lib/http/api.ts';
 import type { Page } from './routes.ts';
-import { isSameSecret } from './is-same-secret.ts';
+import { isSignedWith } from './is-same-secret.ts';
 import type { SlackRequests } from './signed-requests.ts';
 
 // Slack recommends refusing older requests, which may be replayed.
@@ -31,5 +30,5 @@ interface SignedRequest {
 export function isSignedBySlack(secret: string, { timestamp, signature, body }: SignedRequest, nowMs: number): boolean {
   const ageSeconds = Math.abs(nowMs / 1_000 - Number(timestamp));
   if (!/^\d+$/.test(timestamp) || ageSeconds > MAX_AGE_SECONDS) return false;
-  return isSameSecret(signature, `v0=${createHmac('sha256', secret).update(`v0:${timestamp}:${body}`).digest('hex')}`);
+  return isSignedWith(secret, 'v0=', `v0:${timestamp}:${body}`, signature);
 }

@@ -55,6 +55,10 @@ import { startEndingOrphanedWork } from './orphan-sweep.ts';
 import { createNotificationSweep, sendNotificationsWhenAdded } from './start-notifications.ts';
 import { loadWorkflowBundle } from './workflow-bundle.ts';
 import type { WorkflowBundle } from './workflow-bundle.ts';
+import { loadExtensions } from '../temporal/extensions.ts';
+import type { Extensions } from '../temporal/extensions.ts';
+import { requirePayloadKeys } from './require-keys.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 
 /** Roles with activities and a task queue. */
 type WorkingRole = Exclude<Role, 'mail'>;
@@ -69,6 +73,13 @@ export interface WorkersOptions {
   readonly makeDraftKey: boolean;
   /** Default: the bundle of the build. */
   readonly bundle?: WorkflowBundle;
+}
+
+interface RoleOptions extends WorkersOptions {
+  readonly handlers: Handlers;
+  readonly credentials: Readonly<Record<string, string>>;
+  readonly client: Client;
+  readonly extensions: Extensions;
 }
 
 // How long running work may continue during a shutdown. An effect may take an hour, and its settlement some seconds
@@ -95,18 +106,18 @@ export async function createWorkers(options: WorkersOptions): Promise<RoleWorker
   const credentials = takeCredentials(process.env, await loadConfiguredKinds(config));
   if (roles.includes('executor')) await createDraftKeyReader(options)();
   if (roles.includes('agents')) await testAgentUser(config);
+  const extensions = await loadExtensions(config);
+  const client = new Client({ connection, namespace, ...extensions.options });
+  await requirePayloadKeys(client.workflow);
   const mail = roles.includes('mail') ? await createMailWorkers({ connection, namespace, config }) : [];
   const working = roles.filter((role) => role !== 'mail');
-  sendNotificationsWhenAdded({
-    client: new Client({ connection, namespace }),
-    notifications: options.store.notifications,
-  });
+  sendNotificationsWhenAdded({ client, notifications: options.store.notifications });
   logFacts(options.store.ledger, () => Runtime.instance().logger);
   // A process with only the role `executor` loads no plug-ins, to protect the draft key.
   const plugIns = working.some((role) => role !== 'executor') ? config.enforcement.handlers : [];
   const handlers = createHandlers(plugIns, (line) => Runtime.instance().logger.warn(line));
   const made = await Promise.allSettled(
-    working.map((role) => createWorker(role, { ...options, handlers, credentials })),
+    working.map((role) => createWorker(role, { ...options, handlers, credentials, client, extensions })),
   );
   const workers = made.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   const failed = made.find((each) => each.status === 'rejected');
@@ -135,16 +146,17 @@ export async function createMailWorkers({
   if (incoming === undefined) return [];
   // Imported here, because its libraries are large and would delay every command.
   const { createMailReader } = await import('../mailbox/mail-reader.ts');
-  const reader = createMailReader({ connection, namespace, incoming });
+  const reader = createMailReader(
+    new Client({ connection, namespace, ...(await loadExtensions(config)).options }),
+    incoming,
+  );
   return [{ run: () => reader.run(), shutdown: () => reader.end() }];
 }
 
-async function createWorker(
-  role: WorkingRole,
-  options: WorkersOptions & { readonly handlers: Handlers; readonly credentials: Readonly<Record<string, string>> },
-): Promise<RoleWorker> {
-  const { connection, namespace, config, store, handlers } = options;
+async function createWorker(role: WorkingRole, options: RoleOptions): Promise<RoleWorker> {
+  const { connection, namespace, config, store, handlers, client, extensions } = options;
   const common = {
+    ...extensions.options,
     connection,
     namespace,
     taskQueue: TASK_QUEUES[role],
@@ -171,7 +183,7 @@ async function createWorker(
       kindCredentials: options.credentials,
     },
   });
-  const comparison = { workflows: new Client({ connection, namespace }).workflow, store };
+  const comparison = { workflows: client.workflow, store };
   const checkForRestore = (stopping: AbortSignal): Promise<void> =>
     fenceRestoredDatabase(
       comparison,
@@ -183,12 +195,11 @@ async function createWorker(
   switch (role) {
     case 'worker': {
       const channels = await createConfiguredChannels(config, store);
-      const client = new Client({ connection, namespace });
       const deps = { ...shared, handlers, channels };
       await store.accessSettings.save(deps);
       const worker: Worker = await Worker.create({
         ...common,
-        workflowBundle: options.bundle ?? (await loadWorkflowBundle()),
+        workflowBundle: options.bundle ?? (await loadExtendedBundle(extensions)),
         ...WORKFLOW_STEP,
         activities: {
           ...createRunActivities(deps),
@@ -290,13 +301,22 @@ async function createWorker(
         () => [
           stopAllOnLedgerLoss(),
           runInBackground(
-            (stopping) => failOrphanedActivities(new Client({ connection, namespace }), stopping),
+            (stopping) => failOrphanedActivities(client, stopping),
             createWarningLogger('cannot retry the work of a killed process; the work waits for its timeout'),
           ),
         ],
         checkForRestore,
       );
   }
+}
+
+function loadExtendedBundle({ options, traces }: Extensions): Promise<WorkflowBundle> {
+  return loadWorkflowBundle(
+    omitUndefined({
+      failureConverterPath: options.dataConverter?.failureConverterPath,
+      workflowInterceptorModules: traces && [traces.workflowInterceptors],
+    }),
+  );
 }
 
 function createWarningLogger(message: string): (trouble: unknown) => void {

@@ -6,6 +6,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { Payload } from '@temporalio/common';
 import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
+import { readPayload } from '../lib/read-payload.ts';
 
 // Running agents send a heartbeat every second.
 const SILENT_MS = 5_000;
@@ -36,7 +37,7 @@ export function createSilenceWatch(client: Client): () => Promise<void> {
     silentLooks = new Map(working.map(({ lastBeat }) => [lastBeat, (before.get(lastBeat) ?? -1) + 1]));
     for (const { activity, lastBeat, details } of working) {
       if ((silentLooks.get(lastBeat) ?? 0) < LOOKS) continue;
-      const last = details && client.options.loadedDataConverter.payloadConverter.fromPayload(details);
+      const last = await readPayload(client, details);
       const message = 'The machine of the worker stopped responding. Check that the worker is running.';
       await failActivity(client, activity, ApplicationFailure.retryable(message, 'AgentFailed', last ?? {}));
     }

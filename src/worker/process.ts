@@ -23,6 +23,7 @@ import { requireChannelSettings, ROLES } from './required-settings.ts';
 import type { Role } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
+import { loadExtensions } from '../temporal/extensions.ts';
 
 /** Thrown if the deployment is not ready for a worker. The message says what to do. */
 export class NotReady extends Error {
@@ -47,6 +48,7 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
   requireChannelSettings(roles, config);
   const working = resolveRoles(roles, config);
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
+  const extensions = await loadExtensions(config);
   const store = await openStoreForRoles(roles, config, say);
   try {
     await store?.requireCompatibleSchema();
@@ -83,6 +85,7 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
     } finally {
       await monitoring?.stop();
       await connection.close();
+      await extensions.traces?.flush();
     }
   } finally {
     await store?.close();

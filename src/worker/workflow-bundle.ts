@@ -5,22 +5,27 @@ import { createRequire } from 'node:module';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode } from '@temporalio/worker';
-import type { WorkerOptions } from '@temporalio/worker';
+import type { BundleOptions, WorkerOptions } from '@temporalio/worker';
 import { CODE_FOLDER, IS_SOURCE } from '../code-folder.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
 
 export type WorkflowBundle = NonNullable<WorkerOptions['workflowBundle']>;
 
+/** What encryption and traces add to the workflows. */
+type Additions = Pick<BundleOptions, 'failureConverterPath' | 'workflowInterceptorModules'>;
+
 /**
  * Returns the bundled workflows: a new bundle when the code runs from source, otherwise the bundle of the build.
- * Temporal's worker only accepts bundles of the same version. For another version, a new bundle is created once and
- * cached.
+ * Temporal's worker only accepts bundles of the same version. For another version, and with additions, a new bundle is
+ * created once and cached.
  */
-export async function loadWorkflowBundle(): Promise<WorkflowBundle> {
-  if (IS_SOURCE) return bundleWorkflows();
+export async function loadWorkflowBundle(additions: Additions = {}): Promise<WorkflowBundle> {
+  if (IS_SOURCE) return bundleWorkflows(additions);
   const codePath = getPrebuiltBundlePath();
-  if (existsSync(codePath)) return { codePath };
-  return ensureCachedBundle(path.join(getCacheFolder(process.env), 'workflows'));
+  const names = Object.keys(additions);
+  if (names.length === 0 && existsSync(codePath)) return { codePath };
+  const folder = path.join(getCacheFolder(process.env), ['workflows', ...names].join('-'));
+  return ensureCachedBundle(folder, () => bundleWorkflows(additions));
 }
 
 /** Returns the path of the build's bundle for the installed version of Temporal's worker. */
@@ -64,9 +69,10 @@ function getWorkflowFilePath(name: string): string {
 // error still shows where it was thrown.
 const SHORT_TRACES = 'Error.stackTraceLimit = 1;';
 
-export async function bundleWorkflows(): Promise<{ code: string }> {
+export async function bundleWorkflows(additions: Additions = {}): Promise<{ code: string }> {
   const { code } = await bundleWorkflowCode({
     ...ENTRIES,
+    ...additions,
     logger: { log: ignoreLog, trace: ignoreLog, debug: ignoreLog, info: ignoreLog, warn: ignoreLog, error: ignoreLog },
   });
   // Newer SDKs read their version from the first line, which must stay first.

@@ -118,7 +118,7 @@ export async function startDeliveryWorld({
     async work(files, { round = 1, isVerified = true } = {}) {
       const { bundleFile, diffFile, ...made } = await clone.change(files);
       const summary = 'I created round2.js, and the tests pass.';
-      const { warnings: _, remoteName: _name, ...base } = clone.base;
+      const { remoteName: _name, ...base } = clone.base;
       const change = { ...made, base, title: 'Round to cents', summary, isSandboxed: true };
       await save(CHANGE_OUTPUTS.change, { content: change });
       const keep = async (name: string, file: string) => {

@@ -1,7 +1,7 @@
 import { Context } from '@temporalio/activity';
-import { defaultPayloadConverter } from '@temporalio/common';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
+import { readPayload } from '../../lib/read-payload.ts';
 
 const CANCEL: RequestMessage['kind'] = 'cancel';
 // Other signals can contain the same payload.
@@ -35,29 +35,22 @@ export async function replaceWithArrivalTimes(messages: readonly RequestMessage[
       : undefined;
     const isCancel = event.workflowExecutionCancelRequestedEventAttributes;
     if (!signaled && !isCancel) continue;
-    const key = signaled
-      ? toMessageKey(signaled.signalName, () => decodePayload(signaled.input?.payloads?.[0]))
-      : CANCEL;
+    const payload = await readPayload(client, signaled?.input?.payloads?.[0]).catch(() => undefined);
+    const key = signaled ? toMessageKey(signaled.signalName, payload) : CANCEL;
     const { seconds, nanos } = eventTime ?? {};
     if (arrivals.has(key) || seconds === undefined || seconds === null) continue;
     arrivals.set(key, Number(seconds) * 1_000 + Math.floor((nanos ?? 0) / 1e6));
   }
   return messages.map((message) => {
-    const key = message.kind === CANCEL ? CANCEL : toMessageKey(message.kind, () => message.payload);
+    const key = message.kind === CANCEL ? CANCEL : toMessageKey(message.kind, message.payload);
     return { ...message, atMs: Math.min(message.atMs, arrivals.get(key) ?? Infinity) };
   });
 }
 
-type Payload = Parameters<typeof defaultPayloadConverter.fromPayload>[0];
-
-function decodePayload(payload: Payload | undefined): unknown {
-  return payload === undefined ? undefined : defaultPayloadConverter.fromPayload(payload);
-}
-
 /** Returns the same key for equal messages. An unreadable payload cannot be a decision, so it is left out. */
-function toMessageKey(name: string | null | undefined, payload: () => unknown): string {
+function toMessageKey(name: string | null | undefined, payload: unknown): string {
   try {
-    return `${name} ${JSON.stringify(payload())}`;
+    return `${name} ${JSON.stringify(payload)}`;
   } catch {
     return `${name}`;
   }

@@ -1,13 +1,13 @@
-import { Webhook } from 'standardwebhooks';
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import { canonicalize, canCanonicalize } from '../../contract/canonical.ts';
 import { JsonValue } from '../../contract/json.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
 import { normalizeUrl } from '../../policy/standing-approval/target-pattern.ts';
-import type { ExecutorSettings, BuiltInDefinition } from './kind.ts';
+import type { BuiltInDefinition } from './kind.ts';
 import { requireCertainRefusal, sendEffect } from './refusal.ts';
 import { tryParseJson, sendHttpRequest } from '../../lib/http/api.ts';
+import { signWebhook } from '../../lib/sign-webhook.ts';
 
 // Many receivers limit the size of a request, and Standard Webhooks recommends small ones.
 const MAX_BODY_BYTES = 256 * 1024;
@@ -56,7 +56,10 @@ export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof P
   },
   async execute({ draft, target: { url }, payload, settings, signal }) {
     const body = canonicalize(payload.body);
-    const headers = { 'content-type': 'application/json', ...createSignedHeaders(draft.id, body, settings) };
+    const headers = {
+      'content-type': 'application/json',
+      ...signWebhook(settings.webhookSecret ?? '', draft.id, body),
+    };
     const what = `POST to ${url}`;
     const sent = await sendEffect(what, () =>
       sendHttpRequest(url, { method: 'POST', headers, body, signal, isBodyIgnored: true }),
@@ -78,7 +81,10 @@ export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof P
     const { draft, target, settings, signal } = context;
     const { url } = target;
     // A separate id, so that a receiver that drops duplicates does not confuse the query with the delivery.
-    const headers = { ...createSignedHeaders(`lookup_${draft.id}`, '', settings), 'webhook-lookup': draft.id };
+    const headers = {
+      ...signWebhook(settings.webhookSecret ?? '', `lookup_${draft.id}`, ''),
+      'webhook-lookup': draft.id,
+    };
     const { status, header, text } = await sendHttpRequest(url, { method: 'GET', headers, signal });
     // Required in a header and in the body, because some receivers give every request the same answer, or echo it.
     const yes = z.object({ delivery: z.literal(draft.id), delivered: z.literal(true) }).safeParse(tryParseJson(text));
@@ -90,20 +96,6 @@ export const webhook: BuiltInDefinition<z.infer<typeof Target>, z.infer<typeof P
     };
   },
 };
-
-/** Returns the headers of Standard Webhooks for a body. */
-function createSignedHeaders(
-  id: string,
-  body: string,
-  { webhookSecret = '' }: ExecutorSettings,
-): Record<string, string> {
-  const now = new Date();
-  return {
-    'webhook-id': id,
-    'webhook-timestamp': String(Math.floor(now.getTime() / 1_000)),
-    'webhook-signature': new Webhook(webhookSecret).sign(id, now, body),
-  };
-}
 
 /** Returns whether an address has the same origin as an allowed one, and the same path or one below it. */
 function isUrlCoveredBy(allowed: string, url: string): boolean {

@@ -2,6 +2,7 @@ import { createHash, createHmac, timingSafeEqual } from 'node:crypto';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { formatReplyToken } from '../../contract/reply.ts';
+import { listSecrets } from '../../lib/rotated-secret.ts';
 
 /** The recipient and topic of a message. Equal identities have equal ids and codes. */
 export interface MessageIdentity {
@@ -25,11 +26,11 @@ export interface MailCodeDeriver {
   isSignedEvidence(evidence: JsonObject, signature: string): boolean;
 }
 
-/** `secret` is the value of the setting: at least 32 bytes in base64. */
+/** `secret` is the value of the setting: at least 32 bytes in base64, or several as `new,old`. */
 export function createMailCodeDeriver(secret: string): MailCodeDeriver {
-  const key = Buffer.from(secret, 'base64');
-  const computeMac = (purpose: string, content: object): Buffer =>
-    createHmac('sha256', key)
+  const secrets = listSecrets(secret);
+  const computeMac = (purpose: string, content: object, key = secrets[0] ?? ''): Buffer =>
+    createHmac('sha256', Buffer.from(key, 'base64'))
       .update(`${purpose}\n${canonicalize(content)}`)
       .digest();
   // 192 bits cannot be guessed, and need no padding in base64.
@@ -43,8 +44,9 @@ export function createMailCodeDeriver(secret: string): MailCodeDeriver {
     signEvidence: (evidence) => computeMac('evidence', evidence).toString('base64url'),
     isSignedEvidence(evidence, signature) {
       const given = Buffer.from(signature, 'base64url');
-      const right = computeMac('evidence', evidence);
-      return given.length === right.length && timingSafeEqual(given, right);
+      return secrets
+        .map((key) => computeMac('evidence', evidence, key))
+        .some((right) => given.length === right.length && timingSafeEqual(given, right));
     },
   };
 }

@@ -1,9 +1,9 @@
-import { Webhook } from 'standardwebhooks';
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Channel, Message } from './channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';
+import { signWebhook } from '../../lib/sign-webhook.ts';
 
 // Chat services use these statuses for deleted addresses and invalid messages.
 const FINAL_IN_CHATS = [400, 404, 410, 413];
@@ -57,13 +57,10 @@ function createJsonRequest(body: object): Request {
 
 function createSignedRequest(message: Message, secret: string): Request {
   const body = createCloudEvent(message);
-  const now = new Date();
   return {
     headers: {
       'content-type': 'application/cloudevents+json; charset=utf-8',
-      'webhook-id': message.id,
-      'webhook-timestamp': String(Math.floor(now.getTime() / 1_000)),
-      'webhook-signature': new Webhook(secret).sign(message.id, now, body),
+      ...signWebhook(secret, message.id, body),
     },
     body,
   };

@@ -1,7 +1,6 @@
 import type { WorkflowClient } from '@temporalio/client';
-import { defaultPayloadConverter } from '@temporalio/common';
-import type { Payload } from '@temporalio/common';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { readPayload } from '../../lib/read-payload.ts';
 
 /**
  * Data from the first activity in a workflow's history. It identifies the database, since several may share a
@@ -38,16 +37,11 @@ export async function readWorkflowStart(
   const opened = events.find(
     (event) => event.activityTaskCompletedEventAttributes,
   )?.activityTaskCompletedEventAttributes;
-  const { ledger } = (decodeFirstPayload(opened?.result) ?? {}) as RecordedBy;
+  const { ledger } = ((await readPayload(workflows, opened?.result?.payloads?.[0])) ?? {}) as RecordedBy;
   return {
-    input: decodeFirstPayload(started?.input),
+    input: await readPayload(workflows, started?.input?.payloads?.[0]),
     startedMs: Number(events[0]?.eventTime?.seconds ?? 0) * 1_000,
     execution: started?.firstExecutionRunId ?? runId,
     ...omitUndefined({ ledger }),
   };
-}
-
-function decodeFirstPayload(values: { readonly payloads?: Payload[] | null } | null | undefined): unknown {
-  const [payload] = values?.payloads ?? [];
-  return payload ? defaultPayloadConverter.fromPayload(payload) : undefined;
 }

@@ -17,6 +17,7 @@ import { printAnswer } from '../output.ts';
 import { currentUser } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
+import { loadExtensions } from '../../temporal/extensions.ts';
 
 interface ServeOptions {
   readonly listen: string;
@@ -117,6 +118,7 @@ export async function startApproverPage(
     const options = {
       temporal: environment,
       onServed: metrics?.onServed,
+      traces: (await loadExtensions(config)).traces,
       loadRules,
       calls: createCalls({
         ...config,

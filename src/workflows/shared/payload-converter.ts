@@ -1,5 +1,6 @@
 import { defaultPayloadConverter } from '@temporalio/common';
 import type { PayloadConverter } from '@temporalio/common';
+import { MissingKey, readKeyId } from '../../contract/encrypted.ts';
 
 /**
  * Replaces a payload that cannot be decoded. It fits no schema, so handlers refuse it like any malformed message.
@@ -19,6 +20,9 @@ const MAX_DEPTH = 1_000;
 export const payloadConverter: PayloadConverter = {
   toPayload: (value, context, hint) => defaultPayloadConverter.toPayload(value, context, hint),
   fromPayload: ((payload, context, hint) => {
+    // This worker has no keys. The task fails, so that one with keys takes it and no decision is lost.
+    const keyId = readKeyId(payload);
+    if (keyId !== undefined) throw new MissingKey(keyId);
     try {
       if (isTooDeep(payload.data))
         return new Undecodable(

@@ -14,7 +14,8 @@ const MandatePriority = defineSearchAttributeKey('MandatePriority', 'KEYWORD');
 // Beyond these limits the server ends the workflow or fails its tasks forever. They are its defaults for
 // limit.searchAttributesSizeOfValue and limit.userMetadataSummarySize, in bytes of JSON.
 const MAX_SEARCH_ATTRIBUTE = 2_048;
-const MAX_SUMMARY = 400;
+// Encryption adds 55 bytes.
+const MAX_SUMMARY = 400 - 60;
 
 /** Returns the search attributes of a request, with as many approvers as fit. */
 export function createSearchAttributes({

@@ -1,0 +1,32 @@
+import { BadConfiguration } from './configuration-errors.ts';
+import { listSecrets } from '../lib/rotated-secret.ts';
+
+/** The keys of Temporal's payloads. All of them decrypt. */
+export interface PayloadKeys {
+  /** Undefined if new payloads stay plain. */
+  readonly current: PayloadKey | undefined;
+  readonly all: readonly PayloadKey[];
+}
+
+export interface PayloadKey {
+  readonly id: string;
+  readonly bytes: Buffer;
+}
+
+const PLAIN = 'none';
+const KEY = /^([\w.-]{1,64}):([0-9a-f]{64})$/i;
+
+/** Parses `id:hex,id:hex`. The first key encrypts, unless `none` comes before it. Errors contain no key. */
+export function parsePayloadKeys(text: string): PayloadKeys {
+  const parts = listSecrets(text);
+  const isPlain = parts[0] === PLAIN;
+  const all = parts.slice(isPlain ? 1 : 0).map((part, index): PayloadKey => {
+    const [, id, hex] = KEY.exec(part) ?? [];
+    if (id !== undefined && hex !== undefined) return { id, bytes: Buffer.from(hex, 'hex') };
+    throw new BadConfiguration(
+      `MANDATE_PAYLOAD_KEYS: key ${index + 1} is not of the form id:hex with 64 hex digits. Create the digits with: openssl rand -hex 32`,
+    );
+  });
+  if (all.length === 0) throw new BadConfiguration('MANDATE_PAYLOAD_KEYS has no key. Set it to id:hex, or unset it.');
+  return { current: isPlain ? undefined : all[0], all };
+}

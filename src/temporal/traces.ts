@@ -1,0 +1,87 @@
+import { createRequire } from 'node:module';
+import { context, propagation, SpanKind, SpanStatusCode } from '@opentelemetry/api';
+import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
+import { envDetectorSync, Resource } from '@opentelemetry/resources';
+import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
+import type { OpenTelemetryPlugin } from '@temporalio/interceptors-opentelemetry';
+import { CODE_FOLDER } from '../code-folder.ts';
+import { BadConfiguration } from '../config/configuration-errors.ts';
+
+/** The traces of this process. */
+export interface Traces {
+  /** Temporal's interceptors, for clients and workers. */
+  readonly plugin: OpenTelemetryPlugin;
+  /** The file of the interceptors that run in the workflows' bundle. */
+  readonly workflowInterceptors: string;
+  /** Runs `answer` in a span that continues the trace in the request's headers. */
+  traceRequest(request: Request, answer: () => Promise<Answered>): Promise<void>;
+  /** Sends the spans that have ended. */
+  flush(): Promise<void>;
+}
+
+interface Answered {
+  readonly route: string;
+  readonly status: number;
+}
+
+const PACKAGE = '@temporalio/interceptors-opentelemetry';
+// A command must not wait long for a collector that is down.
+const FLUSH_MS = 2_000;
+
+let started: Promise<Traces> | undefined;
+
+/** Starts to export traces as OpenTelemetry's variables say. A process has only one exporter. */
+export function startTraces(): Promise<Traces> {
+  return (started ??= createTraces());
+}
+
+async function createTraces(): Promise<Traces> {
+  const workflowInterceptors = findWorkflowInterceptors();
+  const { OpenTelemetryPlugin } = await import('@temporalio/interceptors-opentelemetry');
+  const resource = new Resource({ 'service.name': 'mandate' }).merge(envDetectorSync.detect());
+  const spanProcessor = new BatchSpanProcessor(new OTLPTraceExporter({ timeoutMillis: FLUSH_MS }));
+  const provider = new NodeTracerProvider({
+    resource,
+    spanProcessors: [spanProcessor],
+    forceFlushTimeoutMillis: FLUSH_MS,
+  });
+  provider.register();
+  const tracer = provider.getTracer('mandate');
+  return {
+    plugin: new OpenTelemetryPlugin({ resource, spanProcessor }),
+    workflowInterceptors,
+    traceRequest({ method, headers }, answer) {
+      const caller = propagation.extract(context.active(), Object.fromEntries(headers));
+      return tracer.startActiveSpan(method, { kind: SpanKind.SERVER }, caller, async (span) => {
+        try {
+          const { route, status } = await answer();
+          span.updateName(`${method} ${route}`);
+          span.setAttributes({
+            'http.request.method': method,
+            'http.route': route,
+            'http.response.status_code': status,
+          });
+          if (status >= 500) span.setStatus({ code: SpanStatusCode.ERROR });
+        } finally {
+          span.end();
+        }
+      });
+    },
+    // Lost traces must not fail the work.
+    flush: () => provider.forceFlush().catch(() => undefined),
+  };
+}
+
+/** The package requires exactly the version of Temporal's SDK, so it cannot be a dependency with a range. */
+function findWorkflowInterceptors(): string {
+  const require = createRequire(CODE_FOLDER);
+  try {
+    return require.resolve(`${PACKAGE}/lib/workflow-interceptors`);
+  } catch (cause) {
+    const { version } = require('@temporalio/common/package.json') as { version: string };
+    throw new BadConfiguration(
+      `Traces need Temporal's interceptors. Unset OTEL_EXPORTER_OTLP_ENDPOINT, or install them beside Mandate: npm install ${PACKAGE}@${version}`,
+      { cause },
+    );
+  }
+}
