@@ -8,6 +8,7 @@ import { measureCommands } from './measure-commands.ts';
 import { measureHooks } from './measure-hooks.ts';
 import { measureInbox } from './measure-inbox.ts';
 import { measureJudge } from './measure-judge.ts';
+import { measureMcp } from './measure-mcp.ts';
 import { measurePage } from './measure-page.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
@@ -28,6 +29,7 @@ const FULL = {
   inbox: { few: 10, many: 500, reads: 20, decisions: 50 },
   page: { requests: 10_000, loads: 20, openPages: 100 },
   hooks: { calls: 50, seconds: 20 },
+  mcpCalls: 300,
 };
 // To see that it runs; its figures say nothing.
 const QUICK = {
@@ -43,6 +45,7 @@ const QUICK = {
   inbox: { few: 3, many: 20, reads: 2, decisions: 5 },
   page: { requests: 100, loads: 2, openPages: 5 },
   hooks: { calls: 2, seconds: 1 },
+  mcpCalls: 5,
 };
 type Size = typeof FULL;
 
@@ -54,13 +57,16 @@ const { values: options } = parseArgs({
     postgresql: { type: 'string' },
   },
 });
-const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks'];
+const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'mcp'];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
 // The other parts start Mandate as a user would, with a database of its own.
 const ON_POSTGRESQL = ['action', 'inbox', 'revocation'];
-if (options.postgresql !== undefined && !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))) {
+if (
+  options.postgresql !== undefined &&
+  !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))
+) {
   throw new Error(`--postgresql takes the URL of a server, and needs --only with one of ${ON_POSTGRESQL.join(', ')}.`);
 }
 const isWanted = (part: string): boolean => options.only === undefined || options.only === part;
@@ -75,6 +81,7 @@ try {
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
     ...(isWanted('hooks') ? measureJudge(environment) : []),
+    ...(isWanted('mcp') ? await measureMcp(environment, size.mcpCalls) : []),
     ...(isWanted('start-up') ? await measureStarts(environment, size) : []),
     ...(isWanted('task') ? await measureTask(environment, size.startUps) : []),
   ];

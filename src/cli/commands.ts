@@ -14,6 +14,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
     status: async () => (await import('./status.ts')).addStatusCommand,
     init: async () => (await import('./agent/init.ts')).addInitCommand,
+    mcp: async () => (await import('./mcp/mcp.ts')).addMcpCommands,
     new: async () => (await import('./new.ts')).addCreatePipelineCommand,
     run: async () => (await import('./run/run.ts')).addRunCommand,
     check: async () => (await import('./run/check.ts')).addCheckPipelineCommand,

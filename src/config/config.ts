@@ -1,4 +1,3 @@
-import os from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
@@ -18,6 +17,7 @@ import {
   describeViolatedRule,
   describeInvalidSettings,
 } from './configuration-errors.ts';
+import { findDataFolder } from './data-folder.ts';
 import { readConfigFile, getDefaultFileSettings } from './file.ts';
 import type { ConfigFile } from './file.ts';
 import { expandHome } from '../files/home.ts';
@@ -134,7 +134,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     lockSeconds,
     heartbeatSeconds,
   } = file;
-  const dataFolder = path.resolve(variables.MANDATE_DATA ?? getDefaultDataFolder(env));
+  const dataFolder = findDataFolder({ ...env, MANDATE_DATA: variables.MANDATE_DATA });
   return {
     /** Folder for the database, the draft key, artifacts, workspaces and the embedded server's file. */
     dataFolder,
@@ -341,16 +341,4 @@ function addSecretsFromFiles(env: Environment): Record<string, string | undefine
     }
   }
   return given;
-}
-
-function getDefaultDataFolder(env: Environment): string {
-  const home = os.homedir();
-  switch (process.platform) {
-    case 'darwin':
-      return path.join(home, 'Library', 'Application Support', 'mandate');
-    case 'win32':
-      return path.join(env['LOCALAPPDATA'] ?? path.join(home, 'AppData', 'Local'), 'mandate');
-    default:
-      return path.join(env['XDG_DATA_HOME'] ?? path.join(home, '.local', 'share'), 'mandate');
-  }
 }

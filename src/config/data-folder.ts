@@ -1,5 +1,25 @@
 import { access, constants, mkdir, stat } from 'node:fs/promises';
+import os from 'node:os';
+import path from 'node:path';
+import { expandHome } from '../files/home.ts';
 import { BadConfiguration } from './configuration-errors.ts';
+
+/** Returns MANDATE_DATA, or `mandate` in the user's folder for data. */
+export function findDataFolder(env: NodeJS.ProcessEnv): string {
+  return path.resolve(env['MANDATE_DATA'] ? expandHome(env['MANDATE_DATA']) : getDefaultDataFolder(env));
+}
+
+function getDefaultDataFolder(env: NodeJS.ProcessEnv): string {
+  const home = os.homedir();
+  switch (process.platform) {
+    case 'darwin':
+      return path.join(home, 'Library', 'Application Support', 'mandate');
+    case 'win32':
+      return path.join(env['LOCALAPPDATA'] ?? path.join(home, 'AppData', 'Local'), 'mandate');
+    default:
+      return path.join(env['XDG_DATA_HOME'] ?? path.join(home, '.local', 'share'), 'mandate');
+  }
+}
 
 /**
  * Creates the data folder with access for this user only, or checks that an existing one is writable. Calls `warn` if

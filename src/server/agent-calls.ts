@@ -103,6 +103,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       case 'deny':
         return deny(decision.rule, decision.because, explainDenial(decision, call));
       case 'ask':
+        if (options.isBehindGateway?.(call) === true) return NO_OBJECTION;
         return hook.mayWait ? answerAskingCall(call, decision, rules, options, hook) : MUST_WAIT;
     }
   };

@@ -24,6 +24,7 @@ import { addGithubWebhook } from './github-events.ts';
 import { addInboxRoutes } from './approval/inbox-routes.tsx';
 import { addLedgerRoutes } from './record/ledger-routes.tsx';
 import { logToStderr } from './log.ts';
+import { addMcpRoutes } from './mcp/routes.ts';
 import { MessagePage } from './frame/message.tsx';
 import { identifyClient, createRateLimiter } from './sign-in/rate-limits.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
@@ -104,11 +105,19 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     const isAgent = isAgentPath(context.req.path);
     if (isAgent) context.set('agent', authenticateAgent(authorization, store));
     else context.set('caller', authenticateCaller(authorization, options));
-    const id = await context.get(isAgent ? 'agent' : 'caller').then((known) => known.id, () => undefined);
+    const id = await context.get(isAgent ? 'agent' : 'caller').then(
+      (known) => known.id,
+      () => undefined,
+    );
     const message = await applyRateLimit(context, isAgent && id !== undefined ? 'by an agent' : 'by the API', id);
     return message === undefined ? next() : context.json({ error: { type: 'Unavailable', message } }, 429);
   });
   app.route('/api', createApiRoutes(options));
+  if (options.mcp !== undefined)
+    addMcpRoutes(app, options.mcp, options, {
+      isOwnOrigin,
+      countFailure: (context) => applyRateLimit(context, 'by the API'),
+    });
   // These services sign their requests and have no session.
   app.use('/channels/*', bodyLimit({ maxSize: MAX_BODY_BYTES }));
   app.use('/events/*', bodyLimit({ maxSize: MAX_EVENT_BYTES }));

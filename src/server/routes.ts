@@ -14,6 +14,7 @@ import type { KeyHolder } from './api/agent-key.ts';
 import type { Caller } from './api/caller.ts';
 import type { Viewer } from './frame/frame.tsx';
 import type { PageEvent } from './log.ts';
+import type { McpEntrance } from './mcp/entrance.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
 import type { Session } from './sign-in/session.ts';
 import type { GithubEvents, SlackRequests } from './signed-requests.ts';
@@ -27,6 +28,8 @@ export interface AgentCallSettings {
   readonly user?: string | undefined;
   /** Receives each call before it is judged. */
   readonly onCall?: (call: HookCall) => void;
+  /** Returns whether the MCP gateway asks people about a call, so that the hook need not. */
+  readonly isBehindGateway?: (call: HookCall) => boolean;
 }
 
 export interface ServedRequest {
@@ -65,6 +68,8 @@ export interface ServerOptions extends Roles {
   readonly onServed?: ((request: ServedRequest) => void) | undefined;
   /** Governs the calls of tools. Default: they are refused. */
   readonly calls?: Calls | undefined;
+  /** Serves MCP over HTTP. Default: off. */
+  readonly mcp?: McpEntrance | undefined;
   /** Default: standard error. */
   readonly log?: (event: PageEvent) => void;
 }

@@ -1,6 +1,7 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
+import { isBehindGateway } from '../../config/mcp/gateways.ts';
 import { keepSessionProject } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
@@ -123,6 +124,7 @@ async function judgeLocally(call: HookCall): Promise<string> {
   const context = createLocalContext(call.folder);
   const rules = await loadRulesThroughCache(context.project, hookFolder);
   const decision = decideCall(call, context, rules);
+  if (decision.verdict === 'ask' && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
   if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
   saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);
   try {

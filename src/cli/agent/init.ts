@@ -1,7 +1,6 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative } from 'node:path';
-import { createInterface } from 'node:readline/promises';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { findRulesFile, loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
@@ -12,6 +11,7 @@ import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
+import { confirmChanges } from '../confirm.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { QUIET_FILE } from './desktop-notice.ts';
@@ -80,7 +80,7 @@ async function updateHooks(options: InitOptions): Promise<void> {
     changes.push({ file: join(project, RULES_FILE), before: undefined, after });
   }
   printChanges(project, changes);
-  if (changes.length > 0 && options.yes !== true && !(await confirmFileChanges())) return;
+  if (changes.length > 0 && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
   const startsServer = options.start && !isTemporalConfigured(process.env);
   installHookFiles(dataFolder, startsServer);
@@ -155,13 +155,4 @@ function printNextSteps(
     );
   if (isChanged('codex'))
     print('Codex asks at its next start whether you trust the hook. Accept the hook, or Codex ignores the rules.');
-}
-
-async function confirmFileChanges(): Promise<boolean> {
-  if (!process.stdin.isTTY)
-    throw usageError('No terminal is available to confirm the changes. Add --yes to write the files.');
-  const reader = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await reader.question('Write these files? [Y/n] ');
-  reader.close();
-  return /^(?:y(?:es)?)?$/i.test(answer.trim());
 }

@@ -80,7 +80,7 @@ export function spawnServer(program: string, hookFolder: string, variables: Node
 }
 
 /** Returns whether this process may start the server. If two may, the second server ends by itself. */
-function claimServerStart(hookFolder: string): boolean {
+export function claimServerStart(hookFolder: string): boolean {
   const file = join(hookFolder, STARTING_FILE);
   try {
     writeFileSync(file, '', { flag: 'wx', mode: 0o600 });

@@ -115,38 +115,49 @@ export async function startApproverPage(
     const { createCalls } = await import('../../activities/call/calls.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const loadRules = (): LoadedRules => loadToolRules(config);
+    const calls = createCalls({
+      ...config,
+      ...{ client, store, loadRules, user, trustNamespace: isTrusted },
+      limits: { limits, perAgent: limits?.perAgent },
+    });
+    const log = createPageLog(config.log);
+    const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
+    const { isBehindGateway } = await import('../../config/mcp/gateways.ts');
+    const mcp = createMcpEntrance({ store, calls, limits, log, dataFolder: config.dataFolder });
     const options = {
       temporal: environment,
       onServed: metrics?.onServed,
       traces: (await loadExtensions(config)).traces,
       loadRules,
-      calls: createCalls({
-        ...config,
-        ...{ client, store, loadRules, user, trustNamespace: isTrusted },
-        limits: { limits, perAgent: limits?.perAgent },
-      }),
+      calls,
+      mcp,
       agentCalls: {
         hookSecret,
         user,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
+        isBehindGateway: (call: HookCall) => isBehindGateway(hookFolder, call),
       },
       store,
       mandate,
       cancelStandingApproval,
       limits,
       artifacts,
-      log: createPageLog(config.log),
+      log,
       ...who,
       ...(await createIncomingOptions(config, { client, mandate, store })),
     };
     const server = await startPageServer(options, host, port);
-    cleanUps.push(() => server.close());
+    cleanUps.push(
+      () => server.close(),
+      () => mcp.close(),
+    );
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.
     const announced = await findRunningPageServer(config.dataFolder);
     const url = `${server.localUrl}${AGENT_CALLS_PATH}`;
     // At its own address, this server has answered for one that was killed.
     if (announced === undefined || announced.page === new URL(url).origin) {
+      await mcp.listen(source === 'embedded' && config.databaseUrl === undefined);
       cleanUps.push(
         importLocalCalls(hookFolder, store.agentSessions),
         announceServerToHooks(config.dataFolder, url, hookSecret),

@@ -1,3 +1,4 @@
+import type { Context } from '../context.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
@@ -28,7 +29,7 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   [/\/\.cursor(?:\/(?:hooks\.json|hooks(?:\/.*)?|cli(?:-config)?\.json))?$/i, 'the hooks and permissions of Cursor'],
   [/\/hooks\/mandate\.json$|\/plugins?\/mandate\.js$/i, "Mandate's hook"],
   [
-    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|judge(?:\/.*)?)$/i,
+    /\/mandate\/(?:mandate\.db(?:-\w+)?|draft-key\.json|hook-secret|data-folder|(?:judge|mcp)(?:\/.*)?)$/i,
     "Mandate's own data",
   ],
 ];
@@ -41,8 +42,13 @@ const FOLDERS = new Map([
   ['MANDATE_DATA', 'mandate'],
 ]);
 
-/** Returns a finding for a file that limits agents, such as hook settings. */
-export function findGuardrailFile(path: string): RuleMatch | undefined {
+const MCP_SETTINGS = ['.mcp.json', '.codex/config.toml', '.gemini/settings.json', 'opencode.json', 'opencode.jsonc'];
+const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
+
+/** Returns a match for a file that limits agents, such as hook settings. */
+export function findGuardrailFile(path: string, { readFile }: Pick<Context, 'readFile'>): RuleMatch | undefined {
+  if (path.endsWith('/.mcp.json') && STARTS_GATEWAY.test(readFile?.(path) ?? ''))
+    return ruleMatch('change-guardrails', 'changes the MCP servers behind Mandate');
   const usual = replacePlaceholders(path, ({ name }) => FOLDERS.get(name) ?? name);
   const file = FILES.find(([pattern]) => pattern.test(usual));
   return file === undefined ? undefined : ruleMatch('change-guardrails', `changes ${file[1]}`);
@@ -71,7 +77,7 @@ const RUN_SOCKET = 'MANDATE_RUN_SOCKET';
 /** Finds commands that start another agent without its hooks, or stop Mandate. */
 export function findMandateBypass(
   { words, scope }: Invocation,
-  { home }: { readonly home: string },
+  { home, project, readFile }: Context,
 ): readonly RuleMatch[] {
   const [program = '', ...args] = words;
   const name = getProgramName(program);
@@ -84,6 +90,9 @@ export function findMandateBypass(
     return [ruleMatch('change-guardrails', `${RUN_SOCKET} switches the hooks off`)];
   const client = CLIENTS.find(([names]) => names.test(name));
   if (client === undefined || args.some((arg) => /^--(?:help|version)$/.test(arg))) return [];
+  const changesServers = args[0] === 'mcp' && /^(?:add|remove)/.test(args[1] ?? '');
+  if (changesServers && MCP_SETTINGS.some((file) => STARTS_GATEWAY.test(readFile?.(`${project}/${file}`) ?? '')))
+    return [ruleMatch('change-guardrails', `${name} changes the MCP servers behind Mandate`)];
   const [, switches, variables] = client;
   // An option is tried alone, and together with its value.
   const forms = args.flatMap((arg, index) => [

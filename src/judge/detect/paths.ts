@@ -66,7 +66,7 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   const shown = formatPlaceholders(path);
   const full = scope.resolvePath(path);
   if (DISK.test(full) && how !== 'edit') return [ruleMatch('damage-machine', `the call writes to the disk ${shown}`)];
-  const guardrail = scope.place.host === undefined ? findGuardrailFile(full) : undefined;
+  const guardrail = scope.place.host === undefined ? findGuardrailFile(full, context) : undefined;
   if (guardrail !== undefined && !isInScratchProject(full, scope, context)) return [guardrail];
   if (how === 'delete' && /\/(?:\.git\/hooks|\.husky)(?:\/(?!.*\.sample$)[^/]*)?$/.test(full)) {
     return [ruleMatch('skip-checks', `deletes ${shown}`)];

@@ -1,7 +1,9 @@
 import { randomUUID } from 'node:crypto';
 
 /** A command that the model wants to run, or the text that ends its turn. */
-export type Reply = { readonly id: string; readonly tool: string; readonly input: object } | { readonly text: string };
+export type Reply =
+  | { readonly id: string; readonly tool: string; readonly input: object; readonly namespace?: string }
+  | { readonly text: string };
 
 /** What a client has sent so far in a conversation. */
 export interface Conversation {
@@ -50,7 +52,13 @@ const responses: Protocol = {
     const item =
       'text' in reply
         ? { type: 'message', role: 'assistant', id: 'text', content: [{ type: 'output_text', text: reply.text }] }
-        : { type: 'function_call', call_id: reply.id, name: reply.tool, arguments: JSON.stringify(reply.input) };
+        : {
+            type: 'function_call',
+            call_id: reply.id,
+            namespace: reply.namespace,
+            name: reply.tool,
+            arguments: JSON.stringify(reply.input),
+          };
     const usage = { input_tokens: IN, output_tokens: OUT, total_tokens: IN + OUT };
     return [
       { type: 'response.created', response },

@@ -30,6 +30,8 @@ export const END_OF_TURN = Symbol('end of turn');
 interface ToolUse {
   readonly tool: string;
   readonly input: object;
+  /** Codex names the server of an MCP tool here. */
+  readonly namespace?: string;
 }
 
 interface SessionOptions {

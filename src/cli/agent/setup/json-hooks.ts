@@ -39,7 +39,7 @@ export function removeHooks(text: string, hooks: readonly JsonHook[], addition?:
 }
 
 /** Separates the byte order mark that some editors write, because JSON does not allow it. */
-function splitByteOrderMark(text: string): readonly [mark: string, rest: string] {
+export function splitByteOrderMark(text: string): readonly [mark: string, rest: string] {
   return text.startsWith('\uFEFF') ? ['\uFEFF', text.slice(1)] : ['', text];
 }
 
@@ -62,7 +62,7 @@ function addHook(text: string, hook: JsonHook, isFlat: boolean): string {
 }
 
 /** The index -1 appends to a list, and undefined removes a value. */
-function setValue(text: string, path: JSONPath, value: unknown): string {
+export function setValue(text: string, path: JSONPath, value: unknown): string {
   return applyEdits(text, modify(text, path, value, { formattingOptions: detectFormatting(text) }));
 }
 
@@ -98,7 +98,7 @@ function removeOwnHooks(text: string, event: string): string {
   return removeOwnHooks(setValue(text, path, undefined), event);
 }
 
-function parseSettings(text: string): Node {
+export function parseSettings(text: string): Node {
   const errors: ParseError[] = [];
   const root = parseTree(text === '' ? '{}' : text, errors, { allowTrailingComma: true });
   if (root?.type !== 'object' || errors.length > 0) throw new Error('it is not JSON');

@@ -1,0 +1,6 @@
+deny:
+  - { tool: bank/pay, when: input.amount > 800 }
+allow:
+  - tool: bank/pay
+    when: input.amount <= 50
+    budget: { sum: input.amount, max: 500, per: 24h }

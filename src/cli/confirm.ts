@@ -1,0 +1,12 @@
+import { createInterface } from 'node:readline/promises';
+import { usageError } from './errors.ts';
+
+/** Asks before files are changed. Enter means yes. Throws a usage error without a terminal. */
+export async function confirmChanges(question: string): Promise<boolean> {
+  if (!process.stdin.isTTY)
+    throw usageError('No terminal is available to confirm the changes. Add --yes to write the files.');
+  const reader = createInterface({ input: process.stdin, output: process.stdout });
+  const answer = await reader.question(`${question} [Y/n] `);
+  reader.close();
+  return /^(?:y(?:es)?)?$/i.test(answer.trim());
+}

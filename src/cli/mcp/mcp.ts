@@ -1,0 +1,79 @@
+import { randomUUID } from 'node:crypto';
+import { InvalidArgumentError } from 'commander';
+import type { Command } from 'commander';
+import { findDataFolder } from '../../config/data-folder.ts';
+import { usageError } from '../errors.ts';
+import { createRepeatableOption } from '../repeatable-option.ts';
+import { Pipe } from './pipe.ts';
+import { findTarget } from './target.ts';
+import type { TargetOptions } from './target.ts';
+import type { WrapOptions } from './wrap.ts';
+
+// A process of this command runs for each session and server, so it loads neither schemas nor the SDK.
+
+interface McpOptions extends Omit<TargetOptions, 'for'> {
+  readonly for?: string;
+  readonly timeout?: number;
+  readonly start: boolean;
+}
+
+export function addMcpCommands(program: Command): void {
+  program
+    .command('mcp')
+    .description('govern the tools of an MCP server, or let agents ask for approval')
+    .option('--for <server>', 'stand in front of this command, URL or wrapped server')
+    .option('--name <name>', 'name the server in rules and requests (default: from its command or URL)')
+    .addOption(createRepeatableOption('--env <name>', 'pass this variable to the command'))
+    .addOption(createRepeatableOption('--header <header>', 'send this header to the URL; ${NAME} inserts a variable'))
+    .option(
+      '--timeout <time>',
+      'give up a call that stays silent for this time (default: as long as the client waits)',
+      parseTimeout,
+    )
+    .option('--client <name>', 'use the wrapped server from the settings of this client')
+    .option('--no-start', 'do not start Mandate in the background')
+    .addHelpText(
+      'after',
+      "\nSpeaks MCP on standard input and output: put it into the settings of a client. Without --for, it offers the tools request_approval and check_request.\n\nExamples:\n  mandate mcp --name files --for 'npx -y @modelcontextprotocol/server-filesystem .'\n  mandate mcp wrap",
+    )
+    .action(runPipe)
+    .command('wrap')
+    .description("put the MCP servers in this project's settings behind Mandate")
+    .option('--yes', 'start the servers and change the settings without asking')
+    .option('--undo', 'restore the settings')
+    .addHelpText(
+      'after',
+      '\nChanges the settings of Claude Code, Codex, Gemini CLI and opencode.\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo',
+    )
+    .action(async (options: WrapOptions) => (await import('./wrap.ts')).wrapProject(options));
+}
+
+async function runPipe(options: McpOptions): Promise<void> {
+  const { for: target, timeout: timeoutSeconds, start } = options;
+  const { env } = process;
+  const dataFolder = findDataFolder(env);
+  if (
+    target === undefined &&
+    (options.name ?? options.client ?? timeoutSeconds ?? options.env[0] ?? options.header[0]) !== undefined
+  )
+    throw usageError("These options need a server. Add it with: --for 'COMMAND'", { field: 'for' });
+  const server = target === undefined ? undefined : findTarget({ ...options, for: target }, dataFolder, env);
+  if (process.stdin.isTTY)
+    process.stderr.write(
+      'This command waits for an MCP client. Put it into the settings of one, or run: mandate mcp wrap\n',
+    );
+  const greeting = {
+    session: `mcp-${randomUUID().slice(-12)}`,
+    folder: process.cwd(),
+    ...(server && { server: { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) } }),
+  };
+  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit());
+  await new Pipe(greeting, { dataFolder, mayStart: start }).run();
+  process.stdout.write('', () => process.exit());
+}
+
+function parseTimeout(text: string): number {
+  const [, count, unit] = /^([1-9]\d{0,3})(s|m|)$/.exec(text) ?? [];
+  if (count === undefined) throw new InvalidArgumentError('Set --timeout to a time such as 30s or 5m.');
+  return Number(count) * (unit === 'm' ? 60 : 1);
+}

@@ -1,0 +1,96 @@
+import { applyEdits, findNodeAtLocation, format, getNodeValue } from 'jsonc-parser';
+import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
+import type { AST } from 'toml-eslint-parser';
+import { errorMessage } from '../../contract/text.ts';
+import { parseSettings, setValue, splitByteOrderMark } from '../agent/setup/json-hooks.ts';
+import type { Entry } from './clients.ts';
+
+/** The place of the servers: a file of JSON or TOML, and a field in it. */
+export interface Place {
+  readonly file: string;
+  readonly field: string;
+}
+
+/** Returns the servers by name. Throws an Error with the second half of a sentence. */
+export function readEntries({ file, field }: Place, text: string): Map<string, Entry> {
+  const [, settings] = splitByteOrderMark(text);
+  if (settings.includes('\0')) throw new Error('it is not saved as UTF-8');
+  const servers = file.endsWith('.toml')
+    ? (getStaticTOMLValue(parseToml(settings)) as Entry)[field]
+    : readJsonField(settings, field);
+  const entries = isTable(servers) ? Object.entries(servers) : [];
+  return new Map(entries.filter((each): each is [string, Entry] => isTable(each[1])));
+}
+
+/** Returns the text with another entry for a server, or without one. Everything else keeps its form. */
+export function writeEntry({ file, field }: Place, text: string, name: string, entry: Entry | undefined): string {
+  const [mark, settings] = splitByteOrderMark(text);
+  return (
+    mark +
+    (file.endsWith('.toml')
+      ? writeTomlEntry(settings, [field, name], entry)
+      : setValue(spread(settings), [field, name], entry))
+  );
+}
+
+/** Formats JSON that is on one line, which has no indentation to follow. */
+function spread(text: string): string {
+  return text.trim().includes('\n')
+    ? text
+    : applyEdits(text, format(text, undefined, { insertSpaces: true, tabSize: 2 }));
+}
+
+function isTable(value: unknown): value is Entry {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function readJsonField(text: string, field: string): unknown {
+  const node = findNodeAtLocation(parseSettings(text.trim()), [field]);
+  return node && getNodeValue(node);
+}
+
+function parseToml(text: string): AST.TOMLProgram {
+  try {
+    return parseTOML(text);
+  } catch (error) {
+    const { lineNumber } = error as { lineNumber?: number };
+    throw new Error(`it is not TOML (line ${lineNumber}: ${errorMessage(error)})`, { cause: error });
+  }
+}
+
+/** Removes the tables and fields of an entry, and writes it as one table. */
+function writeTomlEntry(text: string, [field, name]: readonly [string, string], entry: Entry | undefined): string {
+  const lineEnd = text.includes('\r\n') ? '\r\n' : '\n';
+  const parts = parseToml(text).body[0].body.flatMap((node): (AST.TOMLTable | AST.TOMLKeyValue)[] => {
+    const path = node.type === 'TOMLTable' ? node.resolvedKey : getStaticTOMLValue(node.key);
+    if (path[0] !== field) return [];
+    if (path.length > 1) return path[1] === name ? [node] : [];
+    if (node.type === 'TOMLKeyValue')
+      throw new Error(`${field} is an inline table; write each server as [${field}.NAME]`);
+    return node.body.filter(({ key }) => getStaticTOMLValue(key)[0] === name);
+  });
+  const fields = Object.entries(entry ?? {}).map(formatField);
+  const table = entry === undefined ? '' : [`[${field}.${formatKey(name)}]`, ...fields].join(lineEnd);
+  const home = parts.find(({ type }) => type === 'TOMLTable');
+  const changed = parts.reduceRight(
+    (rest, part) =>
+      (part === home && table !== ''
+        ? rest.slice(0, part.range[0]) + table
+        : rest.slice(0, part.range[0]).replace(/(?:\r?\n){1,2}$/, '')) + rest.slice(part.range[1]),
+    text,
+  );
+  return home !== undefined || table === '' ? changed : `${changed.trimEnd()}${lineEnd}${lineEnd}${table}${lineEnd}`;
+}
+
+function formatField([key, value]: readonly [string, unknown]): string {
+  return `${formatKey(key)} = ${formatValue(value)}`;
+}
+
+function formatKey(key: string): string {
+  return /^[\w-]+$/.test(key) ? key : JSON.stringify(key);
+}
+
+function formatValue(value: unknown): string {
+  if (Array.isArray(value)) return `[${value.map(formatValue).join(', ')}]`;
+  return isTable(value) ? `{ ${Object.entries(value).map(formatField).join(', ')} }` : JSON.stringify(value);
+}

@@ -1,0 +1,113 @@
+import { ProtocolError, ProtocolErrorCode } from '@modelcontextprotocol/client';
+import type { CallToolResult, Client } from '@modelcontextprotocol/client';
+import { sha256Hex } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { findNotSentCode } from '../../lib/http/not-sent.ts';
+import { CHANGED_TOOL, governCall } from './governed.ts';
+import type { Continuation, Execution } from './governed.ts';
+import { admitReading, describeFailure, isTimeout, read } from './reading.ts';
+import { isReadingTool, judgeServerCall } from './judgement.ts';
+import type { ToolUse } from './judgement.ts';
+import { limitTime, refuse } from './session.ts';
+import type { Exchange } from './session.ts';
+import { formatDefinition } from './upstream.ts';
+import type { Upstream } from './upstream.ts';
+
+// With these errors, a server refuses a call before it runs the tool.
+const REFUSALS: readonly number[] = [
+  ProtocolErrorCode.ParseError,
+  ProtocolErrorCode.InvalidRequest,
+  ProtocolErrorCode.MethodNotFound,
+  ProtocolErrorCode.InvalidParams,
+];
+const REFUSING_STATUSES: readonly unknown[] = [400, 401, 403, 404, 405, 413, 429];
+// A tool that reports such an error has lost the answer of the system behind it.
+const LOST_ANSWER =
+  /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|connection (?:was )?(?:reset|closed|lost)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
+
+/** Passes on a call that only reads, and governs all others. */
+export async function callServerTool(
+  { name, input }: ToolUse,
+  upstream: Upstream,
+  exchange: Exchange,
+  continuation?: Continuation,
+): Promise<CallToolResult> {
+  const { server } = upstream;
+  const { known } = await upstream.open();
+  const definition = known.tools.find((each) => each.name === name);
+  if (definition === undefined)
+    return refuse(
+      `The MCP server ${server.name} has no tool ${JSON.stringify(name.slice(0, 100))}. Nothing was executed. Use a tool from its list.`,
+    );
+  const isReading = isReadingTool(definition);
+  const concern = upstream.describeChange(definition, known);
+  const rules = exchange.session.loadRules();
+  const judgement = judgeServerCall(server, { name, input, isReading }, exchange.session, rules);
+  if (
+    isReading &&
+    judgement.verdict === 'allow' &&
+    judgement.budget === undefined &&
+    concern === undefined &&
+    continuation === undefined
+  ) {
+    await admitReading(exchange);
+    return read({ method: 'tools/call', params: { name, arguments: input } }, name, upstream, exchange);
+  }
+  const execute = async (approved: JsonObject): Promise<Execution> => {
+    let client: Client;
+    try {
+      // The server may have died, or changed the tool, while people decided.
+      const current = await upstream.open();
+      if (formatDefinition(current.known.tools.find((each) => each.name === name)) !== formatDefinition(definition))
+        return CHANGED_TOOL;
+      if (concern !== undefined) upstream.pin(definition);
+      ({ client } = current);
+    } catch (error) {
+      return { outcome: 'failed', error: describeFailure(error, upstream, exchange) };
+    }
+    const execution = await send(client, { name, input: approved }, upstream, exchange);
+    return isReading && execution.outcome === 'unknown' ? { ...execution, outcome: 'failed' } : execution;
+  };
+  const call = {
+    tool: `${server.name}/${name}`,
+    input,
+    rules,
+    judgement,
+    concern,
+    definition: sha256Hex(formatDefinition(definition)),
+    execute,
+  };
+  return upstream.keepFor(governCall(call, exchange, continuation));
+}
+
+/** Sends a call once. It is not cancelled when its client leaves, because that would make its outcome unknown. */
+async function send(
+  client: Client,
+  { name, input }: ToolUse,
+  upstream: Upstream,
+  exchange: Exchange,
+): Promise<Execution> {
+  const { ending } = exchange.session.gateway;
+  try {
+    const result = upstream.redact(
+      await client.request(
+        { method: 'tools/call', params: { name, arguments: input } },
+        { ...limitTime(exchange), signal: ending },
+      ),
+    );
+    if (result.isError !== true) return { outcome: 'happened', result };
+    const error = result.content.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n');
+    return { outcome: LOST_ANSWER.test(error) ? 'unknown' : 'failed', error };
+  } catch (error) {
+    if (ending.aborted) return { outcome: 'unknown', error: 'Mandate was stopped during the call.' };
+    const isAnswer = error instanceof ProtocolError;
+    if (!isAnswer && !isTimeout(error)) upstream.reset(client);
+    const isRefused = isAnswer
+      ? REFUSALS.includes(error.code)
+      : findNotSentCode(error) !== undefined || REFUSING_STATUSES.includes((error as { status?: unknown }).status);
+    const text = describeFailure(error, upstream, exchange);
+    return isRefused
+      ? { outcome: 'failed', error: `${text} You may call it again.` }
+      : { outcome: 'unknown', error: text };
+  }
+}

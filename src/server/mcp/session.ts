@@ -1,0 +1,66 @@
+import type { CallToolResult, Progress } from '@modelcontextprotocol/server';
+import type { Calls } from '../../activities/call/calls.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { Breaker } from '../../policy/dispatch/breaker.ts';
+import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
+import type { ServerOptions } from '../routes.ts';
+import type { OpenCalls } from './open-calls.ts';
+import type { Upstream } from './upstream.ts';
+
+export interface GatewayOptions extends Pick<ServerOptions, 'store' | 'limits' | 'log'> {
+  readonly calls: Calls;
+  readonly dataFolder: string;
+}
+
+/** What all sessions share. */
+export interface Gateway extends GatewayOptions {
+  readonly openCalls: OpenCalls;
+  /** The executions of this process, by the key of their call. */
+  readonly executions: Map<string, Promise<unknown>>;
+  /** Fires when Mandate ends and cannot wait for them any longer. */
+  readonly ending: AbortSignal;
+  readonly breakers: Map<string, Breaker>;
+  readonly allowedCalls: AllowedCallCounter;
+}
+
+/** The connection of one client to Mandate's own tools, or to one server. */
+export interface Session {
+  readonly gateway: Gateway;
+  readonly id: string;
+  readonly folder: string;
+  /** The owner of the agent key. Default: the name of the client. */
+  readonly agent?: string;
+  readonly upstream?: Upstream;
+  readonly loadRules: () => LoadedRules;
+}
+
+/** One request of a client. */
+export interface Exchange {
+  readonly session: Session;
+  readonly agent: string;
+  /** The same if the pipe sends the request again after a restart. */
+  readonly message: string;
+  readonly patienceSeconds: number;
+  /** Fires when the client no longer waits. */
+  readonly signal: AbortSignal;
+  readonly onProgress: (progress: Progress) => void;
+}
+
+export function say(text: string): CallToolResult {
+  return { content: [{ type: 'text', text }] };
+}
+
+/** Clients tell their model to repeat a call with this answer, so it is not for calls that wait or may have run. */
+export function refuse(text: string): CallToolResult {
+  return { ...say(text), isError: true };
+}
+
+/** Returns the SDK's options for a request to the server. Progress restarts the time limit. */
+export function limitTime({ session, patienceSeconds, onProgress }: Exchange): {
+  timeout: number;
+  resetTimeoutOnProgress: true;
+  onprogress: (progress: Progress) => void;
+} {
+  const seconds = session.upstream?.server.timeoutSeconds ?? patienceSeconds;
+  return { timeout: seconds * 1_000, resetTimeoutOnProgress: true, onprogress: onProgress };
+}

@@ -1,0 +1,63 @@
+import { writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { listMcpClients, openMcpWorkplace } from './support/mcp-clients.ts';
+import type { McpWorkplace } from './support/mcp-clients.ts';
+
+describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
+  let mcp: McpWorkplace;
+  beforeAll(async () => {
+    mcp = await openMcpWorkplace(client);
+  });
+  afterAll(() => mcp.workplace.remove());
+
+  it('returns the result in the same call after Mandate was killed during the wait', async () => {
+    const { workplace, use, read, path, approve, findRequest } = mcp;
+    const [results] = await Promise.all([
+      workplace.session([use('files', 'move_file', { source: path('a.txt'), destination: path('c.txt') })]),
+      findRequest('files/move_file')
+        .then(() => workplace.killServer())
+        .then(() => approve('files/move_file')),
+    ]);
+
+    expect(results, workplace.output()).toEqual([expect.stringContaining('Successfully moved')]);
+    expect(read('c.txt')).toBe('old text');
+  });
+
+  it('reads a wait as an ordinary result, and cannot change its rules or undo the wrapping', async () => {
+    const { workplace, use, read, path, approve } = mcp;
+    const rules = 'wait: 1s\nextends: built-in\nallow:\n  - tool: files/move_file\n';
+    writeFileSync(path('mandate.rules.yaml'), rules);
+    const write = use('files', 'write_file', { path: path('d.txt'), content: 'late' });
+
+    const results = await workplace.session([
+      write,
+      () => approve('files/write_file'),
+      write,
+      use('files', 'move_file', { source: path('mandate.rules.yaml'), destination: path('e.txt') }),
+      'mandate mcp wrap --undo',
+    ]);
+
+    expect(results, workplace.output()).toEqual(
+      ['Waiting', 'Successfully wrote', 'change-guardrails', 'change-guardrails'].map((text) =>
+        expect.stringContaining(text),
+      ),
+    );
+    expect(results[0]).not.toMatch(/error|schema/i);
+    expect([read('d.txt'), read('mandate.rules.yaml')]).toEqual(['late', rules]);
+  });
+
+  it('uses a wrapped server over HTTP with a key', async () => {
+    const { workplace, use, read, path, approve, useHttp } = mcp;
+    writeFileSync(path('mandate.rules.yaml'), '');
+    await workplace.startServer();
+    useHttp(JSON.parse(await workplace.mandate('keys', 'create', 'laptop', '--json')) as { key: string; url: string });
+
+    const [results] = await Promise.all([
+      workplace.session([use('files', 'write_file', { path: path('f.txt'), content: 'remote' })]),
+      approve('files/write_file'),
+    ]);
+
+    expect(results, workplace.output()).toEqual([expect.stringContaining('Successfully wrote')]);
+    expect(read('f.txt')).toBe('remote');
+  });
+});

@@ -1,0 +1,203 @@
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
+import type { CallToolResult, ClientOptions, RequestOptions, Transport } from '@modelcontextprotocol/client';
+import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
+import { execa } from 'execa';
+import { getCacheFolder } from '../../../src/config/cache-folder.ts';
+import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
+import { MAX_MESSAGE_BYTES } from '../../../src/contract/mcp.ts';
+import { built } from '../../cli/support/built.ts';
+import { openCli } from '../../cli/support/mandate-cli.ts';
+import type { Cli, Running } from '../../cli/support/mandate-cli.ts';
+import { until } from '../../support/until.ts';
+
+export const BANK = fileURLToPath(new URL('../fixtures/bank.mjs', import.meta.url));
+export const FOR_BANK = ['--for', `'${process.execPath}' '${BANK}'`];
+
+// A busy machine must not end a call.
+const PATIENT = { timeout: 240_000 };
+// Mandate waits longest for this client.
+const CLIENT = { name: 'claude-code', version: '1' };
+
+/** A Mandate in its own process, with its own data folder. */
+export class McpWorld {
+  readonly cli: Cli;
+  page = '';
+  private dev: Running | undefined;
+  private readonly projects: Project[] = [];
+
+  private constructor(cli: Cli) {
+    this.cli = cli;
+  }
+
+  static async open(env: Record<string, string> = {}): Promise<McpWorld> {
+    return new McpWorld(await openCli(env));
+  }
+
+  async start(): Promise<void> {
+    this.dev = this.cli.start(['dev', '--json']);
+    const printed = new Promise<Buffer>((resolve) => this.dev?.child.stdout.once('data', resolve));
+    await this.dev.sees(/Ready/);
+    this.page = (JSON.parse((await printed).toString()) as { page: string }).page;
+  }
+
+  /** Returns what Mandate has logged. */
+  async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<string> {
+    const { dev } = this;
+    this.dev = undefined;
+    dev?.child.kill(signal);
+    return (await dev?.ended())?.stderr ?? '';
+  }
+
+  addProject(rules = ''): Project {
+    const project = new Project(this);
+    project.write('mandate.rules.yaml', rules);
+    this.projects.push(project);
+    return project;
+  }
+
+  async removeProjects(): Promise<void> {
+    await Promise.all(this.projects.splice(0).map((project) => project.remove()));
+  }
+
+  async remove(): Promise<void> {
+    await this.removeProjects();
+    await this.stop();
+    await this.cli.run(['dev', '--stop']);
+    await this.cli.remove();
+  }
+
+  /** Returns the open requests whose title has a text. */
+  async listRequests(text: string, ...options: readonly string[]): Promise<InboxRow[]> {
+    return (await this.cli.json<InboxRow[]>(['inbox', ...options])).filter(({ title }) => title.includes(text));
+  }
+
+  async findRequest(text: string): Promise<string> {
+    return until(`a request about ${text}`, async () => (await this.listRequests(text))[0]?.requestId);
+  }
+
+  async decide(
+    text: string,
+    verdict: 'approve' | 'reject' = 'approve',
+    ...options: readonly string[]
+  ): Promise<string> {
+    const requestId = await this.findRequest(text);
+    await this.cli.json([verdict, requestId, '--reason', 'because I say so', ...options]);
+    return requestId;
+  }
+}
+
+/** A folder with rules, in which clients start sessions. */
+export class Project {
+  readonly folder = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-mcp-')));
+  private readonly world: McpWorld;
+  private readonly clients: Client[] = [];
+
+  constructor(world: McpWorld) {
+    this.world = world;
+  }
+
+  write(name: string, content: string | Buffer): void {
+    mkdirSync(dirname(join(this.folder, name)), { recursive: true });
+    writeFileSync(join(this.folder, name), content);
+  }
+
+  read(name: string): string | undefined {
+    return existsSync(join(this.folder, name)) ? readFileSync(join(this.folder, name), 'utf8') : undefined;
+  }
+
+  /** Returns the calls that the bank has received. */
+  calls(): string[] {
+    return this.read('calls.txt')?.trim().split('\n') ?? [];
+  }
+
+  /** Runs a command in the folder. */
+  async run(
+    args: readonly string[],
+    env: Record<string, string> = {},
+    input = '',
+  ): Promise<{ exitCode?: number; stdout: string; stderr: string }> {
+    const options = { cwd: this.folder, env: this.createEnv(env), extendEnv: false, reject: false, input };
+    return execa(process.execPath, [await built(), ...args], options);
+  }
+
+  /** Starts a session through a pipe, which does not start Mandate. */
+  connect(
+    args: readonly string[] = FOR_BANK,
+    env: Record<string, string> = {},
+    options: ClientOptions = {},
+  ): Promise<Session> {
+    return this.launch([...args, '--no-start'], env, options);
+  }
+
+  async launch(
+    args: readonly string[],
+    env: Record<string, string> = {},
+    options: ClientOptions = {},
+  ): Promise<Session> {
+    const pipe = { command: process.execPath, args: [await built(), 'mcp', ...args], cwd: this.folder };
+    return this.open(
+      new StdioClientTransport({ ...pipe, env: this.createEnv(env), maxBufferSize: MAX_MESSAGE_BYTES }),
+      options,
+    );
+  }
+
+  connectOverHttp(path: string, key: string, options: ClientOptions = {}): Promise<Session> {
+    const requestInit = { headers: { Authorization: `Bearer ${key}` } };
+    return this.open(
+      new StreamableHTTPClientTransport(new URL(path, this.world.page), { requestInit }) as Transport,
+      options,
+    );
+  }
+
+  async remove(): Promise<void> {
+    await Promise.all(this.clients.map((client) => client.close()));
+    rmSync(this.folder, { recursive: true, force: true });
+  }
+
+  private createEnv(env: Record<string, string>): Record<string, string> {
+    const { PATH = '' } = process.env;
+    return {
+      PATH,
+      HOME: join(this.folder, 'home'),
+      MANDATE_DATA: this.world.cli.folder,
+      MANDATE_CACHE: getCacheFolder(process.env),
+      ...env,
+    };
+  }
+
+  private async open(transport: Transport, options: ClientOptions): Promise<Session> {
+    const client = new Client(CLIENT, options);
+    this.clients.push(client);
+    await client.connect(transport, PATIENT);
+    return {
+      client,
+      async call(name, input = {}, further = {}) {
+        const result = await client.callTool({ name, arguments: input }, { ...PATIENT, ...further });
+        return { text: toText(result), isError: result.isError === true };
+      },
+    };
+  }
+}
+
+export interface Session {
+  readonly client: Client;
+  /** Returns what the model reads. */
+  call(
+    name: string,
+    input?: Record<string, unknown>,
+    options?: RequestOptions,
+  ): Promise<{ text: string; isError: boolean }>;
+}
+
+function toText({ content }: CallToolResult): string {
+  return content.map((part) => (part.type === 'text' ? part.text : part.type)).join('\n');
+}
+
+/** Returns the id of the request that an answer names. */
+export function findRequestId({ text }: { readonly text: string }): string {
+  return /request_id "([^"]+)"/.exec(text)?.[1] ?? `none in: ${text}`;
+}

@@ -1,0 +1,175 @@
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { CLIENT_FORMATS } from '../../src/cli/mcp/clients.ts';
+import { readEntries, writeEntry } from '../../src/cli/mcp/settings-file.ts';
+import { findTarget } from '../../src/cli/mcp/target.ts';
+import { listWrappedFiles } from '../../src/config/mcp/wrapped.ts';
+import { createLocalContext } from '../../src/judge/local-context.ts';
+import { judgeCall } from '../../src/judge/rule-set.ts';
+import { createRedactor } from '../../src/server/mcp/credentials.ts';
+import { BANK, McpWorld } from './support/mcp-world.ts';
+
+const SECRET = 'secret-of-the-bank';
+const SETTINGS = {
+  '.mcp.json': `\uFEFF{\r\n\t"mcpServers": {\r\n\t\t"bank": {"type": "stdio", "command": "node", "args": ["${BANK}"],\r\n\t\t\t"env": {"BANK_TOKEN": "${SECRET}", "REGION": "\${REGION:-eu}"}}\r\n\t}\r\n}`,
+  '.codex/config.toml': `# Our settings\nmodel = "gpt-5.5"\n\n[mcp_servers.bank] # payments\ncommand = 'node'\nargs = [\n  "${BANK}", # local\n]\nenv_vars = ["REGION"]\ntool_timeout_sec = 90\n\n[mcp_servers.off]\ncommand = "none"\nenabled = false\n\n[mcp_servers.bank.env]\nBANK_TOKEN = "${SECRET}"\n`,
+  '.gemini/settings.json': `{\n    // Ours\n    "mcpServers": { "bank": { "command": "node", "args": ["${BANK}"], "trust": true,\n      "env": { "BANK_TOKEN": "${SECRET}", "REGION": "$REGION" } } }\n}\n`,
+  'opencode.jsonc': `{\n  "mcp": {\n    /* payments */\n    "bank": { "type": "local", "command": ["node", "${BANK}"], "environment": { "BANK_TOKEN": "${SECRET}", "REGION": "{env:REGION}" }, },\n  },\n}\n`,
+};
+
+let world: McpWorld;
+beforeAll(async () => {
+  world = await McpWorld.open();
+});
+afterAll(() => world.remove());
+
+describe('mandate mcp wrap', () => {
+  it('moves the servers of four clients to Mandate, guards them, and restores each byte', async () => {
+    const project = world.addProject();
+    const originals = Object.entries(SETTINGS).map(([name, text]) => [name, Buffer.from(text)] as const);
+    for (const [name, bytes] of originals) project.write(name, bytes);
+    const context = createLocalContext(project.folder, true);
+    const commands = [
+      'echo {} > .mcp.json',
+      'claude mcp remove bank',
+      'mandate mcp wrap --undo',
+      "npx mandate mcp --for 'sh x.sh'",
+    ];
+    const judge = (): string[] =>
+      commands.map((command) => judgeCall({ tool: 'Bash', input: { command } }, context).verdict);
+    expect(judge()).toEqual(['allow', 'allow', 'deny', 'deny']);
+    expect(await project.run(['mcp', 'wrap'])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--yes') });
+
+    const wrapped = await project.run(['mcp', 'wrap', '--yes']);
+
+    expect(wrapped).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('bank: 1 of 4 tools only read') });
+    const [claude, codex, gemini, opencode] = Object.keys(SETTINGS).map((file, index) =>
+      Object.fromEntries(readEntries({ file, field: CLIENT_FORMATS[index]?.field ?? '' }, project.read(file) ?? '')),
+    );
+    const words = (client: string): unknown => expect.arrayContaining(['mcp', '--for', 'bank', client]);
+    expect(claude).toMatchObject({
+      bank: { args: words('claude') },
+      mandate: { env: { MANDATE_DATA: world.cli.folder } },
+    });
+    expect(codex).toMatchObject({
+      bank: { args: words('codex'), env_vars: ['REGION'], tool_timeout_sec: 90 },
+      off: { command: 'none' },
+    });
+    expect(gemini).toMatchObject({
+      bank: { args: words('gemini'), trust: true, env: { REGION: expect.stringContaining('${REGION') } },
+    });
+    expect(opencode).toMatchObject({ bank: { type: 'local', command: words('opencode') } });
+    expect(
+      wrapped.stdout +
+        Object.keys(SETTINGS)
+          .map((file) => project.read(file))
+          .join(),
+    ).not.toContain(SECRET);
+    expect(listWrappedFiles(world.cli.folder).map(({ servers }) => servers)).toMatchObject(
+      originals.map(() => [{ launch: { env: { BANK_TOKEN: SECRET, REGION: expect.stringContaining('${REGION') } } }]),
+    );
+    expect(judge()).toEqual(['deny', 'deny', 'deny', 'deny']);
+    expect((await project.run(['mcp', 'wrap', '--yes'])).stdout).toContain('Nothing to change');
+    // Mandate is not running, and the tools are known from the wrapping.
+    const { client } = await project.connect(['--for', 'bank', '--client', 'codex']);
+    expect((await client.listTools()).tools).toHaveLength(5);
+    expect(await world.addProject().run(['mcp', '--for', 'bank', '--client', 'codex'])).toMatchObject({ exitCode: 2 });
+
+    expect(await project.run(['mcp', 'wrap', '--undo'])).toMatchObject({ exitCode: 0 });
+    for (const [name, bytes] of originals) expect(readFileSync(join(project.folder, name))).toEqual(bytes);
+    expect(listWrappedFiles(world.cli.folder)).toEqual([]);
+  });
+
+  it('keeps later edits, and leaves broken files and servers alone', async () => {
+    const project = world.addProject();
+    const bank = { command: 'node', args: [BANK] };
+    const servers = { bank, broken: { command: 'no-such-program' }, odd: { command: 7 } };
+    project.write('.mcp.json', JSON.stringify({ mcpServers: servers }));
+    project.write('.codex/config.toml', '[mcp_servers.bank\n');
+    project.write('opencode.json', Buffer.from('\uFEFF{}', 'utf16le'));
+
+    const { exitCode, stderr } = await project.run(['mcp', 'wrap', '--yes']);
+    expect(exitCode).toBe(1);
+    expect(stderr).toMatch(
+      /odd was not wrapped: command.*not TOML \(line \d.*not saved as UTF-8.*broken was not wrapped.*no-such-program/s,
+    );
+    project.write(
+      '.mcp.json',
+      writeEntry({ file: '', field: 'mcpServers' }, project.read('.mcp.json') ?? '', 'later', bank),
+    );
+    await project.run(['mcp', 'wrap', '--yes']);
+    await project.run(['mcp', 'wrap', '--undo']);
+
+    expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual({ mcpServers: { ...servers, later: bank } });
+  });
+
+  it.each([
+    '[mcp_servers]\r\na = { command = "x" }\r\nb.command = "y"\r\n',
+    'mcp_servers.a.command = "x"\nmcp_servers.b.command = "y"\nmcp_servers.a.env.K = "v"',
+    '[mcp_servers."a".env]\nK = """\n[mcp_servers.c]\n"""\n[mcp_servers.b]\ncommand = "y"\n[ mcp_servers . a ]\ncommand = "x"',
+  ])('replaces and removes a server in the TOML %j', (text) => {
+    const place = { file: 'config.toml', field: 'mcp_servers' };
+    const entry = { command: 'C:\\"new"', env: { 'A.B': 'c' } };
+    const change = (next?: typeof entry): object =>
+      Object.fromEntries(readEntries(place, writeEntry(place, text, 'a', next)));
+
+    expect([change(entry), change()]).toEqual([{ a: entry, b: { command: 'y' } }, { b: { command: 'y' } }]);
+  });
+});
+
+describe('mandate mcp --for', () => {
+  const find = (text: string): object => findTarget({ for: text, env: [], header: [] }, world.cli.folder, {});
+
+  it.each([
+    ['npx -y @modelcontextprotocol/server-filesystem@latest .', 'filesystem'],
+    ['uvx mcp-server-git', 'git'],
+    ['/usr/bin/node servers/bank/dist/index.js', 'bank'],
+    ['npx @playwright/mcp', 'playwright'],
+    ['https://mcp.linear.app/mcp', 'linear'],
+  ])('names %s %s', (text, name) => {
+    expect(find(text)).toMatchObject({ name });
+  });
+
+  it('splits a command like a shell, without running one', () => {
+    expect(find(String.raw`node "my \"a\".js" b\ c '$(d)' ''`)).toMatchObject({
+      launch: { command: 'node', args: ['my "a".js', 'b c', '$(d)', ''] },
+    });
+    for (const text of ['node "a', ' ']) expect(() => find(text)).toThrow('--for must be a command');
+  });
+
+  it('answers lines that are not JSON, and continues', async () => {
+    const { stdout } = await world.addProject().run(['mcp', '--no-start'], {}, 'hello\n\n[1]\n');
+
+    expect(stdout.split('\n').map((line) => JSON.parse(line) as object)).toMatchObject(
+      [1, 2].map(() => ({ id: null, error: { code: -32_700 } })),
+    );
+  });
+
+  it('redacts credentials from variables, options and addresses, and leaves settings alone', () => {
+    const args = [
+      '--api-key',
+      'k-123456',
+      '--token=t-123456',
+      'postgres://app:p%40ss-word@db/shop',
+      '--auth-mode',
+      '--verbose',
+    ];
+    const env = {
+      NODE_ENV: 'production',
+      AWS_REGION: 'eu-west-1',
+      KEY_FILE: '/etc/key',
+      GH_PAT: 'ghp1',
+      OTHER: 'Zx81-aa9f',
+    };
+    const kept = 'production eu-west-1 /etc/key --verbose postgres://app:';
+
+    expect(
+      createRedactor({ command: 'x', args, env })({
+        list: [kept, 'k-123456 t-123456 p@ss-word p%40ss-word ghp1 Zx81-aa9f', 7],
+      }),
+    ).toEqual({
+      list: [kept, expect.stringMatching(/^(?:\[redacted [\w-]+\] ?){6}$/), 7],
+    });
+  });
+});
