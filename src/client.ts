@@ -3,23 +3,24 @@ import type { Client } from '@temporalio/client';
 import { z } from 'zod';
 import { newRunId } from './lib/new-id.ts';
 import { sendDecision } from './client/approval/decide.ts';
-import { createInvalidInputError, MandateError, parseInput, rejectLargeIntegers } from './client/error.ts';
+import { createInvalidInputError, parseInput, rejectLargeIntegers } from './client/error.ts';
 import { requestStandingApproval } from './client/standing-approval.ts';
-import { listCodingAgentSessions, listMostUrgentRequests, listRuns } from './client/lists.ts';
 import type { ApiAccess } from './client/api-client.ts';
 import type { Mandate } from './client/mandate.ts';
-import { sendRunOrder } from './client/run/operate.ts';
 import { followRun } from './client/run/follow.ts';
-import { lookUpRequest, waitForRequestView } from './client/approval/look-up-request.ts';
-import { precheckInput, readRecords } from './client/read-from-worker.ts';
+import { waitForRequestView } from './client/approval/look-up-request.ts';
+import { precheckInput, readThrough } from './client/read-from-worker.ts';
 import { createRemoteMandate } from './client/remote.ts';
 import { askPeople, requestAgentPromotion } from './client/approval/request.ts';
-import { readEndOfLog, readReportOfEndedRun, waitForReport, waitForRunView } from './client/run/read-run.ts';
+import { createOrders } from './client/orders.ts';
+import { createReader } from './client/reader.ts';
+import { sendRunOrder } from './client/run/operate.ts';
+import { waitForReport, waitForRunView } from './client/run/read-run.ts';
 import { requireSameDraft } from './client/same-action.ts';
 import { signRequest } from './client/sign-request.ts';
 import { createScheduleMethods } from './client/run/schedule.ts';
+import { sendOrder } from './client/send-order.ts';
 import { Action } from './contract/action.ts';
-import type { AgentSessionView } from './contract/agent/session.ts';
 import { digestOf } from './contract/canonical.ts';
 import { DispatchInput } from './contract/dispatch/dispatch.ts';
 import type { DispatchOutcome, DispatchRequest } from './contract/dispatch/dispatch.ts';
@@ -28,7 +29,6 @@ import { omitUndefined } from './contract/omit-undefined.ts';
 import type { RunRequest } from './contract/run/run.ts';
 import { isFinalStatus } from './policy/dispatch/draft-status.ts';
 import { validateRunRequest } from './policy/run/admission.ts';
-import { allowProposingAgain, revokeOrReinstateAgent, stopAllOrResumeNextStep } from './client/orders.ts';
 import { startWorkflowOnce } from './lib/start-workflow-once.ts';
 import { reconcileUpdate } from './workflows/messages.ts';
 import { MandateRun, truncateSummary } from './workflows/shared/search-attributes.ts';
@@ -44,7 +44,7 @@ export type { Schedules } from './client/run/schedule.ts';
 export type { Schedule, ScheduleTerms, ScheduleView, WhenBusy } from './contract/run/schedule.ts';
 export type { AskedRequest, PromotionRequest } from './client/approval/request.ts';
 export type { DecisionOutcome } from './client/approval/decide.ts';
-export type { InboxFilters } from './client/lists.ts';
+export type { InboxFilters } from './client/reader.ts';
 export type { ApiAccess } from './client/api-client.ts';
 export type { DecisionRequest, Mandate, OrderRequest } from './client/mandate.ts';
 export { definePipeline } from './contract/run/pipeline.ts';
@@ -61,12 +61,19 @@ export type {
   AgentOrderRequest,
   AskAgainOutcome,
   AskAgainRequest,
+  PauseOptions,
+  PauseOutcome,
+  PauseTarget,
   StandstillOutcome,
   StandstillRequest,
 } from './client/orders.ts';
 export type { GlobalStopView as StandstillView } from './contract/global-stop.ts';
 export { proveAgentOrder, proveAskAgain, proveOrder, proveSettlement, proveStandstill } from './client/prove-order.ts';
-export type { OrderOutcome } from './client/run/operate.ts';
+export type { RunOrderResult as OrderOutcome } from './contract/orders.ts';
+export type { PauseView } from './contract/pause.ts';
+export type { LimitView } from './contract/dispatch/limits.ts';
+export type { StandingApprovalRecord } from './contract/standing-approval.ts';
+export type { LedgerEntry } from './contract/ledger.ts';
 export type { RunOrderAnswer as OrderAnswer } from './contract/run/order.ts';
 
 /**
@@ -78,6 +85,19 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
   const workflows = client.workflow;
 
   const mandate: Mandate = {
+    ...createReader(readThrough(client), {
+      run: (runId) => waitForRunView(client, runId),
+      request: (requestId) => waitForRequestView(client, requestId),
+    }),
+
+    ...createOrders(
+      {
+        send: (name, order) => sendOrder(client, name, order),
+        operate: (id, order) => sendRunOrder(client, id, order),
+      },
+      { token },
+    ),
+
     async start(request, options = {}) {
       const runId = options.runId ?? newRunId();
       if (!('of' in request)) requireValidRun(request, runId);
@@ -96,33 +116,15 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
       return { runId, workflowId };
     },
 
-    show: async (runId) => waitForRunView(client, runId),
-
-    runs: async (options = {}) =>
-      listRuns({ readRuns: (query) => readRecords(client, 'readRuns', query) }, options.limit),
-
     follow: (runId, options = {}) => followRun(client, runId, options),
 
     schedules: createScheduleMethods(client, token),
 
     result: async (runId) => waitForReport(client, runId),
 
-    report: async (runId) => readReportOfEndedRun(client, runId),
-
-    log: async (runId, stage) => readEndOfLog(client, runId, stage),
-
-    operate: async (runId, order) => sendRunOrder(client, runId, order),
-
     ask: async (request, options) => askPeople(client, request, { ...options, ...omitUndefined({ token }) }),
 
-    inbox: async (filters = {}) =>
-      listMostUrgentRequests({ readInbox: (query) => readRecords(client, 'readInbox', query) }, filters),
-
-    request: async (requestId) => lookUpRequest(client, requestId),
-
     decide: async (requestId, decision) => sendDecision(client, requestId, decision),
-
-    askAgain: async (requestId, order) => allowProposingAgain(client, requestId, order),
 
     async dispatch(request) {
       const { draftId, action } = parseDispatchRequest(request);
@@ -146,27 +148,7 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
 
     grant: async (request) => requestStandingApproval(client, request, token),
 
-    agents: async ({ after, limit = 100 } = {}) =>
-      readRecords(client, 'readAgents', { limit, ...omitUndefined({ after }) }),
-
-    agent: async (agent) => readRecords(client, 'readAgent', { agent }),
-
-    agentSessions: async ({ limit } = {}) =>
-      listCodingAgentSessions({ readAgentSessions: (query) => readRecords(client, 'readAgentSessions', query) }, limit),
-
-    agentSession: async (sessionId) => readCodingAgentSession(client, sessionId),
-
     promote: async (request) => requestAgentPromotion(client, request, token),
-
-    orderAgent: async (order) => revokeOrReinstateAgent(client, order),
-
-    draft: async (draftId) => readDraftState(client, draftId),
-
-    orderAll: async (order) => stopAllOrResumeNextStep(client, order),
-
-    standstill: async () => readRecords(client, 'readStandstill'),
-
-    unknowns: async () => readRecords(client, 'readUnknowns'),
 
     async reconcile(draftId, settlement) {
       const dispatch = workflows.getHandle(actionWorkflowId(draftId));
@@ -188,24 +170,6 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
     },
   };
   return mandate;
-}
-
-async function readDraftState(client: Client, draftId: string): Promise<DispatchOutcome> {
-  const { outcome } = await waitForRequestView(client, draftId);
-  if (outcome !== undefined) return outcome;
-  throw new MandateError(
-    'UnknownRequest',
-    `Request ${draftId} only asks for a decision, so there is no action to execute or reconcile. Show the request with: mandate inbox ${draftId}`,
-  );
-}
-
-async function readCodingAgentSession(client: Client, sessionId: string): Promise<AgentSessionView> {
-  const session = await readRecords(client, 'readAgentSession', { sessionId });
-  if (session !== null) return session;
-  throw new MandateError(
-    'UnknownSession',
-    `Session "${sessionId}" not found. Ids of sessions have the form CLIENT/ID, such as claude/1f2e. List sessions with: mandate runs --sessions`,
-  );
 }
 
 function parseDispatchRequest(request: DispatchRequest): DispatchInput {

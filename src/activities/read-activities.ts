@@ -1,3 +1,5 @@
+import { listKindNames } from '../contract/dispatch/kinds.ts';
+import type { Hardening } from '../contract/dispatch/limits.ts';
 import { agentWorkflowId } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { ReadActivities } from '../contract/read-activities.ts';
@@ -14,23 +16,16 @@ import { createRunEventPoller } from './run/event-reader.ts';
 const MAX_PAGE_CHARACTERS = 256 * 1_024;
 const MAX_UNKNOWNS = 200;
 const MAX_EFFECTS = 200;
+const MAX_ENTRIES = 300;
 
 export function createReadActivities({
   store,
+  hardening,
   isEnding = () => false,
 }: {
-  readonly store: Pick<
-    Store,
-    | 'agentLogs'
-    | 'agentSessions'
-    | 'ledger'
-    | 'notifications'
-    | 'outputs'
-    | 'requests'
-    | 'runs'
-    | 'globalStops'
-    | 'trust'
-  >;
+  readonly store: Store;
+  /** The configured limits. */
+  readonly hardening?: Hardening | undefined;
   /** Whether this process is shutting down, so that readers should not wait. */
   readonly isEnding?: () => boolean;
 }): ReadActivities {
@@ -107,6 +102,26 @@ export function createReadActivities({
     // Checked first, because usually nothing is stopped.
     readStandstill: async () =>
       (await store.globalStops.getGlobalStop()) === undefined ? { runs: [] } : store.globalStops.readGlobalStopView(),
+
+    readPauses: () => store.pauses.listWithOverdueRequests(),
+
+    readLimits: ({ tool, agent }) =>
+      store.limits.listActiveLimits({
+        limits: hardening,
+        perAgent: hardening?.perAgent,
+        tools: tool === undefined ? listKindNames() : [tool],
+        agent,
+        now: new Date().toISOString(),
+      }),
+
+    async readStandingApprovals({ all, ...page }) {
+      const live = all ? {} : { liveAt: new Date().toISOString() };
+      return limitToAnswerSize(await store.standingApprovals.list({ ...page, ...live }));
+    },
+
+    async readLedger({ run, after }) {
+      return limitToAnswerSize(await store.ledger.listEntries({ run, afterPosition: after, limit: MAX_ENTRIES }));
+    },
 
     async readEvents(input) {
       const { events, isOver } = await eventsAfter(input);

@@ -36,14 +36,14 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     prove: async () => (await import('./approval/prove.ts')).addProveCommands,
   },
   Control: {
-    pause: async () => (await import('./run/operate.ts')).addPauseCommand,
-    resume: async () => (await import('./run/operate.ts')).addResumeCommand,
+    pause: async () => (await import('./run/pause.ts')).addPauseCommand,
+    resume: async () => (await import('./run/pause.ts')).addResumeCommand,
     paused: async () => (await import('./run/paused.ts')).addPausedCommand,
     redirect: async () => (await import('./run/redirect.ts')).addRedirectAgentCommand,
     cancel: async () => (await import('./run/operate.ts')).addCancelRunCommand,
     revoke: async () => (await import('./run/operate.ts')).addRevokeRunCommand,
-    'stop-all': async () => (await import('./run/global-stop.ts')).addStopAllCommand,
-    'start-again': async () => (await import('./run/global-stop.ts')).addResumeAfterStopAllCommand,
+    'stop-all': async () => (await import('./run/pause.ts')).addStopAllCommand,
+    'start-again': async () => (await import('./run/pause.ts')).addStartAgainCommand,
     restored: async () => (await import('./restored.ts')).addRestoredCommand,
   },
   Policy: {

@@ -6,9 +6,9 @@ import type { LedgerEntry } from '../contract/ledger.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
 import { parseLedgerLines, verifyLedger } from '../policy/verify-ledger.ts';
 import type { Verification } from '../policy/verify-ledger.ts';
+import { withReader } from './access/reader.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';
 import { printAnswer, colors } from './output.ts';
-import { withStoreOrApi } from './access/store.ts';
 
 interface VerifyOptions {
   readonly head?: string;
@@ -57,7 +57,7 @@ async function printVerification(file: string | undefined, { head, run, json = f
   const options = { expectHead: head, whole: run === undefined, check: checkProof };
   const found =
     file === undefined
-      ? await withStoreOrApi((store) => verifyLedger(store.ledger.streamEntries(run), options))
+      ? await withReader((reader) => verifyLedger(reader.ledger({ run }), options), { prefersStore: true })
       : await verifyLedger(parseLedgerLines(readTextChunks(file)), options);
   if (run !== undefined && found.ok && found.entries === 0) throw createUnknownRunError(run);
   printAnswer(json, found, () => verificationText(found, proofs.verified));
@@ -65,16 +65,19 @@ async function printVerification(file: string | undefined, { head, run, json = f
 }
 
 async function printLedgerEntries(run: string | undefined): Promise<void> {
-  await withStoreOrApi(async ({ ledger }) => {
-    let entries = 0;
-    for await (const entry of ledger.streamEntries(run)) {
-      entries += 1;
-      // Waits for a slow reader.
-      if (!process.stdout.write(`${toEscapedJson(entry)}\n`))
-        await new Promise((resolve) => process.stdout.once('drain', resolve));
-    }
-    if (run !== undefined && entries === 0) throw createUnknownRunError(run);
-  });
+  await withReader(
+    async (reader) => {
+      let entries = 0;
+      for await (const entry of reader.ledger({ run })) {
+        entries += 1;
+        // Waits for a slow reader.
+        if (!process.stdout.write(`${toEscapedJson(entry)}\n`))
+          await new Promise((resolve) => process.stdout.once('drain', resolve));
+      }
+      if (run !== undefined && entries === 0) throw createUnknownRunError(run);
+    },
+    { prefersStore: true },
+  );
 }
 
 const MAX_LINE_LENGTH = 16_000_000;

@@ -1,10 +1,19 @@
-import type { AgentOrderOutcome, Mandate, OrderOutcome } from '../client.ts';
+import type { Command } from 'commander';
+import { createDirectSender } from '../activities/order/direct-orders.ts';
+import type { Workers } from '../activities/order/direct-orders.ts';
+import { createOrders, toSender } from '../client/orders.ts';
+import type { Orders } from '../client/orders.ts';
+import { readConfig } from '../config/config.ts';
+import { runWorkflowId } from '../contract/ids.ts';
+import { isTaken } from '../contract/orders.ts';
+import { findEnvironment } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
+import { currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
+import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
+import { withMandate } from './access/session.ts';
+import { hasAccessToWorkersStore, withStore } from './access/store.ts';
 import { EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
-import { withMandate } from './access/session.ts';
-import type { Session } from './access/session.ts';
-import { getTokenRejectingAsConflict, currentUser } from './access/current-user.ts';
 
 export interface OrderOptions {
   readonly reason?: string;
@@ -12,32 +21,66 @@ export interface OrderOptions {
   readonly json?: boolean;
 }
 
-/** Signs an operator's order with the token, or adds the user's name without one. */
-export function attributeOrder<Wanted extends object, Proven>(
-  as: string | undefined,
-  order: Wanted,
-  prove: (token: string, wanted: Wanted) => Proven,
-): Proven | (Wanted & { readonly by: string }) {
-  const token = getTokenRejectingAsConflict(as);
-  return token === undefined ? { ...order, by: currentUser(as) } : prove(token, order);
+export function addOrderOptions(command: Command): Command {
+  return command
+    .option('--reason <text>', 'record this reason in the audit log (default: none)')
+    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)');
 }
 
-/** Sends an order for a run or an agent, and prints the answer. */
-export async function runOrder(
-  target: { readonly runId: string } | { readonly agent: string },
-  json: boolean,
-  sendOrder: (mandate: Mandate, environment: Session['environment']) => Promise<OrderOutcome | AgentOrderOutcome>,
-): Promise<void> {
-  const outcome = await withMandate(sendOrder);
-  printAnswer(json, { ...target, ...outcome }, () => {
-    const isStatusMissing =
-      'runId' in target && 'status' in outcome && !outcome.message.startsWith(`Run ${target.runId} `);
-    const status = isStatusMissing ? `Run ${escapeControls(target.runId)} is ${outcome.status}. ` : '';
-    const goesOn = 'goesOn' in outcome ? outcome.goesOn.map((each) => `  ${escapeControls(each)}`) : [];
-    return [
-      `${status}${escapeControls(outcome.message)}`,
-      ...(goesOn.length > 0 ? ['Not stopped yet:', ...goesOn] : []),
-    ].join('\n');
+/**
+ * Gives an order as the owner of the token, or else as this user. Uses the workers' database if this machine has it.
+ * The ledger records a refusal under the name `command`.
+ */
+export async function giveOrder<T>(
+  command: string,
+  as: string | undefined,
+  give: (orders: Orders) => Promise<T>,
+): Promise<T> {
+  const token = getTokenRejectingAsConflict(as);
+  const signer = token === undefined ? { by: currentUser(as) } : { token };
+  if (!hasAccessToWorkersStore(readConfig(process.env))) {
+    return WORKERS.connect((sender) => give(createOrders(sender, signer)));
+  }
+  return withStore(async (store) => {
+    const sender = createDirectSender(WORKERS, {
+      store,
+      ...(await readEffectiveAccessSettings(store)),
+      onRefusal: (refusal) => refuseCommand(command, refusal, store),
+    });
+    return give(createOrders(sender, signer));
   });
-  process.exitCode = ['accepted', 'unchanged', 'Recorded'].includes(outcome.outcome) ? EXIT.ok : EXIT.denied;
+}
+
+const WORKERS: Workers = {
+  connect: (work) => withMandate((mandate) => work(toSender(mandate))),
+
+  // A signal needs no worker, and no server is started for it.
+  async tellRun(runId, { order, ...payload }) {
+    const environment = await findEnvironment(readConfig(process.env), process.env).catch(() => undefined);
+    await environment?.client.workflow
+      .getHandle(runWorkflowId(runId))
+      .signal(order, payload)
+      .catch(() => undefined);
+    await environment?.close();
+  },
+};
+
+interface ShownAnswer {
+  readonly outcome: string;
+  readonly message: string;
+  readonly runId?: string;
+  readonly status?: string;
+  readonly goesOn?: readonly string[];
+}
+
+/** Prints the answer to an order, or `document` for a command with its own JSON, and sets the exit code. */
+export function printOrderAnswer(json: boolean | undefined, answer: ShownAnswer, document: object = answer): void {
+  const { runId, status, message, goesOn = [] } = answer;
+  const isStatusMissing = status !== undefined && !message.startsWith(`Run ${runId} `);
+  const lines = [
+    isStatusMissing ? `Run ${runId} is ${status}. ${message}` : message,
+    ...(goesOn.length === 0 ? [] : ['Not stopped yet:', ...goesOn.map((each) => `  ${each}`)]),
+  ];
+  printAnswer(json ?? false, document, () => lines.map((line) => escapeControls(line)).join('\n'));
+  process.exitCode = isTaken(answer) ? EXIT.ok : EXIT.denied;
 }

@@ -6,7 +6,7 @@ import { readConfig } from '../config/config.ts';
 import { findEnvironment } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { requireOperator } from './access/operator.ts';
-import { withExistingStore } from './access/store.ts';
+import { withStore } from './access/store.ts';
 import { CommandError, EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
 
@@ -32,7 +32,7 @@ export function addRestoredCommand(program: Command): void {
 
 async function reportLostResults({ accept = false, as, json = false }: Options): Promise<void> {
   const config = readConfig(process.env);
-  if (accept) await withExistingStore((store) => requireOperator(as, 'restored --accept', store));
+  if (accept) await withStore((store) => requireOperator(as, 'restored --accept', store));
   const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NothingHere', 'No Temporal server is running to compare the database with.', {
@@ -42,7 +42,7 @@ async function reportLostResults({ accept = false, as, json = false }: Options):
   try {
     const workflows = environment.client.workflow;
     const limits = { limits: config.hardening, perAgent: config.hardening?.perAgent };
-    const found = await withExistingStore(async (store): Promise<AcceptedWorkflow[]> => {
+    const found = await withStore(async (store): Promise<AcceptedWorkflow[]> => {
       await guardAgainstLoss({ workflows, store });
       if (accept) return acceptLostWorkflows({ workflows, store, limits });
       return store.recovery.listUnacceptedLostWorkflows();

@@ -11,7 +11,7 @@ import { findDevServer } from '../dev/environment.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { withReader } from './access/reader.ts';
-import { findMissingStorePath, withStoreOrApi } from './access/store.ts';
+import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
 import { hasTeamHook, listInstalledClients } from './agent/setup/client-settings.ts';
@@ -61,7 +61,7 @@ async function readActivity(config: Config): Promise<Activity> {
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
     const who = await resolveCurrentPerson();
-    const work = await withReader(async (mandate) => {
+    return await withReader(async (mandate) => {
       const requests = await mandate.inbox({ who });
       const sessions = await mandate.agentSessions({ limit: LATEST });
       const runs = await mandate.runs({ limit: LATEST });
@@ -69,9 +69,9 @@ async function readActivity(config: Config): Promise<Activity> {
         requests,
         sessions: sessions.filter(isWorking),
         runs: runs.filter(({ status }) => status === 'running'),
+        pauses: await mandate.pauses(),
       };
     });
-    return { ...work, pauses: await withStoreOrApi((records) => records.pauses.listWithOverdueRequests()) };
   } catch (error) {
     return { ...none, error: errorMessage(error) };
   }

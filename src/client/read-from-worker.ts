@@ -3,7 +3,7 @@ import { ActivityExecutionFailedError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
 import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { CheckActivities, StartRefusal } from '../activities/check-activities.ts';
-import type { ReadActivities } from '../contract/read-activities.ts';
+import type { Read, ReadActivities } from '../contract/read-activities.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { MandateError } from './error.ts';
 
@@ -37,6 +37,10 @@ export async function readRecords<Name extends keyof ReadActivities>(
     ((...given: typeof args) => ReturnType<ReadActivities[Name]>) | undefined;
   if (direct !== undefined) return await direct(...args);
   return (await executeTransient(client, name, args, START_TIMEOUT)) as Awaited<ReturnType<ReadActivities[Name]>>;
+}
+
+export function readThrough(client: Client): Read {
+  return (name, ...args) => readRecords(client, name, ...args);
 }
 
 /** Asks a worker whether it would refuse a request. If none answers, the request is checked after its start. */

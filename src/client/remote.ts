@@ -2,29 +2,33 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { newRunId } from '../lib/new-id.ts';
 import { Action } from '../contract/action.ts';
-import type { AnswerOf } from '../contract/api.ts';
+import type { AnswerOf, InputOf } from '../contract/api.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
 import { digestOf } from '../contract/canonical.ts';
+import { includesSubject } from '../contract/dispatch/subject.ts';
 import { actionWorkflowId, approvalWorkflowId } from '../contract/ids.ts';
 import type { GrantOutcome } from '../contract/standing-approval.ts';
 import { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import { ORDERS, splitByPath } from '../contract/orders.ts';
+import type { OrderName, OrderResult, OrderSender } from '../contract/orders.ts';
 import type { RunEvent } from '../contract/run/event.ts';
 import { toStandingResult } from '../policy/standing-approval/admission.ts';
 import { isFinalStatus } from '../policy/dispatch/draft-status.ts';
-import { createApiCaller, streamRemainingRunEvents } from './api-client.ts';
+import { createApiCaller, exportLedger, streamRemainingRunEvents } from './api-client.ts';
 import type { ApiAccess, ApiCall } from './api-client.ts';
 import { MandateError, parseInput } from './error.ts';
 import type { FollowOptions } from './run/follow.ts';
 import type { DecisionRequest, Mandate } from './mandate.ts';
 import type { AskedRequest } from './approval/request.ts';
 import { proveDecision } from './approval/prove-decision.ts';
+import { createOrders } from './orders.ts';
 import { requireSameAction, requireSameDraft } from './same-action.ts';
-import { proveAgentOrder, proveAskAgain, proveOrder, proveSettlement, proveStandstill } from './prove-order.ts';
+import { proveSettlement } from './prove-order.ts';
+import { readPages } from './reader.ts';
 
 // Interval for polling, and for retries while the server is unavailable.
 const AGAIN_MS = 1_000;
-const PAGE = 200;
 const NEVER = new AbortController().signal;
 
 /**
@@ -37,9 +41,10 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
   const report = async (runId: string): ReturnType<Mandate['report']> => call('report', { runId });
 
   return {
+    ...createOrders(createSender(call), { token, signsAll: true }),
     start: async (request, { runId = newRunId() } = {}) => call('start', {}, { ...request, runId }),
     show: async (runId) => call('run', { runId }),
-    runs: async ({ limit = 100 } = {}) => readPagesUntilLimit(limit, (page) => call('runs', {}, page)),
+    runs: async ({ limit = 100 } = {}) => readPages(limit, (page) => call('runs', {}, page)),
     follow: (runId, options = {}) => followRemoteRun(access, runId, options),
     schedules: {
       set: async (run, terms) => call('setSchedule', {}, { run, ...terms }),
@@ -58,12 +63,6 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     },
     report,
     log: async (runId, stage) => (await call('log', { runId, stage })).log,
-    operate: async (runId, order) =>
-      call(
-        'operate',
-        { runId },
-        withProof(order, () => proveOrder(token, runId, order)),
-      ),
 
     async ask(request, { requestId } = {}) {
       requireJsonAction(request);
@@ -77,7 +76,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       return { ...asked, result: waitForSameRequest };
     },
     inbox: async ({ limit = 1_000, overdue, ...filters } = {}) =>
-      readPagesUntilLimit(limit, (page) =>
+      readPages(limit, (page) =>
         call('inbox', {}, { ...filters, ...page, ...(overdue !== undefined && { overdue: String(overdue) }) }),
       ),
     request: async (requestId) => call('request', { requestId }),
@@ -86,13 +85,6 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       const { verdict, ...rest } = withProof(seen, () => proveDecision(token, requestId, seen));
       return call(verdict, { requestId }, rest);
     },
-
-    askAgain: async (requestId, order) =>
-      call(
-        'askAgain',
-        { requestId },
-        withProof(order, () => proveAskAgain(token, requestId, order)),
-      ),
 
     async dispatch(request) {
       requireJsonAction(request);
@@ -134,26 +126,29 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       };
     },
 
-    agents: async ({ after, limit = 100 } = {}) =>
-      readPagesUntilLimit(limit, (page) => call('agents', {}, { after, ...page })),
+    agents: async ({ after, limit = 100 } = {}) => readPages(limit, (page) => call('agents', {}, { after, ...page })),
     agent: async (agent) => call('agent', { agent }),
-    agentSessions: async ({ limit = 100 } = {}) =>
-      readPagesUntilLimit(limit, (page) => call('agentSessions', {}, page)),
+    agentSessions: async ({ limit = 100 } = {}) => readPages(limit, (page) => call('agentSessions', {}, page)),
     agentSession: async (sessionId) => call('agentSession', { sessionId }),
     async promote({ agent, ...promotion }) {
       return toAskedRequest(call, await call('promote', { agent }, promotion));
     },
-    async orderAgent(order) {
-      const { agent, ...rest } = withProof(order, () => proveAgentOrder(token, order));
-      return call('orderAgent', { agent }, rest);
-    },
-    orderAll: async (order) =>
-      call(
-        'orderAll',
-        {},
-        withProof(order, () => proveStandstill(token, order)),
-      ),
     standstill: async () => call('standstill', {}),
+    pauses: async () => call('pauses', {}),
+    limits: async ({ tool, agent } = {}) =>
+      (await call('limits', {}, { agent })).filter((view) => tool === undefined || view.tool === null || includesSubject([tool], view.tool)),
+    standingApprovals: async ({ all = false } = {}) => call('mandates', {}, { all: String(all) }),
+    ledger: ({ run } = {}) => exportLedger(access, run),
+  };
+}
+
+function createSender(call: ApiCall): OrderSender {
+  return {
+    send<Name extends OrderName>(name: Name, order: object) {
+      const { path, body } = splitByPath(ORDERS[name], order as Record<string, string>);
+      return call<OrderName>(name, path, body) as Promise<OrderResult<Name>>;
+    },
+    operate: (runId, order) => call('operate', { runId }, order as InputOf<'operate'>),
   };
 }
 
@@ -179,19 +174,6 @@ async function* followRemoteRun(
       onTrouble(error);
     }
     await sleep(AGAIN_MS, undefined, { signal }).catch(() => undefined);
-  }
-}
-
-async function readPagesUntilLimit<Row>(
-  maxRows: number,
-  pageAt: (page: { limit: number; after?: string }) => Promise<{ rows: readonly Row[]; next?: string }>,
-): Promise<Row[]> {
-  const rows: Row[] = [];
-  for (let after: string | undefined; ;) {
-    const page = await pageAt({ limit: Math.min(maxRows - rows.length, PAGE), ...omitUndefined({ after }) });
-    rows.push(...page.rows);
-    after = page.next;
-    if (after === undefined || rows.length >= maxRows) return rows;
   }
 }
 

@@ -1,8 +1,6 @@
 import { z } from 'zod';
-import { AgentOrder, AgentOrderAnswer } from './agent/order.ts';
 import { AgentSession, AgentSessionView } from './agent/session.ts';
 import { AgentTrust, AgentView, Promotion } from './agent/trust.ts';
-import { AskAgainAnswer } from './approval/ask-again.ts';
 import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
@@ -19,8 +17,10 @@ import { ApprovalSettings } from './run/pipeline.ts';
 import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/run.ts';
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
-import { GlobalStopAnswer, GlobalStopOrder, GlobalStopView } from './global-stop.ts';
-import { Line, PrincipalId } from './text.ts';
+import { GlobalStopView } from './global-stop.ts';
+import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
+import type { OrderRow } from './orders.ts';
+import { Line, PrincipalId, Title } from './text.ts';
 
 /** One operation of the API. */
 export interface Operation {
@@ -63,23 +63,10 @@ const proof = z.string({ error: 'the proof must be made with a personal token; s
 // The caller is the requester.
 const BY_CALLER = { requester: true } as const;
 
-/** No worker has answered yet. The message is stored. */
-const Recorded = z.object({ outcome: z.literal('Recorded'), message: z.string() });
 const RecordedDecision = Recorded.pick({ outcome: true }).extend({ status: ApprovalStatus });
 
 const Started = z.object({ runId: z.string(), workflowId: z.string() });
 const Asked = z.object({ requestId: z.string(), workflowId: z.string() });
-
-const { agent: _agent, order, ...FROM_AN_OPERATOR } = AgentOrder.shape;
-const { reason, orderId } = FROM_AN_OPERATOR;
-const PROVEN_ORDER = { ...FROM_AN_OPERATOR, orderId: orderId.exactOptional(), proof };
-
-const PauseChanged = z.object({
-  /** False if it was already in that state. */
-  changed: z.boolean(),
-  /** The current pause, or the one that was ended. */
-  pause: z.object({ by: z.string(), reason: z.string(), since: z.string() }).exactOptional(),
-});
 
 const Event = z.object({
   type: LedgerEntryType,
@@ -95,6 +82,18 @@ const decisionOperation = (verdict: 'approve' | 'reject') => ({
   input: DecisionWithoutVerdict.safeExtend({ proof }),
   answer: z.union([DecisionAnswer, RecordedDecision]),
 });
+
+function toOperation(row: OrderRow) {
+  const { path, what, fields, answer, unapplied, waits, operators } = row;
+  const author = { ...AUTHOR, orderId: AUTHOR.orderId.exactOptional(), proof: operators ? proof.optional() : proof };
+  const others = Object.keys(unapplied ?? {}).map((member) => [member, answer.shape[member]]);
+  return definePost(path, {
+    what,
+    input: z.strictObject({ ...splitByPath(row, fields).body, ...author }) as z.ZodType<object, object>,
+    answer: (waits ? z.union([answer, Recorded.extend(Object.fromEntries(others))]) : answer) as z.ZodType<object>,
+    ...(operators && { operators }),
+  });
+}
 
 /** All operations. The routes, the documentation and the client are derived from this table. */
 export const OPERATIONS = {
@@ -140,12 +139,6 @@ export const OPERATIONS = {
   approve: definePost('/requests/{requestId}/approve', decisionOperation('approve')),
   reject: definePost('/requests/{requestId}/reject', decisionOperation('reject')),
 
-  askAgain: definePost('/requests/{requestId}/ask-again', {
-    what: 'allow an action that you rejected to be proposed again in its run',
-    input: z.strictObject({ ...PROVEN_ORDER, reason: reason.exactOptional() }),
-    answer: z.union([AskAgainAnswer, Recorded]),
-  }),
-
   runs: defineGet('/runs', {
     what: 'list runs, newest first',
     input: z.strictObject(PAGE),
@@ -187,7 +180,7 @@ export const OPERATIONS = {
   }),
   orderSchedule: definePost('/schedules/{name}/orders', {
     what: 'pause, resume or delete a schedule; runs in progress continue',
-    input: z.strictObject({ order: z.enum(['pause', 'resume', 'delete']), reason: reason.optional() }),
+    input: z.strictObject({ order: z.enum(['pause', 'resume', 'delete']), reason: Title.optional() }),
     answer: z.object({ name: z.string() }),
     operators: true,
   }),
@@ -198,11 +191,6 @@ export const OPERATIONS = {
     answer: createPageSchema(AgentTrust),
   }),
   agent: defineGet('/agents/{agent}', { what: 'show an agent with its trust tier and history', answer: AgentView }),
-  orderAgent: definePost('/agents/{agent}/orders', {
-    what: 'revoke or reinstate an agent',
-    input: z.strictObject({ ...PROVEN_ORDER, order }),
-    answer: z.union([AgentOrderAnswer, Recorded.extend({ goesOn: z.array(z.string()).readonly() })]),
-  }),
   promote: definePost('/agents/{agent}/promotions', {
     what: 'request another trust tier for an agent',
     input: Promotion.omit({ agent: true }).extend({ approval: ApprovalSettings, requester: PrincipalId.optional() }),
@@ -263,7 +251,7 @@ export const OPERATIONS = {
   }),
   withdraw: definePost('/mandates/{mandateId}/withdrawal', {
     what: 'withdraw a standing approval that you granted; operators can withdraw any standing approval',
-    input: z.strictObject({ reason }),
+    input: z.strictObject({ reason: Title }),
     answer: WithdrawalOutcome,
   }),
 
@@ -272,34 +260,9 @@ export const OPERATIONS = {
     input: z.strictObject({ agent: Id.optional() }),
     answer: z.array(LimitView).readonly(),
   }),
-  orderLimits: definePost('/limits/orders', {
-    what: 'reset limits, or pause or resume actions (optionally only those of one kind or agent)',
-    input: z.strictObject({
-      order: z.enum(['pause', 'resume', 'reset']),
-      reason,
-      tool: Id.optional(),
-      agent: Id.optional(),
-    }),
-    answer: PauseChanged,
-    operators: true,
-  }),
-
   pauses: defineGet('/pauses', {
     what: 'list all pauses, with the command that ends each pause and the work that is still running',
     answer: z.array(PauseView).readonly(),
-  }),
-  orderPause: definePost('/pauses/orders', {
-    what: 'pause or resume the executors, an agent, a tool or all tools',
-    input: z.strictObject({
-      order: z.enum(['pause', 'resume']),
-      reason,
-      /** If set, `tool` and `agent` are ignored. */
-      executors: z.literal(true).optional(),
-      tool: Id.optional(),
-      agent: Id.optional(),
-    }),
-    answer: PauseChanged,
-    operators: true,
   }),
 
   ledger: defineGet('/ledger', {
@@ -324,11 +287,8 @@ export const OPERATIONS = {
     what: 'show what a global stop has stopped, and which work of each run is still running',
     answer: GlobalStopView,
   }),
-  orderAll: definePost('/standstill/orders', {
-    what: 'stop everything, or resume the next part after a stop: decisions, then actions, then runs',
-    input: z.strictObject({ ...PROVEN_ORDER, order: GlobalStopOrder.shape.order }),
-    answer: z.union([GlobalStopAnswer, Recorded]),
-  }),
+
+  ...mapOrders((_name, row) => toOperation(row)),
 } as const satisfies Readonly<Record<string, Operation>>;
 
 export type OperationName = keyof typeof OPERATIONS;

@@ -3,7 +3,11 @@ import type { AgentTrust, AgentView } from './agent/trust.ts';
 import type { InboxRow } from './approval/inbox-row.ts';
 import type { InboxItem } from './approval/request.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
+import type { LimitView } from './dispatch/limits.ts';
 import type { GlobalStopView } from './global-stop.ts';
+import type { StandingApprovalRecord } from './grant.ts';
+import type { LedgerEntry } from './ledger.ts';
+import type { PauseView } from './pause.ts';
 import type { RunEvents } from './run/event.ts';
 import type { RunReport, RunState, RunView } from './run/run.ts';
 
@@ -46,6 +50,12 @@ export interface RunsQuery {
   readonly search?: string | undefined;
 }
 
+/** Selects limits. Default: all. */
+export interface LimitsQuery {
+  readonly tool?: string | undefined;
+  readonly agent?: string | undefined;
+}
+
 /** A request with its draft, if it has one. */
 export interface RequestView {
   readonly workflowId: string;
@@ -65,16 +75,36 @@ export interface ReadActivities {
   readUnknowns(): Promise<DispatchOutcome[]>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
-  readAgents(query: { readonly after?: string; readonly limit: number }): Promise<readonly AgentTrust[]>;
+  readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly AgentTrust[]>;
   readAgent(input: { readonly agent: string }): Promise<AgentView>;
   readAgentSessions(query: AgentSessionsQuery): Promise<readonly AgentSession[]>;
   readAgentSession(input: { readonly sessionId: string }): Promise<AgentSessionView | null>;
   /** Returns what is stopped, and how far each run has stopped. */
   readStandstill(): Promise<GlobalStopView>;
+  readPauses(): Promise<readonly PauseView[]>;
+  readLimits(query: LimitsQuery): Promise<readonly LimitView[]>;
+  readStandingApprovals(query: {
+    readonly all: boolean;
+    readonly limit: number;
+    readonly after?: Pick<StandingApprovalRecord, 'expiresAt' | 'id'>;
+  }): Promise<readonly StandingApprovalRecord[]>;
+  /** Returns entries after a position. */
+  readLedger(query: { readonly run?: string | undefined; readonly after?: number | undefined }): Promise<readonly LedgerEntry[]>;
   /** Returns events after a position. Waits up to 20 seconds if there are none yet. */
   readEvents(input: { readonly runId: string; readonly after: number }): Promise<RunEvents>;
   /** Returns the end of an agent's log, or an empty text. */
   readLog(input: { readonly runId: string; readonly stage: string }): Promise<string>;
   /** Returns null if the run does not exist. */
   readReport(input: { readonly runId: string }): Promise<RunReport | null>;
+}
+
+/** Calls a read activity by its name. */
+export type Read = <Name extends keyof ReadActivities>(
+  name: Name,
+  ...args: Parameters<ReadActivities[Name]>
+) => Promise<Awaited<ReturnType<ReadActivities[Name]>>>;
+
+/** Calls the activities in this process. */
+export function readDirectly(activities: ReadActivities): Read {
+  return (name, ...args) => (activities[name] as (...given: unknown[]) => Promise<never>)(...args);
 }

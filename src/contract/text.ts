@@ -44,13 +44,22 @@ export const Name = z
 export const PrincipalId = z.string().trim().min(1).max(200).refine(hasNoControlCharacters, NO_CONTROL_CHARACTERS);
 
 /** One line for lists. Control characters could forge terminal output. */
-export const Title = z
-  .string()
-  .min(1, { error: 'the text must not be blank', abort: true })
-  .max(200)
-  .refine((text) => /\S/.test(text), 'the text must not be blank')
-  // Format characters can reorder or hide text on a screen.
-  .refine((text) => replaceInvisible(text) === text, NO_CONTROL_CHARACTERS);
+export const Title = shownLine(200);
+
+/** Why an operator pauses or stops something. */
+export const Reason = shownLine(500);
+
+function shownLine(maxLength: number): z.ZodString {
+  return (
+    z
+      .string()
+      .min(1, { error: 'the text must not be blank', abort: true })
+      .max(maxLength)
+      .refine((text) => /\S/.test(text), 'the text must not be blank')
+      // Format characters can reorder or hide text on a screen.
+      .refine((text) => replaceInvisible(text) === text, NO_CONTROL_CHARACTERS)
+  );
+}
 
 /** Converts a text to a valid title: truncated, with question marks for control characters. */
 export function toValidTitle(text: string): string {

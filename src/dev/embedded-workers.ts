@@ -66,7 +66,11 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
     }
     const running = workers.map((worker) => worker.run());
     let isEnding = false;
-    const reads = createReadActivities({ store, isEnding: () => isEnding || server.hasEnded() });
+    const reads = createReadActivities({
+      store,
+      hardening: config.hardening,
+      isEnding: () => isEnding || server.hasEnded(),
+    });
     const { options, traces } = await loadExtensions(config);
     const client = new Client({ connection, namespace: NAMESPACE, ...options });
     registerDirectReads(client, {

@@ -100,7 +100,7 @@ export function resumeCommand(target: PauseTarget | { readonly scope: 'everythin
     case 'everything':
       return 'mandate start-again';
     case 'executors':
-      return 'mandate executor start';
+      return 'mandate resume --executors';
     case 'run':
       return `mandate resume ${quoteIdForShell(target.run)}`;
     case 'agent':
@@ -110,6 +110,11 @@ export function resumeCommand(target: PauseTarget | { readonly scope: 'everythin
       return `mandate resume --tool ${quoteIdForShell(target.tool)}${target.agent === undefined ? '' : ` --agent ${quoteIdForShell(target.agent)}`}`;
     }
   }
+}
+
+/** Returns the programs and effects that are still running although their target is paused. */
+export function findRunningWork(target: PauseTarget, pauses: readonly PauseView[]): readonly string[] {
+  return pauses.find(({ resume }) => resume === resumeCommand(target))?.goesOn ?? [];
 }
 
 /** Returns the command that shows a request. Scripts run the command of every pause, which must approve nothing. */

@@ -16,6 +16,13 @@ export interface StandingApprovalWithdrawal {
   readonly time: string;
 }
 
+interface ListQuery {
+  readonly liveAt?: string;
+  readonly limit?: number;
+  /** The last one of the previous page. */
+  readonly after?: Pick<StandingApprovalRecord, 'expiresAt' | 'id'>;
+}
+
 /** The number of uses, including this one, and the maximum. */
 export interface StandingApprovalUse {
   readonly uses: number;
@@ -75,7 +82,7 @@ export function createStandingApprovals(database: Database) {
     },
 
     /** Returns all standing approvals, or those that are valid at `liveAt`, ordered by expiry. */
-    async list({ liveAt }: { liveAt?: string } = {}): Promise<StandingApprovalRecord[]> {
+    async list({ liveAt, limit, after }: ListQuery = {}): Promise<StandingApprovalRecord[]> {
       const found = await database.read((db) =>
         selectStandingApprovals(db)
           .$if(liveAt !== undefined, (query) =>
@@ -84,8 +91,14 @@ export function createStandingApprovals(database: Database) {
               .where('expiresAt', '>', liveAt ?? '')
               .whereRef('uses', '<', 'maxUses'),
           )
+          .$if(after !== undefined, (query) =>
+            query.where(({ eb, refTuple, tuple }) =>
+              eb(refTuple('expiresAt', 'id'), '>', tuple(after?.expiresAt ?? '', after?.id ?? '')),
+            ),
+          )
           .orderBy('expiresAt')
           .orderBy('id')
+          .$if(limit !== undefined, (query) => query.limit(limit ?? 0))
           .execute(),
       );
       return found.map(toStandingApproval);

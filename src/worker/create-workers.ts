@@ -19,7 +19,6 @@ import type { Handlers } from '../activities/enforcement/handlers.ts';
 import {
   createAgentActivities,
   createAnswerActivities,
-  createAskAgainActivities,
   createCommitStatusActivities,
   createExecutorActivities,
   createOrderActivities,
@@ -205,8 +204,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
           ...createRunActivities(deps),
           ...createEndAgentActivities(deps),
           ...createOrderActivities(deps),
-          ...createAskAgainActivities(deps),
-          ...createReadActivities({ store, isEnding: () => worker.getState() !== 'RUNNING' }),
+          ...createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' }),
           ...createNotificationActivities(deps),
           ...createCheckActivities(deps),
           ...createCommitStatusActivities(deps),

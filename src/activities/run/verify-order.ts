@@ -1,4 +1,4 @@
-import { pickRedirectionFields } from '../../contract/run/order.ts';
+import { provenRunOrder } from '../../contract/run/order.ts';
 import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
@@ -19,6 +19,8 @@ export type OrderVerification = (
   readonly genuine?: string;
 };
 
+export type OrderRefusal = Extract<OrderVerification, { ok: false }>;
+
 /** Verifies the author of an order to a run, who must be an operator. */
 export function verifyOperatorOfRunOrder(
   run: string,
@@ -26,9 +28,8 @@ export function verifyOperatorOfRunOrder(
   times: Times,
   deps: OperatorDeps,
 ): Promise<OrderVerification> {
-  const { order, orderId, reason } = wire;
-  const covered = { run, order, ...omitUndefined({ reason }), ...pickRedirectionFields(wire) };
-  const proven = orderId === undefined ? undefined : { ...covered, orderId };
+  const { orderId } = wire;
+  const proven = orderId === undefined ? undefined : provenRunOrder(run, { ...wire, orderId });
   return verifyOperator(wire, proven, times, deps);
 }
 

@@ -1,7 +1,7 @@
 import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
 import { verifyOperator } from '../../activities/run/verify-order.ts';
-import type { OrderVerification } from '../../activities/run/verify-order.ts';
+import type { OrderRefusal } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { roleOf } from '../../policy/roles.ts';
@@ -10,22 +10,7 @@ import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';
 import { CommandError, EXIT } from '../errors.ts';
-import { getApiAccessRequiringToken, createRecordsAccessOverApi } from './api.ts';
-import { resolveRequester } from './requester.ts';
-import type { RecordsAccess } from './api.ts';
 import { currentUser, getTokenRejectingAsConflict } from './current-user.ts';
-import { withExistingStore } from './store.ts';
-
-/** Changes records as an operator, in the database or over the API. */
-export async function runAsOperator<T>(
-  as: string | undefined,
-  commandToRecordIfRefused: string,
-  work: (records: RecordsAccess, by: string) => Promise<T>,
-): Promise<T> {
-  const api = getApiAccessRequiringToken(readConfig(process.env));
-  if (api !== undefined) return work(await createRecordsAccessOverApi(api), await resolveRequester(as));
-  return withExistingStore(async (store) => work(store, await requireOperator(as, commandToRecordIfRefused, store)));
-}
 
 /** Returns the operator who runs a command on the database. Records and throws `NotAnOperator` for anyone else. */
 export async function requireOperator(
@@ -34,26 +19,21 @@ export async function requireOperator(
   store: Store,
   permissionFor?: (id: string) => Permission,
 ): Promise<string> {
-  const verified = await verifyOperatorOnDatabase(as, store, permissionFor);
-  if (verified.ok) return verified.by;
-  await store.ledger.append([createRefusedOrderFact({ id: newId(), order: commandToRecordIfRefused, ...verified })]);
-  throw new CommandError(verified.outcome, verified.message, {
-    exitCode: EXIT.denied,
-    hint: 'Set MANDATE_TOKEN to the personal token of an operator. List operators with: mandate people',
-  });
-}
-
-/** Returns the operator who runs a command on the database, or why this user is none. Records nothing. */
-export async function verifyOperatorOnDatabase(
-  as: string | undefined,
-  store: Store,
-  permissionFor?: (id: string) => Permission,
-): Promise<OrderVerification> {
   const token = getTokenRejectingAsConflict(as);
   const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };
   const times = { createdAtMs: 0, arrivedAtMs: Date.now() };
   const deps = { store, ...(await readEffectiveAccessSettings(store)) };
-  return verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
+  const verified = await verifyOperator(word, { to: 'api' }, times, deps, permissionFor);
+  return verified.ok ? verified.by : refuseCommand(commandToRecordIfRefused, verified, store);
+}
+
+/** Records that a command was refused, and throws the reason. */
+export async function refuseCommand(command: string, refusal: OrderRefusal, { ledger }: Store): Promise<never> {
+  await ledger.append([createRefusedOrderFact({ id: newId(), order: command, ...refusal })]);
+  throw new CommandError(refusal.outcome, refusal.message, {
+    exitCode: EXIT.denied,
+    hint: 'Set MANDATE_TOKEN to the personal token of an operator. List operators with: mandate people',
+  });
 }
 
 /**
@@ -74,7 +54,7 @@ export async function requireLocalOperator(
  * Returns the workers' rules, or those of this environment before the first worker. This environment can withdraw
  * trust, but not add it.
  */
-async function readEffectiveAccessSettings(store: Store): Promise<AccessSettings> {
+export async function readEffectiveAccessSettings(store: Store): Promise<AccessSettings> {
   const { trustNamespace, operators, auditors } = readConfig(process.env);
   const own = { trustNamespace: trustNamespace ?? !isTemporalConfigured(process.env), operators, auditors };
   const rules = (await store.accessSettings.get()) ?? own;

@@ -1,44 +1,43 @@
 import { createReadActivities } from '../../activities/read-activities.ts';
-import type { Mandate } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
-import { listCodingAgentSessions, listMostUrgentRequests, listRuns } from '../../client/lists.ts';
-import { requireAgentStage } from '../../client/run/agent-stage.ts';
+import { createReader } from '../../client/reader.ts';
+import type { Reader } from '../../client/reader.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import type { Store } from '../../store/open.ts';
+import { readDirectly } from '../../contract/read-activities.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
 import { printToStderr } from '../output.ts';
 import { connectToRunningServer } from './session.ts';
-import { withExistingStore } from './store.ts';
+import { hasAccessToWorkersStore, withStore } from './store.ts';
 
-type Reader = Pick<
-  Mandate,
-  | 'agentSession'
-  | 'agentSessions'
-  | 'inbox'
-  | 'log'
-  | 'report'
-  | 'request'
-  | 'runs'
-  | 'show'
-  | 'standstill'
-  | 'unknowns'
->;
+interface ReadOptions {
+  /**
+   * For pauses, limits, standing approvals and the ledger, which operators need most when Temporal is down: uses the
+   * workers' database even if a server is configured, and prints no warning.
+   */
+  readonly prefersStore?: boolean;
+}
 
 /**
- * Runs a command that only reads. Reads from the local database, which is much faster, unless a server or an API is
- * configured.
+ * Runs a command that only reads, and warns if everything is stopped. Reads from the local database, which is much
+ * faster, unless a server or an API is configured.
  */
-export async function withReader<T>(read: (mandate: Reader) => Promise<T>): Promise<T> {
-  const runWithWarning = async (mandate: Reader): Promise<T> => {
-    const answer = await read(mandate);
-    await warnAboutStop(mandate);
+export async function withReader<T>(
+  read: (reader: Reader) => Promise<T>,
+  { prefersStore = false }: ReadOptions = {},
+): Promise<T> {
+  const run = async (reader: Reader): Promise<T> => {
+    const answer = await read(reader);
+    if (!prefersStore) await warnAboutStop(reader);
     return answer;
   };
   const config = readConfig(process.env);
   let unknown: unknown;
-  if (isNoServerConfigured(process.env)) {
+  if (isNoServerConfigured(process.env) || (prefersStore && hasAccessToWorkersStore(config))) {
+    const { hardening } = config;
     try {
-      return await withExistingStore((store) => runWithWarning(createDatabaseReader(store)));
+      return await withStore((store) =>
+        run(createReader(readDirectly(createReadActivities({ store, hardening })))),
+      );
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;
       unknown = error;
@@ -48,14 +47,14 @@ export async function withReader<T>(read: (mandate: Reader) => Promise<T>): Prom
   const session = await connectToRunningServer(config);
   if (session === undefined) throw unknown;
   try {
-    return await runWithWarning(session.mandate);
+    return await run(session.mandate);
   } finally {
     await session.close();
   }
 }
 
 /** Prints a warning if an operator has stopped something. */
-export async function warnAboutStop(mandate: Pick<Mandate, 'standstill'>): Promise<void> {
+export async function warnAboutStop(mandate: Pick<Reader, 'standstill'>): Promise<void> {
   // The warning must not make the command fail.
   const { standstill: globalStop } = await mandate.standstill().catch(() => ({ standstill: undefined }));
   if (globalStop === undefined) return;
@@ -63,48 +62,4 @@ export async function warnAboutStop(mandate: Pick<Mandate, 'standstill'>): Promi
   printToStderr(
     `Stopped: ${what}, ${pauseText(globalStop)}. Resume ${globalStop.still[0] ?? 'everything'} with: mandate start-again`,
   );
-}
-
-function createDatabaseReader(store: Store): Reader {
-  const reads = createReadActivities({ store });
-  const requireRun = async (runId: string): ReturnType<Reader['show']> =>
-    (await reads.readRun({ runId })) ??
-    throwMandateError('UnknownRun', `Run "${runId}" not found. List runs with: mandate runs`);
-  return {
-    inbox: (filters = {}) => listMostUrgentRequests(reads, filters),
-    runs: ({ limit } = {}) => listRuns(reads, limit),
-    agentSessions: ({ limit } = {}) => listCodingAgentSessions(reads, limit),
-    agentSession: async (sessionId) =>
-      (await reads.readAgentSession({ sessionId })) ??
-      throwMandateError(
-        'UnknownSession',
-        `Session "${sessionId}" not found. List sessions with: mandate runs --sessions`,
-      ),
-    standstill: () => reads.readStandstill(),
-    unknowns: () => reads.readUnknowns(),
-    show: requireRun,
-    async log(runId, stage) {
-      requireAgentStage(await requireRun(runId), stage);
-      return reads.readLog({ runId, stage });
-    },
-    async report(runId) {
-      const { endedAt } = await requireRun(runId);
-      const report = endedAt === undefined ? null : await reads.readReport({ runId });
-      return (
-        report ??
-        throwMandateError('NotEnded', `Run ${runId} has not ended, so it has no report. See: mandate show ${runId}`)
-      );
-    },
-    async request(requestId) {
-      const found = await reads.readRequest({ requestId });
-      return (
-        found?.item ??
-        throwMandateError('UnknownRequest', `Request "${requestId}" not found. List requests with: mandate inbox`)
-      );
-    },
-  };
-}
-
-function throwMandateError(type: MandateError['type'], message: string): never {
-  throw new MandateError(type, message);
 }

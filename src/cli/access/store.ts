@@ -2,12 +2,11 @@ import { existsSync } from 'node:fs';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
-import { getApiAccessRequiringToken, createRecordsAccessOverApi, requireDirectDatabaseAccess } from './api.ts';
-import type { RecordsAccess } from './api.ts';
+import { requireDirectDatabaseAccess } from './api.ts';
 import { CommandError } from '../errors.ts';
 
 /** Runs a command on the database, without a server. Throws NothingHere if the database does not exist. */
-export async function withExistingStore<T>(work: (store: Store) => Promise<T>): Promise<T> {
+export async function withStore<T>(work: (store: Store) => Promise<T>): Promise<T> {
   const config = readConfig(process.env);
   requireDirectDatabaseAccess(config);
   const missing = findMissingStorePath(config);
@@ -18,12 +17,6 @@ export async function withExistingStore<T>(work: (store: Store) => Promise<T>): 
     });
   }
   return withOpenStore(config, work);
-}
-
-/** Runs a command on the database, or over the API if MANDATE_URL is set. */
-export async function withStoreOrApi<T>(work: (records: RecordsAccess) => Promise<T>): Promise<T> {
-  const api = getApiAccessRequiringToken(readConfig(process.env));
-  return api === undefined ? withExistingStore(work) : work(await createRecordsAccessOverApi(api));
 }
 
 /** Runs a command on the database. Returns undefined if the database does not exist. */

@@ -1,23 +1,19 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import { newId } from '../../lib/new-id.ts';
 import type { AgentTrust, AgentView } from '../../client.ts';
-import { proveAgentOrder } from '../../client/prove-order.ts';
-import { readConfig } from '../../config/config.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
-import { requireOperator } from '../access/operator.ts';
+import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { EXIT } from '../errors.ts';
 import { parseExpiry } from '../standing-approval/grant-options.ts';
 import { parseApprovalOptions } from '../standing-approval/grant.ts';
-import { runOrder, attributeOrder } from '../order.ts';
+import { giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/session.ts';
-import { hasAccessToWorkersStore, withExistingStore } from '../access/store.ts';
 import { formatMoment, formatLocalTime } from '../times.ts';
 
 export function addAgentsCommands(program: Command): void {
@@ -65,9 +61,6 @@ export function addAgentsCommands(program: Command): void {
   addAgentOrderCommand(agents, 'reinstate', 'reinstate a revoked agent with the trust tier of new agents');
 }
 
-// A worker answers within moments.
-const ANSWERED_WITHIN_MS = 2_000;
-
 function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', description: string): void {
   agents
     .command(order)
@@ -82,31 +75,13 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
     )
     .action(async (agent: string, { reason, as, json = false }: OrderOptions) => {
       const wanted = { agent, order, reason: parseReason(reason) };
-      const request = { orderId: newId(), ...attributeOrder(as, wanted, proveAgentOrder) };
-      await runOrder({ agent }, json, async (mandate, environment) => {
-        const mayStop = order === 'revoke' && hasAccessToWorkersStore(readConfig(process.env));
-        if (!mayStop || environment.source === 'api') return mandate.orderAgent(request);
-        const { revokeOrReinstateAgent } = await import('../../client/orders.ts');
-        const answer = await revokeOrReinstateAgent(environment.client, request, ANSWERED_WITHIN_MS);
-        if (answer.outcome !== 'Recorded') return answer;
-        // The order has the same id, so a worker only cancels the agent's workflows.
-        await withExistingStore(async (store) => {
-          const by = await requireOperator(as, 'agents revoke', store);
-          await store.trust.setRevoked({
-            ...wanted,
-            orderId: request.orderId,
-            by,
-            time: new Date().toISOString(),
-          });
-        });
-        const message = `Agent ${agent} is revoked and cannot start anything. Its open requests are withdrawn when a worker runs. Start a worker with: mandate worker`;
-        return { ...answer, message };
-      });
+      const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted));
+      printOrderAnswer(json, { agent, ...answer });
     });
 }
 
 async function printAgents({ json = false }: { json?: boolean }): Promise<void> {
-  const agents = await withMandate((mandate) => mandate.agents({ limit: 1_000 }));
+  const agents = await withReader((reader) => reader.agents({ limit: 1_000 }));
   printAnswer(json, agents, () =>
     formatTable(
       ['agent', 'tier', 'until', 'promoted by', 'state'],
@@ -123,7 +98,7 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
 }
 
 async function printAgent(id: string, { json = false }: { json?: boolean }): Promise<void> {
-  const agent = await withMandate((mandate) => mandate.agent(id));
+  const agent = await withReader((reader) => reader.agent(id));
   printAnswer(json, agent, () => agentText(agent));
 }
 

@@ -7,7 +7,7 @@ import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/appr
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
 import { requireLocalOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { parseTokenLabel, parseTokenLifetimeMs } from '../approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { formatTable, printAnswer, printToStderr } from '../output.ts';
@@ -71,7 +71,7 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
   const label = parseTokenLabel(options.label ?? '');
   const expiresAt = expires === undefined ? null : new Date(Date.now() + parseTokenLifetimeMs(expires)).toISOString();
   const { key, id, publicKey } = createAgentKey();
-  const issued = await withExistingStore(async (store) => {
+  const issued = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'keys create', store);
     const changer = { by, time: new Date().toISOString() };
     await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
@@ -125,7 +125,7 @@ function getKeyState({ revokedAt, expiresAt }: TokenRecord, { disabledAt }: Prin
 }
 
 async function printKeys({ json = false }: Options): Promise<void> {
-  const keys = await withExistingStore(listKeys);
+  const keys = await withStore(listKeys);
   printAnswer(json, keys, () =>
     formatTable(
       ['id', 'agent', 'label', 'created', 'expires', 'state'],
@@ -140,7 +140,7 @@ async function printKeys({ json = false }: Options): Promise<void> {
 async function revokeKeys(given: string, { as, json = false }: Options): Promise<void> {
   // Also accepts the key itself.
   const name = parseAgentKey(given)?.id ?? given;
-  const revoked = await withExistingStore(async (store) => {
+  const revoked = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'keys revoke', store);
     const found = (await listKeys(store)).filter(({ id, agent }) => id === name || agent === name);
     // Other values are not shown: they may be a mistyped key.

@@ -5,7 +5,7 @@ import { GITHUB_ISSUER, GithubLogin } from '../../contract/github-login.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Linked } from '../../store/approval/identities.ts';
 import { requireLocalOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 
@@ -45,7 +45,7 @@ async function linkAccount(id: string, given: string, options: Options): Promise
   const { remove = false, json = false } = options;
   const account = readAccount(given, options);
   const { subject } = account;
-  const outcome = await withExistingStore(async (store) => {
+  const outcome = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people link', store);
     const changer = { by, time: new Date().toISOString() };
     if (!remove) return store.identities.linkAccount(account, id, changer);

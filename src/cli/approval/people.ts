@@ -9,7 +9,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { requireLocalOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 
 export function addPeopleCommands(program: Command): void {
@@ -51,7 +51,7 @@ export function addPeopleCommands(program: Command): void {
 }
 
 async function printPrincipals({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
-  const all = await withExistingStore(({ principals }) => principals.list());
+  const all = await withStore(({ principals }) => principals.list());
   const people = group === undefined ? all : all.filter(({ groups }) => groups.includes(group));
   const groups = [...new Set(all.flatMap((each) => each.groups))].sort();
   const none =
@@ -107,7 +107,7 @@ async function addPrincipal(id: string, options: AddOptions): Promise<void> {
     email: email === undefined ? null : parseOptionValue(EmailAddress, '--email', email),
   };
   if (new Set(principal.groups).size > 100) throw createTooManyGroupsError();
-  const added = await withExistingStore(async (store) =>
+  const added = await withStore(async (store) =>
     store.principals.add(principal, await requireAuthorizedChanger(options, 'people add', store)),
   );
   if (added.outcome === 'email_taken') throw createEmailTakenError(added.holder);
@@ -150,7 +150,7 @@ async function runPrincipalUpdate(
 ): Promise<void> {
   const changed = requireUpdated(
     id,
-    await withExistingStore(async (store) =>
+    await withStore(async (store) =>
       store.principals.update(id, wanted, await requireAuthorizedChanger(options, `people ${command}`, store)),
     ),
   );

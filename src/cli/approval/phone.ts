@@ -13,7 +13,7 @@ import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { ensureEndPunctuation } from '../../policy/plain-text.ts';
 import { requireLocalOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { askAboutIrreversible } from './ask-about-irreversible.ts';
@@ -58,7 +58,7 @@ async function linkPhone(id: string, options: Options): Promise<void> {
       `The channel name ${PHONE_CHANNEL} is reserved for phones. Rename the channel in MANDATE_NOTIFY_WEBHOOKS.`,
     );
   }
-  const { phone, irreversible } = await withExistingStore(async (store) => {
+  const { phone, irreversible } = await withStore(async (store) => {
     const changer = {
       by: await requireLocalOperator(options.as, 'people phone', store),
       time: new Date().toISOString(),
@@ -100,7 +100,7 @@ async function confirmIrreversible({ json = false }: Options): Promise<boolean> 
 }
 
 async function unlinkPhone(id: string, options: Options): Promise<void> {
-  const isRemoved = await withExistingStore(async (store) => {
+  const isRemoved = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'people phone', store);
     return store.addresses.unlinkAddress(PHONE_CHANNEL, id, { by, time: new Date().toISOString() });
   });

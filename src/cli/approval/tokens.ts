@@ -8,7 +8,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatMoment, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
 import { requireLocalOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 
@@ -58,7 +58,7 @@ async function issueToken(principal: string, options: CreateOptions): Promise<vo
   const now = Date.now();
   const { token, id, publicKey } = createPersonalToken();
   const expiresAt = new Date(now + lifeMs).toISOString();
-  const issued = await withExistingStore(async (store) => {
+  const issued = await withStore(async (store) => {
     const by = await requireLocalOperator(options.as, 'tokens create', store);
     const changer = { by, time: new Date(now).toISOString() };
     return store.tokens.issueToActivePerson({ id, principal, label, publicKey, expiresAt }, changer);
@@ -111,7 +111,7 @@ export function parseTokenLifetimeMs(text: string): number {
 }
 
 async function printTokens(principal: string | undefined, { json = false }: { json?: boolean }): Promise<void> {
-  const tokens = await withExistingStore(async (store) => {
+  const tokens = await withStore(async (store) => {
     const owners = new Map((await store.principals.list()).map((each) => [each.id, each]));
     if (principal !== undefined && !owners.has(principal)) throw createUnknownPrincipalError(principal);
     const now = new Date().toISOString();
@@ -145,7 +145,7 @@ async function revokeToken(idOrToken: string, { as, json = false }: { as?: strin
     throw usageError('The id of a token must have 16 hex digits. List the ids of tokens with: mandate tokens', {
       field: 'id',
     });
-  const revoked = await withExistingStore(async (store) => {
+  const revoked = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'tokens revoke', store);
     return store.tokens.revokeWithSessions(id, { by, time: new Date().toISOString() });
   });

@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { formatLocalTime } from '../times.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 
 interface CallsOptions {
   readonly subject?: string;
@@ -24,7 +24,7 @@ export function addListOutgoingCallsCommand(program: Command): void {
 }
 
 async function printAttempts({ subject, limit, json = false }: CallsOptions): Promise<void> {
-  const listed = await withExistingStore((store) => store.calls.listLatestChronologically({ subject, limit }));
+  const listed = await withStore((store) => store.calls.listLatestChronologically({ subject, limit }));
   printAnswer(json, listed, () =>
     formatTable(
       ['started', 'call', 'subject', 'attempt', 'outcome', 'duration', 'error'],

@@ -20,7 +20,7 @@ import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../polic
 import { CommandError, invalidInput, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { requireValidFounderName } from '../access/current-user.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 
 interface AttestOptions {
   readonly digest?: string;
@@ -38,7 +38,7 @@ export async function createAttestation(options: AttestOptions): Promise<void> {
   const privateKey = await readPrivateKey(file);
   const attestation = signStatement(statement, privateKey);
   checkFounderKey(attestation, privateKey);
-  await withExistingStore(({ attestations }) => attestations.saveAttestation(attestation));
+  await withStore(({ attestations }) => attestations.saveAttestation(attestation));
   const holdsUntil = new Date(Date.parse(statement.time) + ATTESTATION_LIFE_MS).toISOString();
   printAnswer(json, { statement, holdsUntil }, () => {
     const { id, founder, scope, digest, evidence } = statement;

@@ -2,15 +2,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
+import { isTaken } from '../../contract/orders.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import type { ExecutorStatus } from '../../store/dispatch/executors.ts';
 import type { Store } from '../../store/open.ts';
+import { withReader } from '../access/reader.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer, colors, printToStderr, formatTable } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
-import { requireOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
-import { pauseText, parseReason, pauseTextWithResumeCommand } from './pause-text.ts';
+import { withStore } from '../access/store.ts';
+import { printOrderAnswer } from '../order.ts';
+import type { OrderOptions } from '../order.ts';
+import { changePause } from '../run/pause.ts';
+import { pauseTextWithResumeCommand } from './pause-text.ts';
 
 export function addExecutorCommands(program: Command): void {
   const executor = program.command('executor').description('pause, resume and show the executors of all machines');
@@ -48,48 +52,34 @@ export function addExecutorCommands(program: Command): void {
     .action(printExecutorStatus);
 }
 
-interface OrderOptions {
-  readonly as?: string;
-  readonly json?: boolean;
-}
-
-async function resumeExecutors({ as, json = false }: OrderOptions): Promise<void> {
-  const { ended, pause } = await withExistingStore(async (store) => {
-    const by = await requireOperator(as, 'executor start', store);
-    const order = { by, time: new Date().toISOString() };
-    return { ended: await store.pauses.resume(EXECUTORS, order), pause: await store.executors.findPauseOfAllEffects() };
-  });
-  printAnswer(json, { outcome: ended === undefined ? 'unchanged' : 'started', ...ended }, () =>
-    ended === undefined
-      ? 'Nothing was resumed, because the executors were not paused. Show their state with: mandate executor status'
-      : `Resumed the executors. They were paused ${pauseText(ended)}.`,
-  );
-  if (pause !== null)
-    printToStderr(
-      `Actions still wait: ${pause.what === 'everything' ? 'everything is stopped' : 'all actions are paused'} ${pauseTextWithResumeCommand(pause)}`,
-    );
-}
-
 const EXECUTORS = { scope: 'executors' } as const;
+
+async function resumeExecutors(options: OrderOptions): Promise<void> {
+  const answer = await changePause('executor start', 'resume', EXECUTORS, options);
+  const outcome = answer.outcome === 'accepted' ? 'started' : answer.outcome;
+  printOrderAnswer(options.json, answer, { outcome, ...answer.pause });
+  const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
+  const stop = pauses.find(({ still }) => still?.includes('effects'));
+  const pause = stop ?? pauses.find(({ scope, tool }) => scope === 'tool' && tool === undefined);
+  if (pause === undefined) return;
+  const what = pause === stop ? 'everything is stopped' : 'all actions are paused';
+  printToStderr(`Actions still wait: ${what} ${pauseTextWithResumeCommand(pause)}`);
+}
+
 const LOOK_MS = 500;
 const TELL_EVERY_MS = 10_000;
 
-async function drainExecutors(
-  options: OrderOptions & { readonly reason?: string; readonly wait?: number },
-): Promise<void> {
-  const reason = parseReason(options.reason);
-  const { first, pause, begun } = await withExistingStore(async (store) => {
-    const by = await requireOperator(options.as, 'executor stop', store);
-    const stopped = await store.pauses.pause(EXECUTORS, { by, reason, time: new Date().toISOString() });
-    return { ...stopped, begun: await waitForRunningActions(store, Date.now() + (options.wait ?? Infinity) * 1_000) };
+function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { wait?: number }): Promise<void> {
+  return withStore(async (store) => {
+    const answer = await changePause('executor stop', 'pause', EXECUTORS, options);
+    if (!isTaken(answer)) return printOrderAnswer(options.json, answer);
+    const begun = await waitForRunningActions(store, Date.now() + wait * 1_000);
+    const outcome = answer.outcome === 'accepted' ? 'stopped' : answer.outcome;
+    printAnswer(options.json ?? false, { outcome, ...answer.pause, begun }, () =>
+      [escapeControls(answer.message), ...(begun.length === 0 ? [] : [runningActionsText(begun)])].join('\n'),
+    );
+    process.exitCode = begun.length === 0 ? EXIT.ok : EXIT.denied;
   });
-  printAnswer(options.json ?? false, { outcome: first ? 'stopped' : 'unchanged', ...pause, begun }, () =>
-    [
-      `${first ? 'Paused all executors.' : `All executors were already paused ${pauseText(pause)}.`} Resume them with: mandate executor start`,
-      ...(begun.length === 0 ? [] : [runningActionsText(begun)]),
-    ].join('\n'),
-  );
-  process.exitCode = begun.length === 0 ? EXIT.ok : EXIT.denied;
 }
 
 interface RunningAction {
@@ -133,7 +123,7 @@ function parseWaitOptionToSeconds(text: string): number {
 }
 
 async function printExecutorStatus({ json = false }: { json?: boolean }): Promise<void> {
-  const status = await withExistingStore(({ executors }) => executors.readStatus(new Date().toISOString()));
+  const status = await withStore(({ executors }) => executors.readStatus(new Date().toISOString()));
   printAnswer(json, status, () => executorStatusText(status));
   process.exitCode = status.alive.length > 0 && status.pause === null ? EXIT.ok : EXIT.denied;
 }

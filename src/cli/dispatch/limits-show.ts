@@ -1,28 +1,19 @@
 import { readConfig } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
-import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { withReader } from '../access/reader.ts';
 import { usageError } from '../errors.ts';
 import { parseToolOption } from '../kind-option.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatDuration, formatAge } from '../times.ts';
-import { withStoreOrApi } from '../access/store.ts';
 
 export async function printLimits({ json = false, ...options }: ChoiceOptions & { json?: boolean }): Promise<void> {
   const { tool, agent } = parseLimitTarget(options);
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
   const { hardening } = config;
-  const layers = await withStoreOrApi(({ limits }) =>
-    limits.listActiveLimits({
-      limits: hardening,
-      perAgent: hardening?.perAgent,
-      tools: tool === undefined ? listKindNames() : [tool],
-      agent,
-      now: new Date().toISOString(),
-    }),
-  );
+  const layers = await withReader((reader) => reader.limits({ tool, agent }), { prefersStore: true });
   printAnswer(json, { configured: hardening !== undefined, layers }, () => limitsText(layers));
   if (!json && hardening === undefined) {
     printToStderr(

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 import type { PauseView } from '../../contract/pause.ts';
 import { describePausedScope } from '../../policy/pause.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { withStoreOrApi } from '../access/store.ts';
+import { withReader } from '../access/reader.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { formatLocalTime } from '../times.ts';
 
@@ -16,7 +16,7 @@ export function addPausedCommand(program: Command): void {
     )
     .addHelpText('after', '\nExample:\n  mandate paused')
     .action(async ({ json = false }: { json?: boolean }) => {
-      const pauses = await withStoreOrApi((records) => records.pauses.listWithOverdueRequests());
+      const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
       printAnswer(json, pauses, () => pausesText(pauses));
     });
 }

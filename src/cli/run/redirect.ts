@@ -1,10 +1,9 @@
 import type { Command } from 'commander';
-import { proveOrder } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { usageError } from '../errors.ts';
-import { runOrder, attributeOrder } from '../order.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
-import { addOrderOptions, NOTES } from './operate.ts';
+import { NOTES } from './operate.ts';
 
 interface RedirectOptions extends OrderOptions {
   readonly objective?: string;
@@ -37,7 +36,9 @@ export function addRedirectAgentCommand(program: Command): void {
         });
       }
       const wanted = { order: 'redirect' as const, ...plan, ...omitUndefined({ reason, stage }) };
-      const order = attributeOrder(as, wanted, (token) => proveOrder(token, runId, wanted));
-      await runOrder({ runId }, json, (mandate) => mandate.operate(runId, order));
+      printOrderAnswer(json, {
+        runId,
+        ...(await giveOrder('redirect', as, (orders) => orders.operate(runId, wanted))),
+      });
     });
 }

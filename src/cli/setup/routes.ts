@@ -5,7 +5,7 @@ import { readConfig } from '../../config/config.ts';
 import { isForApprovers, NotificationClass, RouteName } from '../../contract/notification.ts';
 import { printAnswer, printToStderr, formatTable } from '../output.ts';
 import { formatLocalTime } from '../times.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 
 interface RouteLine {
   readonly route: RouteName;
@@ -28,7 +28,7 @@ export function addNotificationRoutesCommand(program: Command): void {
 async function printNotificationRoutes(json: boolean): Promise<void> {
   const { notifications } = readConfig(process.env);
   const changed = new Map(
-    (await withExistingStore((store) => store.routes.listChangedRoutes())).map((each) => [each.route, each]),
+    (await withStore((store) => store.routes.listChangedRoutes())).map((each) => [each.route, each]),
   );
   // A priority has a row only if it has its own route.
   const { routes: configured } = notifications;

@@ -93,7 +93,8 @@ export async function startApproverPage(
   try {
     await store.requireCompatibleSchema();
     // The client of an embedded server already reads directly.
-    if (source !== 'embedded') registerDirectReads(client, createReadActivities({ store }));
+    if (source !== 'embedded')
+      registerDirectReads(client, createReadActivities({ store, hardening: config.hardening }));
     const { operators, auditors, hardening: limits, page: settings, signInSecret } = config;
     const artifacts = createArtifactStore(path.join(config.dataFolder, 'artifacts'));
     const who = { operators, auditors, page: settings, signInSecret };

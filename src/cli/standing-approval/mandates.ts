@@ -9,11 +9,12 @@ import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { requireOperator } from '../access/operator.ts';
+import { withReader } from '../access/reader.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/session.ts';
 import { formatMoment, formatLocalTime } from '../times.ts';
-import { withStoreOrApi, withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 
 interface WithdrawOptions {
   readonly reason?: string;
@@ -65,11 +66,8 @@ async function tryCancelRequest(mandateId: string): Promise<StandingRequestStatu
 
 async function printStandingApprovals({ all = false, json = false }: { all?: boolean; json?: boolean }): Promise<void> {
   const now = new Date().toISOString();
-  const found = await withStoreOrApi(({ standingApprovals }) => standingApprovals.list(all ? {} : { liveAt: now }));
-  const mandates = found.map((standingApproval) => ({
-    ...standingApproval,
-    state: getApprovalState(standingApproval, now),
-  }));
+  const found = await withReader((reader) => reader.standingApprovals({ all }), { prefersStore: true });
+  const mandates = found.map((each) => ({ ...each, state: getApprovalState(each, now) }));
   printAnswer(json, mandates, () =>
     formatTable(
       ['id', 'allows', 'uses', 'expires', 'granted by', 'state'],
@@ -97,7 +95,7 @@ async function runWithdrawal(id: string, { reason: why, as, json = false }: With
   const api = getApiAccessRequiringToken(readConfig(process.env));
   const ended =
     api === undefined
-      ? await withExistingStore(async (store) => {
+      ? await withStore(async (store) => {
           const granted = await store.standingApprovals.get(id);
           const by = await requireOperator(as, 'withdraw', store, (person) =>
             permissionNeededToWithdraw(person, granted),

@@ -8,15 +8,11 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { actionWorkflowId, approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { MandateError } from '../error.ts';
 import { readRecords } from '../read-from-worker.ts';
+import { requireItem, unknownRequest } from '../reader.ts';
 
 /** Returns a request. Throws `UnknownRequest`, or the reason if the request was refused. */
 export async function lookUpRequest(client: Client, requestId: string): Promise<InboxItem> {
-  const { item, outcome } = await waitForRequestView(client, requestId);
-  if (item !== undefined) return item;
-  throw new MandateError(
-    'UnknownRequest',
-    `Approvers were not asked about action ${requestId}: the action was refused or cancelled before, or needs no new approval. Status of the action: ${outcome?.status ?? 'unknown'}.`,
-  );
+  return requireItem(requestId, await waitForRequestView(client, requestId));
 }
 
 // A busy worker may take this long to open a new request. Without a worker, the read fails earlier.
@@ -72,7 +68,7 @@ export async function findRequestWorkflow(
     }
   }
   if (ended !== undefined) return ended;
-  throw new MandateError('UnknownRequest', `Request "${requestId}" not found. List open requests with: mandate inbox`);
+  throw unknownRequest(requestId);
 }
 
 /**

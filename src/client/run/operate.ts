@@ -6,8 +6,9 @@ import {
 import type { Client } from '@temporalio/client';
 import { newId } from '../../lib/new-id.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
+import type { RunOrderResult } from '../../contract/orders.ts';
 import { parseOrder } from '../../contract/run/order.ts';
-import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';
+import type { IncomingOrder } from '../../contract/run/order.ts';
 import {
   cancelSignal,
   operateUpdate,
@@ -18,12 +19,6 @@ import {
 } from '../../workflows/messages.ts';
 import { MandateError } from '../error.ts';
 import { rejectUnknownRun, waitForRunView } from './read-run.ts';
-
-/**
- * The result of an order. `Recorded` means that no worker answered in time: the order is kept and applied when a
- * worker runs.
- */
-export type OrderOutcome = RunOrderAnswer | { readonly outcome: 'Recorded'; readonly message: string };
 
 // Short, because a person is waiting. After this time, the order is sent as a signal, which needs no worker.
 const ANSWER_WITHIN_MS = 5_000;
@@ -41,15 +36,14 @@ export async function sendRunOrder(
   client: Client,
   runId: string,
   input: IncomingOrder,
-  answerWithinMs = ANSWER_WITHIN_MS,
-): Promise<OrderOutcome> {
+): Promise<RunOrderResult> {
   const read = parseOrder(input);
   if (!read.ok) throw new MandateError('InvalidInput', read.message);
   // The same id for the update and the signal, so that the order counts once.
   const { order, ...rest } = { ...read.wire, orderId: input.orderId ?? newId() };
   const run = client.workflow.getHandle(runWorkflowId(runId));
   try {
-    return await client.connection.withDeadline(Date.now() + answerWithinMs, () =>
+    return await client.connection.withDeadline(Date.now() + ANSWER_WITHIN_MS, () =>
       run.executeUpdate(operateUpdate, { updateId: `operate/${rest.orderId}`, args: [{ order, ...rest }] }),
     );
   } catch (error) {

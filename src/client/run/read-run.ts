@@ -4,8 +4,8 @@ import type { Client } from '@temporalio/client';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunReport, RunView } from '../../contract/run/run.ts';
 import { MandateError } from '../error.ts';
-import { readRecords } from '../read-from-worker.ts';
-import { requireAgentStage } from './agent-stage.ts';
+import { readRecords, readThrough } from '../read-from-worker.ts';
+import { createReader, unknownRun } from '../reader.ts';
 
 // A running worker opens a new run within moments.
 const OPENED_WITHIN_MS = 5_000;
@@ -48,26 +48,10 @@ export async function waitForReport(client: Client, runId: string): Promise<RunR
     return (await client.workflow.getHandle(runWorkflowId(runId)).result()) as RunReport;
   } catch (error) {
     // Temporal deletes ended workflows after the retention of the namespace. The ledger keeps their reports.
-    if (error instanceof WorkflowNotFoundError) return readReportOfEndedRun(client, runId);
+    if (error instanceof WorkflowNotFoundError) return createReader(readThrough(client)).report(runId);
     if (!(error instanceof WorkflowFailedError)) throw error;
     throw new MandateError('RunFailed', error.cause?.message ?? error.message, { cause: error });
   }
-}
-
-/** Returns the report of an ended run from the ledger. Throws `NotEnded` if there is none. */
-export async function readReportOfEndedRun(client: Client, runId: string): Promise<RunReport> {
-  const { endedAt } = await waitForRunView(client, runId);
-  const report = endedAt === undefined ? null : await readRecords(client, 'readReport', { runId });
-  if (report !== null) return report;
-  throw new MandateError(
-    'NotEnded',
-    `Run ${runId} has no report yet, because the run has not ended. Check its status with: mandate show ${runId}`,
-  );
-}
-
-export async function readEndOfLog(client: Client, runId: string, stage: string): Promise<string> {
-  requireAgentStage(await waitForRunView(client, runId), stage);
-  return readRecords(client, 'readLog', { runId, stage });
 }
 
 /** Throws `UnknownRun` if a call failed because the run's workflow does not exist. */
@@ -76,8 +60,6 @@ export async function rejectUnknownRun<T>(runId: string, call: Promise<T>): Prom
     return await call;
   } catch (cause) {
     if (!(cause instanceof WorkflowNotFoundError)) throw cause;
-    throw new MandateError('UnknownRun', `Run "${runId}" not found. List runs with: mandate runs`, {
-      cause,
-    });
+    throw unknownRun(runId, { cause });
   }
 }

@@ -68,6 +68,11 @@ export interface ProvenOrder extends Redirection {
   readonly reason?: string;
 }
 
+export function provenRunOrder(run: string, wire: IncomingOrder & { readonly orderId: string }): ProvenOrder {
+  const { order, orderId, reason } = wire;
+  return { run, orderId, order, ...omitUndefined({ reason }), ...pickRedirectionFields(wire) };
+}
+
 /** The answer to an order. */
 export const RunOrderAnswer = z
   .object({

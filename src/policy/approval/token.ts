@@ -1,11 +1,9 @@
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
-import type { ProvenAgentOrder } from '../../contract/agent/order.ts';
-import type { ProvenAskAgain } from '../../contract/approval/ask-again.ts';
 import type { ProvenAccess, ProvenDecision, ProvenRequest } from '../../contract/approval/proof.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { canonicalize } from '../../contract/canonical.ts';
-import type { ProvenGlobalStopOrder } from '../../contract/global-stop.ts';
 import type { ProvenSettlement } from '../../contract/dispatch/dispatch.ts';
+import type { ProvenFields } from '../../contract/orders.ts';
 import type { ProvenOrder } from '../../contract/run/order.ts';
 
 /** The content of `proof`: the token's id, the time, and an Ed25519 signature in base64url. */
@@ -67,15 +65,7 @@ export function textToSign({ token, timeMs }: Omit<TokenProof, 'signature'>, pro
 }
 
 /** The possible subjects of a proof: decisions, orders, settlements, and requests. */
-export type Proven =
-  | ProvenAccess
-  | ProvenAskAgain
-  | ProvenDecision
-  | ProvenRequest
-  | ProvenOrder
-  | ProvenAgentOrder
-  | ProvenGlobalStopOrder
-  | ProvenSettlement;
+export type Proven = ProvenAccess | ProvenDecision | ProvenRequest | ProvenOrder | ProvenFields | ProvenSettlement;
 
 /** Returns the part of a received decision that its proof covers, or undefined if a required field is missing. */
 export function toSignableDecision(requestId: string, wire: IncomingDecision): ProvenDecision | undefined {

@@ -17,6 +17,7 @@ import * as pipeline from '../../contract/run/pipeline.ts';
 import * as run from '../../contract/run/run.ts';
 import * as pause from '../../contract/pause.ts';
 import * as globalStop from '../../contract/global-stop.ts';
+import { ORDERS } from '../../contract/orders.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 
 const MODULES = [
@@ -47,6 +48,10 @@ export function createOpenApiDocument(): Schema {
   // Generated clients use these names, so a schema whose type was renamed keeps its first name as `id`.
   for (const [id, schema] of MODULES.flatMap((module) => Object.entries(module))) {
     if (schema instanceof z.ZodType) names.add(schema, { id: schema.meta()?.id ?? id });
+  }
+  for (const { answer } of Object.values(ORDERS)) {
+    const id = answer.meta()?.id;
+    if (id !== undefined) names.add(answer, { id });
   }
   const parts = operations.flatMap(([name, { input, answer }]) => [
     ...(input === undefined ? [] : [[`${name} takes`, input] as const]),

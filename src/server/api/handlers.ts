@@ -1,27 +1,26 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { z } from 'zod';
+import { createReadActivities } from '../../activities/read-activities.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { createAgentPromotionRequest } from '../../client/approval/request.ts';
 import { MandateError } from '../../client/error.ts';
 import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { AGENT_PROMOTION } from '../../contract/agent/trust.ts';
 import type { AgentOperationName, AnswerOf, InputOf, OPERATIONS, OperationName, PathOf } from '../../contract/api.ts';
-import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { mapOrders } from '../../contract/orders.ts';
+import type { Order, OrderName } from '../../contract/orders.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
-import { toPauseTarget } from '../../policy/pause.ts';
-import type { CallsTarget } from '../../policy/pause.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { askForSignedInRequester, requestStandingApprovalAs } from '../ask-as.ts';
 import { createCursor, splitCursor, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
 import { readInboxPage } from '../inbox-pages.ts';
 import type { Store } from '../../store/open.ts';
+import { giveOrder, ordersOf } from '../orders.ts';
 import type { ServerOptions } from '../routes.ts';
-import { stopEverythingOrResumeNextStep } from '../run/global-stop.tsx';
-import { operateRun } from '../run/operate-run.ts';
 import { requirePermission } from './caller.ts';
 import type { Caller } from './caller.ts';
 
@@ -60,22 +59,15 @@ export type ApiHandlers = {
 export function createHandlers(options: ServerOptions): ApiHandlers {
   const { store, mandate, cancelStandingApproval, limits } = options;
   const now = (): string => new Date().toISOString();
-  const changePause = async (
-    order: 'pause' | 'resume',
-    target: CallsTarget,
-    reason: string,
-    { id: by }: Caller,
-  ): Promise<AnswerOf<'orderPause'>> => {
-    const its = { by, reason, time: now() };
-    if (order === 'resume') {
-      const pause = await store.pauses.resume(target, its);
-      return { changed: pause !== undefined, ...omitUndefined({ pause }) };
-    }
-    const { first: changed, pause } = await store.pauses.pause(target, its);
-    return { changed, pause };
-  };
+  const reads = createReadActivities({ store, hardening: limits });
 
   return {
+    ...mapOrders(
+      (name) =>
+        ({ caller, path, input }: ApiRequest<OrderName>) =>
+          giveOrder(name, { ...input, ...path } as Order<OrderName>, caller.id, options),
+    ),
+
     me: ({ caller }) => caller,
 
     inbox: ({ input: { after, ...query } }) => readInboxPage(store, query, after),
@@ -104,8 +96,6 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     approve: ({ path, input }) => mandate.decide(path.requestId, { ...input, verdict: 'approve' }),
     reject: ({ path, input }) => mandate.decide(path.requestId, { ...input, verdict: 'reject' }),
 
-    askAgain: ({ path, input }) => mandate.askAgain(path.requestId, input),
-
     async runs({ input: { after, limit } }) {
       const rows = await store.runs.listRuns({
         limit: limit + 1,
@@ -127,7 +117,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
         endedAt !== undefined && (await store.ledger.listEntries({ run, afterPosition: after, limit: 1 })).length === 0;
       return isOver ? undefined : (mandate.follow(run, { after, signal }) as AsyncIterable<AnswerOf<'runEvents'>>);
     },
-    operate: ({ path, input }) => operateRun(path.runId, input, options),
+    operate: ({ path, input }) => ordersOf({}, options).operate(path.runId, input),
 
     schedules: () => mandate.schedules.list(),
     schedule: ({ path }) => mandate.schedules.show(path.name),
@@ -146,7 +136,6 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
       return toPage(rows, limit, ({ agent }) => agent);
     },
     agent: ({ path }) => mandate.agent(path.agent),
-    orderAgent: ({ path, input }) => mandate.orderAgent({ ...input, ...path }),
     async promote({ caller, path, input }) {
       const request = { ...input, ...path, requester: requireCallerAsRequester(caller, input) };
       const asked = await askForSignedInRequester(createAgentPromotionRequest(request), options);
@@ -191,23 +180,8 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
       );
     },
 
-    limits: ({ input }) =>
-      store.limits.listActiveLimits({
-        limits,
-        perAgent: limits?.perAgent,
-        tools: listKindNames(),
-        now: now(),
-        ...input,
-      }),
-    async orderLimits({ caller, input: { order, tool, agent, reason } }) {
-      if (order !== 'reset') return changePause(order, toPauseTarget({ tool, agent }), reason, caller);
-      await store.limits.resetLimits({ tool, agent, reason, by: caller.id, now: now() });
-      return { changed: true };
-    },
-
-    pauses: () => store.pauses.listWithOverdueRequests(),
-    orderPause: ({ caller, input: { order, executors, tool, agent, reason } }) =>
-      changePause(order, executors ? { scope: 'executors' } : toPauseTarget({ tool, agent }), reason, caller),
+    limits: ({ input }) => reads.readLimits(input),
+    pauses: () => reads.readPauses(),
 
     async ledger({ input: { after, limit, ...filters } }) {
       const rows = await store.ledger.listEntries({ ...filters, afterPosition: after, limit: limit + 1 });
@@ -216,7 +190,6 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     exportLedger: ({ input }) => store.ledger.streamEntries(input.run),
 
     standstill: () => mandate.standstill(),
-    orderAll: ({ input }) => stopEverythingOrResumeNextStep(input, options),
   };
 }
 

@@ -3,7 +3,6 @@ import { newId } from '../../lib/new-id.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';
-import { proveAskAgain } from '../../client/prove-order.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
@@ -22,7 +21,8 @@ import { DiffFilePage } from './diff.tsx';
 import { mayDecide } from './decision-state.ts';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
 import type { Html } from '../frame/icon.tsx';
-import { MessagePage, Notice } from '../frame/message.tsx';
+import { MessagePage, Notice, runOrderWithNotice } from '../frame/message.tsx';
+import { ordersOf } from '../orders.ts';
 import { FilePage, listRequestFiles } from './files.tsx';
 import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
@@ -120,14 +120,9 @@ export function addRequestRoutes(app: Page, { store, mandate, artifacts }: Serve
 
   app.post('/requests/:id/ask-again', async (context) => {
     const id = context.req.param('id');
-    try {
-      const answer = await mandate.askAgain(id, proveAskAgain(context.get('session').token, id));
-      const isTaken = answer.outcome === 'accepted' || answer.outcome === 'Recorded';
-      return await showRequest(context, id, <Notice isBad={!isTaken}>{answer.message}</Notice>, isTaken ? 200 : 409);
-    } catch (error) {
-      if (!(error instanceof MandateError)) throw error;
-      return showRequest(context, id, <Notice isBad>{error.message}</Notice>, 400);
-    }
+    const orders = ordersOf(context.get('session'), options);
+    const { notice, status } = await runOrderWithNotice(() => orders.askAgain({ requestId: id }));
+    return showRequest(context, id, notice, status);
   });
 
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */

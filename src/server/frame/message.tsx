@@ -1,4 +1,5 @@
 import { MandateError } from '../../client/error.ts';
+import { isTaken } from '../../contract/orders.ts';
 import { Document } from './frame.tsx';
 import type { Html } from './icon.tsx';
 
@@ -43,6 +44,8 @@ export function readReason(given: unknown): string {
 export interface PageNotice {
   readonly notice?: Html;
   readonly status?: 200 | 400 | 409;
+  /** Whether an order has changed something. */
+  readonly isAccepted?: boolean;
 }
 
 export const INCOMPLETE: PageNotice = {
@@ -56,8 +59,12 @@ export async function runOrderWithNotice(
 ): Promise<PageNotice> {
   try {
     const { outcome, message } = await order();
-    const isGood = outcome === 'accepted' || outcome === 'unchanged' || outcome === 'Recorded';
-    return { notice: <Notice isBad={!isGood}>{message}</Notice>, status: isGood ? 200 : 409 };
+    const isGood = isTaken({ outcome });
+    return {
+      notice: <Notice isBad={!isGood}>{message}</Notice>,
+      status: isGood ? 200 : 409,
+      isAccepted: outcome === 'accepted',
+    };
   } catch (error) {
     if (!(error instanceof MandateError)) throw error;
     return { notice: <Notice isBad>{error.message}</Notice>, status: 400 };

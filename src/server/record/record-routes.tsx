@@ -1,11 +1,11 @@
 import type { Context } from 'hono';
-import { proveAgentOrder } from '../../client/prove-order.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { missingPermissionText, permissionNeededToWithdraw } from '../../policy/roles.ts';
 import type { Html } from '../frame/icon.tsx';
 import { AgentPage } from './agent.tsx';
 import { INCOMPLETE, Notice, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
+import { ordersOf } from '../orders.ts';
 import { AgentsPage, LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.tsx';
@@ -16,7 +16,7 @@ const PAGE = 50;
 
 /** Adds the pages of agents, standing approvals and limits, where operators can change them. */
 export function addRecordRoutes(app: Page, options: ServerOptions): void {
-  const { store, mandate, limits } = options;
+  const { store, limits } = options;
   app.get('/agents', (context) => showAgents(context));
   app.get('/agents/:id', (context) => showAgent(context));
   app.get('/agents/:id/actions.csv', (context) => {
@@ -31,16 +31,12 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     const { order, reason } = await context.req.parseBody();
     if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
     const agent = context.req.param('id');
-    const { token } = context.get('session');
-    const given = proveAgentOrder(token, { agent, order, reason: readReason(reason) });
-    let isAccepted = false;
-    const result = await runOrderWithNotice(async () => {
-      const answer = await mandate.orderAgent(given);
-      isAccepted = answer.outcome === 'accepted';
-      return answer;
-    });
+    const given = { agent, order, reason: readReason(reason) } as const;
+    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(given));
     // Redirects, so that a reload does not repeat the order.
-    return isAccepted ? context.redirect(`/agents/${encodeURIComponent(agent)}`, 303) : showAgent(context, result);
+    return result.isAccepted
+      ? context.redirect(`/agents/${encodeURIComponent(agent)}`, 303)
+      : showAgent(context, result);
   });
 
   app.get('/mandates', async (context) => {
@@ -65,14 +61,12 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
   app.get('/limits', (context) => showLimits(context));
   app.post('/limits', async (context) => {
     const { order } = await context.req.parseBody();
-    const { person: by } = context.get('viewer');
-    const its = { by, reason: 'from the page', time: new Date().toISOString() };
-    if (order === 'pause') await store.pauses.pause({ scope: 'tool' }, its);
-    else if (order === 'resume') await store.pauses.resume({ scope: 'tool' }, its);
-    else if (order === 'reset') await store.limits.resetLimits({ ...its, now: its.time });
-    else return showLimits(context, INCOMPLETE);
+    if (order !== 'pause' && order !== 'resume' && order !== 'reset') return showLimits(context, INCOMPLETE);
+    const result = await runOrderWithNotice(() =>
+      ordersOf(context.get('session'), options).orderLimits({ order, reason: 'from the page' }),
+    );
     // Redirects, so that a reload does not repeat the order.
-    return context.redirect('/limits', 303);
+    return result.status === 200 ? context.redirect('/limits', 303) : showLimits(context, result);
   });
 
   async function showAgent(context: Context<Env>, { notice, status }: PageNotice = {}): Promise<Response> {

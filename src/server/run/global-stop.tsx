@@ -1,8 +1,4 @@
 import type { Context } from 'hono';
-import { newId } from '../../lib/new-id.ts';
-import { stopEverythingWithoutWorker } from '../../activities/run/operator-orders.ts';
-import type { StandstillOutcome, StandstillRequest } from '../../client/orders.ts';
-import { proveStandstill } from '../../client/prove-order.ts';
 import { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { RunStopProgress, GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
@@ -15,6 +11,7 @@ import type { Html } from '../frame/icon.tsx';
 import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { ordersOf } from '../orders.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 
 /** Adds the page that stops everything, and resumes it step by step. */
@@ -25,9 +22,8 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
   app.post('/stop', async (context) => {
     const { order, reason } = await context.req.parseBody();
     if (order !== 'stop' && order !== 'start') return showGlobalStop(context, INCOMPLETE);
-    const { token } = context.get('session');
     const answer = await runOrderWithNotice(() =>
-      stopEverythingOrResumeNextStep(proveStandstill(token, { order, reason: readReason(reason) }), options),
+      ordersOf(context.get('session'), options).orderAll({ order, reason: readReason(reason) }),
     );
     // Redirects, so that a reload does not repeat the order.
     return answer.status === 200 ? context.redirect('/stop', 303) : showGlobalStop(context, answer);
@@ -41,16 +37,6 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
       status,
     );
   }
-}
-
-/** Stops everything without a worker, or resumes the next step, which needs one. */
-export function stopEverythingOrResumeNextStep(
-  given: StandstillRequest,
-  options: ServerOptions,
-): Promise<StandstillOutcome> {
-  if (given.order === 'start') return options.mandate.orderAll(given);
-  const order = { ...given, orderId: given.orderId ?? newId() };
-  return stopEverythingWithoutWorker(order, { ...options, trustNamespace: false });
 }
 
 interface Props {

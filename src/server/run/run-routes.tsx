@@ -1,7 +1,6 @@
 import type { Context } from 'hono';
 import { createReadActivities } from '../../activities/read-activities.ts';
 import { newRunId } from '../../lib/new-id.ts';
-import { proveOrder } from '../../client/prove-order.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { RunOrder } from '../../contract/run/order.ts';
 import { RunContinuation } from '../../contract/run/run.ts';
@@ -12,8 +11,8 @@ import { extractInboxItems } from '../approval/requests.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
+import { ordersOf } from '../orders.ts';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
-import { operateRun } from './operate-run.ts';
 import { ReportPage } from './report.tsx';
 import { RunPage } from './run.tsx';
 import { runPath } from './run-text.ts';
@@ -63,16 +62,10 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
     const form = await context.req.parseBody();
     const order = RunOrder.safeParse(form['order']);
     if (!order.success) return showRun(context, id, INCOMPLETE);
-    const { token } = context.get('session');
-    const given = proveOrder(token, id, { order: order.data, reason: readReason(form['reason']) });
-    let isAccepted = false;
-    const result = await runOrderWithNotice(async () => {
-      const answer = await operateRun(id, given, options);
-      isAccepted = answer.outcome === 'accepted';
-      return answer;
-    });
+    const given = { order: order.data, reason: readReason(form['reason']) };
+    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).operate(id, given));
     // Redirects, so that a reload does not repeat the order.
-    return isAccepted ? context.redirect(runPath(id), 303) : showRun(context, id, result);
+    return result.isAccepted ? context.redirect(runPath(id), 303) : showRun(context, id, result);
   });
 
   app.post('/runs/:id/again', async (context) => {

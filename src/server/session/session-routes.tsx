@@ -1,10 +1,10 @@
 import type { Context } from 'hono';
 import { createReadActivities } from '../../activities/read-activities.ts';
-import { proveAgentOrder } from '../../client/prove-order.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER } from '../cursor.ts';
 import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
+import { ordersOf } from '../orders.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { CodingAgentSessionPage } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
@@ -37,20 +37,10 @@ export function addCodingAgentSessionRoutes(
     const [, order, scope] = /^(revoke|reinstate) (session|client)$/.exec(typeof given === 'string' ? given : '') ?? [];
     if (order === undefined) return showCodingAgentSession(context, INCOMPLETE);
     const agent = scope === 'client' ? client : `${client}/${id}`;
-    const { token } = context.get('session');
-    const proven = proveAgentOrder(token, {
-      agent,
-      order: order as 'revoke' | 'reinstate',
-      reason: readReason(reason),
-    });
-    let isAccepted = false;
-    const result = await runOrderWithNotice(async () => {
-      const answer = await mandate.orderAgent(proven);
-      isAccepted = answer.outcome === 'accepted';
-      return answer;
-    });
+    const wanted = { agent, order: order as 'revoke' | 'reinstate', reason: readReason(reason) };
+    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(wanted));
     // Redirects, so that a reload does not repeat the order.
-    return isAccepted
+    return result.isAccepted
       ? context.redirect(sessionPagePath(`${client}/${id}`), 303)
       : showCodingAgentSession(context, result);
   });

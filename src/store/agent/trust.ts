@@ -2,14 +2,15 @@ import { sql } from 'kysely';
 import type { Kysely, RawBuilder, Transaction } from 'kysely';
 import { DEFAULT_TIER } from '../../contract/agent/trust.ts';
 import type { AgentTrust, GrantedPromotion, TrackRecord } from '../../contract/agent/trust.ts';
-import type { AgentOrder } from '../../contract/agent/order.ts';
 import { trustLedgerRun } from '../../contract/ids.ts';
+import type { OrderFields } from '../../contract/orders.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isOverruled } from '../ledger.ts';
 
-export interface AuthenticatedAgentOrder extends Pick<AgentOrder, 'agent' | 'order' | 'orderId' | 'reason'> {
+export interface AuthenticatedAgentOrder extends OrderFields<'orderAgent'> {
+  readonly orderId: string;
   readonly by: string;
   readonly time: string;
 }

@@ -1,0 +1,24 @@
+import type { OrderName } from '../../contract/orders.ts';
+import { askAgain } from './ask-again.ts';
+import type { OrderHandler } from './handler.ts';
+import { changePause, orderAll } from './pause.ts';
+import { orderAgent } from './revoke.ts';
+
+/** What each order does. */
+export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {
+  askAgain: { apply: askAgain, forApprovers: true },
+  orderAgent: { apply: orderAgent },
+  // Only a worker can wake the runs after a stop.
+  orderAll: { apply: orderAll, isDirect: ({ order }) => order === 'stop' },
+  orderPause: { apply: changePause, isDirect: () => true },
+  orderLimits: {
+    async apply({ order, ...rest }, store) {
+      if (order !== 'reset') return changePause({ order, ...rest }, store);
+      const { tool, agent, by, reason, time: now } = rest;
+      await store.limits.resetLimits({ tool, agent, by, reason, now });
+      const message = `Reset the limits of ${tool ?? 'all'} actions${agent === undefined ? '' : ` of agent ${agent}`}.`;
+      return { outcome: 'accepted', message, changed: true, goesOn: [] };
+    },
+    isDirect: () => true,
+  },
+};

@@ -1,0 +1,167 @@
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Command } from 'commander';
+import type { PauseOutcome, PauseTarget } from '../../client/orders.ts';
+import type { Reader } from '../../client/reader.ts';
+import type { RunStopProgress } from '../../contract/global-stop.ts';
+import { isTaken } from '../../contract/orders.ts';
+import { findRunningWork, toPauseTarget } from '../../policy/pause.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { withReader } from '../access/reader.ts';
+import { parseLimitTarget } from '../dispatch/limits-show.ts';
+import type { ChoiceOptions } from '../dispatch/limits-show.ts';
+import { parseReason } from '../dispatch/pause-text.ts';
+import { EXIT, usageError } from '../errors.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
+import type { OrderOptions } from '../order.ts';
+import { printAnswer } from '../output.ts';
+import { NOTES } from './operate.ts';
+
+type Change = 'pause' | 'resume';
+
+/** Pauses or resumes a target. All commands that do so call this. */
+export function changePause(
+  command: string,
+  change: Change,
+  target: PauseTarget,
+  { as, reason }: OrderOptions,
+): Promise<PauseOutcome> {
+  const options = reason === undefined ? {} : { reason: parseReason(reason) };
+  return giveOrder(command, as, (orders) => orders[change](target, options));
+}
+
+export function addPauseCommand(program: Command): void {
+  addTargetCommand(program, 'pause', 'pause a run, or with options an agent or everything').addHelpText(
+    'after',
+    `\nExamples:\n  mandate pause 5062745219882361 --reason "wrong branch"\n  mandate pause --tool social_post --reason "wrong campaign"\n  mandate pause --all\n\nList pauses with: mandate paused\n\n${NOTES}`,
+  );
+}
+
+export function addResumeCommand(program: Command): void {
+  addTargetCommand(program, 'resume', 'resume a paused run, agent, kind or everything').addHelpText(
+    'after',
+    `\nExamples:\n  mandate resume 5062745219882361\n  mandate resume --tool social_post\n\n${NOTES}`,
+  );
+}
+
+export function addStopAllCommand(program: Command): void {
+  addGlobalCommand(program, 'stop-all', 'pause', 'stop all runs, agents, actions and decisions').addHelpText(
+    'after',
+    '\nExample:\n  mandate stop-all --reason "refunds go astray"\n\nResume step by step with: mandate start-again\n\nExit codes: 0 everything is stopped, 3 refused or not everything has stopped',
+  );
+}
+
+export function addStartAgainCommand(program: Command): void {
+  addGlobalCommand(program, 'start-again', 'resume', 'resume everything step by step after stop-all').addHelpText(
+    'after',
+    '\nExample:\n  mandate start-again --reason "found the cause"\n\nEach call resumes one step: first decisions, then effects, then runs.\n\nExit codes: 0 resumed, 3 refused',
+  );
+}
+
+function addGlobalCommand(program: Command, name: string, change: Change, description: string): Command {
+  return addOrderOptions(program.command(name).description(description))
+    .option('--json', 'print one JSON document: {outcome, message, standstill?, runs}')
+    .action((options: OrderOptions) => changeEverything(name, change, options));
+}
+
+interface TargetOptions extends OrderOptions, ChoiceOptions {
+  readonly executors?: true;
+  readonly all?: true;
+}
+
+function addTargetCommand(program: Command, change: Change, description: string): Command {
+  const command = program.command(change).description(description);
+  return addOrderOptions(command.argument('[run]', 'id of the run, from: mandate runs'))
+    .option(
+      '--tool <kind>',
+      `${change} actions of this kind; with --agent, only the actions of that agent (default: none)`,
+    )
+    .option('--agent <id>', `${change} the programs and actions of this agent in all runs (default: none)`)
+    .option('--executors', `${change} all executors, which execute approved actions`)
+    .option(
+      '--all',
+      change === 'pause'
+        ? 'pause all runs, agents, actions and decisions'
+        : 'resume the next step after "pause --all": decisions, effects or runs',
+    )
+    .option('--json', 'print one JSON document; for a run: {runId, outcome, status, message, goesOn}')
+    .action(async (run: string | undefined, options: TargetOptions) => {
+      const target = parseTarget(change, run, options);
+      if (target.scope === 'everything') return changeEverything(change, change, options);
+      const { pause: _pause, changed: _changed, ...answer }: PauseOutcome & { changed?: boolean } = await changePause(change, change, target, options);
+      const isStopping = change === 'pause' && (answer.goesOn?.length ?? 0) > 0;
+      const rest = isStopping && {
+        goesOn: await waitBriefly(
+          async (reader) => findRunningWork(target, await reader.pauses()),
+          (running) => running.length === 0,
+        ),
+      };
+      printOrderAnswer(options.json, { ...(run === undefined ? target : { runId: run }), ...answer, ...rest });
+    });
+}
+
+function parseTarget(change: Change, run: string | undefined, options: TargetOptions): PauseTarget {
+  const { tool, agent, executors, all } = options;
+  if ([run, tool ?? agent, executors, all].filter((each) => each !== undefined).length !== 1) {
+    const message = `"mandate ${change}" needs exactly one target: a run, --tool or --agent or both, --executors, or --all.`;
+    throw usageError(message, {
+      field: 'run',
+      hint: 'List runs with "mandate runs", and everything that is paused with: mandate paused',
+    });
+  }
+  if (run !== undefined) return { scope: 'run', run };
+  if (all) return { scope: 'everything' };
+  return executors ? { scope: 'executors' } : toPauseTarget(parseLimitTarget(options));
+}
+
+/** Stops everything or resumes the next step, and prints how far each run has stopped. */
+async function changeEverything(command: string, change: Change, options: OrderOptions): Promise<void> {
+  const { outcome, message } = await changePause(command, change, { scope: 'everything' }, options);
+  const isDone = (runs: readonly RunStopProgress[]): boolean => change === 'resume' || runs.every(hasStopped);
+  // Without a worker, the state is unknown.
+  const view =
+    outcome === 'Recorded'
+      ? { runs: [] }
+      : await waitBriefly(
+          (reader) => reader.standstill(),
+          ({ runs }) => isDone(runs),
+        );
+  printAnswer(options.json ?? false, { outcome, message, ...view }, () =>
+    [escapeControls(message), ...(change === 'pause' ? view.runs.map(runStopText) : [])].join('\n'),
+  );
+  process.exitCode = isTaken({ outcome }) && isDone(view.runs) ? EXIT.ok : EXIT.denied;
+}
+
+// Programs are halted within two seconds. After this time, people have to stop the rest.
+const STOPPED_WITHIN_MS = 3_000;
+const LOOK_EVERY_MS = 250;
+
+/** Returns what `look` finds once it is final, or after a few seconds. */
+function waitBriefly<T>(look: (reader: Reader) => Promise<T>, isFinal: (found: T) => boolean): Promise<T> {
+  return withReader(
+    async (reader) => {
+      for (const giveUpAt = Date.now() + STOPPED_WITHIN_MS; ; await sleep(LOOK_EVERY_MS)) {
+        const found = await look(reader);
+        if (isFinal(found) || Date.now() >= giveUpAt) return found;
+      }
+    },
+    { prefersStore: true },
+  );
+}
+
+function hasStopped({ working, begun }: RunStopProgress): boolean {
+  return working.length + begun.length === 0;
+}
+
+function runStopText(run: RunStopProgress): string {
+  const { runId, pipeline, working, begun } = run;
+  const name = `${pipeline} ${runId}`;
+  if (hasStopped(run)) return `stopped      ${escapeControls(name)}`;
+  const why = [
+    ...working.map(
+      ({ agent, where }) =>
+        `the program of agent ${agent} may still be running (${where}); end the program on that machine`,
+    ),
+    ...begun.map(({ kind, draftId }) => `${kind} ${draftId} is still running`),
+  ];
+  return `NOT STOPPED  ${escapeControls(`${name}: ${why.join('; ')}`)}`;
+}
