@@ -3,7 +3,6 @@ export { createAgentActivities } from './agent/agent-activities.ts';
 export type { AgentActivities } from './agent/agent-activities.ts';
 export { createEndAgentActivities } from './agent/end-agent.ts';
 export type { EndAgentActivities } from './agent/end-agent.ts';
-export { createAnswerActivities } from './answer/answer-activities.ts';
 export { createRequestActivities } from './approval/request-activities.ts';
 export type { RequestActivities } from './approval/request-activities.ts';
 export { createCommitStatusActivities } from './commit/commit-activities.ts';
@@ -14,6 +13,7 @@ export { createNotificationActivities } from './notification/notification-activi
 export type { NotificationActivities } from './notification/notification-activities.ts';
 export { createOrderActivities } from './order/order-activities.ts';
 export type { OrderActivities } from './order/order-activities.ts';
+export { createReplyActivities } from './reply/reply-activities.ts';
 export type { ReplyActivities } from './reply/reply-activities.ts';
 export { createRunActivities } from './run/run-activities.ts';
 export type { RunActivities } from './run/run-activities.ts';

@@ -1,7 +1,7 @@
 import type { Client } from '@temporalio/client';
-import { startReplyWorkflowForAnswer } from '../activities/answer/take-answer.ts';
-import { createAnswerSigner } from '../activities/notification/message-codes.ts';
+import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
 import { createSlackApi } from '../activities/notification/slack/web-api.ts';
+import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts';
 import type { Mandate } from '../client.ts';
 import type { Config } from '../config/config.ts';
 import { SLACK_CHANNEL } from '../contract/notification.ts';
@@ -24,7 +24,7 @@ export async function createIncomingOptions(
   if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule);
   const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate };
   if (slack?.signingSecret === undefined) return { github };
-  const answerKey = createAnswerSigner(await store.addresses.ensureSigningSecret());
+  const answerKey = createMailCodeDeriver(await store.addresses.ensureSigningSecret());
   return {
     github,
     slack: {

@@ -1,10 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
-import { startReplyWorkflowForAnswer } from '../activities/answer/take-answer.ts';
 import type { Answer } from '../activities/notification/channel.ts';
 import { createChannels } from '../activities/notification/channels.ts';
 import type { Channels } from '../activities/notification/channels.ts';
-import { createAnswerSigner, createMessageCodeFactory } from '../activities/notification/message-codes.ts';
+import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
+import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts';
 import type { Config } from '../config/config.ts';
 import { readOutgoingMailSettings } from '../config/mail.ts';
 import type { Store } from '../store/open.ts';
@@ -15,8 +15,8 @@ import type { BackgroundTask } from './role-worker.ts';
 export async function createConfiguredChannels(config: Config, store: Pick<Store, 'addresses'>): Promise<Channels> {
   const mailServer = readOutgoingMailSettings(config.mail);
   const secret = await store.addresses.ensureSigningSecret();
-  const codes = createMessageCodeFactory(mailServer ?? { secret });
-  const answerKey = createAnswerSigner(secret);
+  const codes = createMailCodeDeriver(mailServer?.secret ?? secret, mailServer?.from);
+  const answerKey = createMailCodeDeriver(secret);
   return createChannels({ ...config.notifications, mailServer }, { codes, answerKey, page: config.page.url });
 }
 

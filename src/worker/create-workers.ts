@@ -18,11 +18,11 @@ import { createHandlers } from '../activities/enforcement/handlers.ts';
 import type { Handlers } from '../activities/enforcement/handlers.ts';
 import {
   createAgentActivities,
-  createAnswerActivities,
   createCommitStatusActivities,
   createExecutorActivities,
   createOrderActivities,
   createNotificationActivities,
+  createReplyActivities,
   createRequestActivities,
   createRunActivities,
   createEndAgentActivities,
@@ -215,7 +215,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               : createActionChecker(client, store),
             verifyMessageReply: (input) => verifyAuthorOfMessageReply(input, store),
           }),
-          ...createAnswerActivities({ store, channels, mail: config.mail }),
+          ...createReplyActivities({ store, channels, mail: config.mail }),
         },
         ...(config.maxCachedWorkflows === undefined ? {} : { maxCachedWorkflows: config.maxCachedWorkflows }),
       });

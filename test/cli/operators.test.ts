@@ -67,7 +67,7 @@ it('pauses all executors after their running actions, and resumes them', async (
   expect(again).toEqual({ outcome: 'unchanged', ...STOPPED, begun: [] });
   expect(status.exitCode).toBe(3);
   expect(JSON.parse(status.stdout)).toMatchObject({ alive: [{}], pause: STOPPED });
-  expect(text.stdout).toMatch(/Paused by ada since .*: the receiver is on fire; resume with: mandate executor start/);
+  expect(text.stdout).toMatch(/Paused by ada since .*: the receiver is on fire; resume with: mandate resume --executors/);
   expect(started).toEqual({ outcome: 'started', ...STOPPED });
   expect(twice).toEqual({ outcome: 'unchanged' });
   expect(await first.result()).toMatchObject({ status: 'completed' });
@@ -114,7 +114,7 @@ it('names the command that resumes effects while everything is stopped', async (
   });
   expect(steps.map(({ exitCode }) => exitCode)).toEqual([0, 0, 0]);
   expect(steps[1]?.stdout).toMatch(
-    /^Runs are still stopped\. .* ada stopped the executors\. .*: mandate executor start$/,
+    /^Runs are still stopped\. .* ada stopped the executors\. .*: mandate resume --executors$/,
   );
   expect(last).toMatchObject({ stdout: expect.stringMatching(/^Resumed the executors/), stderr: '' });
 });

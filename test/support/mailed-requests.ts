@@ -1,5 +1,5 @@
 import { createMailChannel } from '../../src/activities/notification/mail-channel.ts';
-import { createMessageCodeFactory } from '../../src/activities/notification/message-codes.ts';
+import { createMailCodeDeriver } from '../../src/activities/notification/mail-secret.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import { readOutgoingMailSettings } from '../../src/config/mail.ts';
 import type { ApprovalRequestInput, InboxItem } from '../../src/contract/approval/request.ts';
@@ -55,7 +55,7 @@ export async function writeTo(mandate: Mandate, world: MailWorld, item: InboxIte
   await sendOver(
     createMailChannel(outgoing),
     { notification, channel: 'mail', to, time },
-    { store, codes: createMessageCodeFactory(outgoing) },
+    { store, codes: createMailCodeDeriver(outgoing.secret, outgoing.from) },
   );
   // An answer to an earlier reply may arrive in between.
   const letter = world.people.messages

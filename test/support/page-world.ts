@@ -1,4 +1,4 @@
-import { allowRejectedActionAgain } from '../../src/activities/approval/ask-again.ts';
+import { applyOrder } from '../../src/activities/order/apply-order.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type { Mandate } from '../../src/client.ts';
 import { MandateError } from '../../src/client/error.ts';
@@ -34,8 +34,7 @@ export class PageWorld {
         if (answer === undefined) throw new Error(`There is no request ${id}.`);
         return answer;
       },
-      askAgain: (requestId: string, order: object) =>
-        allowRejectedActionAgain({ requestId, ...order }, Date.now(), { store, trustNamespace: false }),
+      askAgain: (order: unknown) => applyOrder('askAgain', order, { store, trustNamespace: false, operators: undefined }),
       grant: (request: GrantRequest) => {
         this.grants.push(request);
         return Promise.reject(new MandateError('NoWorker', 'no worker is running'));

@@ -3,8 +3,8 @@ import type { ConfiguredRoutes, Priority } from '../../contract/notification.ts'
 import type { Channel } from './channel.ts';
 import { logChannel } from './log-channel.ts';
 import { createMailChannel } from './mail-channel.ts';
+import type { MailCodeDeriver } from './mail-secret.ts';
 import type { MailServer } from './mailer.ts';
-import type { AnswerKey, MessageCodeFactory } from './message-codes.ts';
 import { createNtfyChannel } from './ntfy-channel.ts';
 import type { NtfySetting } from './ntfy-channel.ts';
 import type { SlackSetting } from './slack/web-api.ts';
@@ -39,9 +39,9 @@ export interface ApprovalChannels {
 
 /** Settings for answers to messages, and for their links. */
 export interface MessageSettings {
-  readonly codes?: MessageCodeFactory | undefined;
+  readonly codes?: MailCodeDeriver | undefined;
   /** Signs the answers of all channels except mail. */
-  readonly answerKey?: AnswerKey | undefined;
+  readonly answerKey?: MailCodeDeriver | undefined;
   /** The address of Mandate's page, without a trailing slash. */
   readonly page?: string | undefined;
 }

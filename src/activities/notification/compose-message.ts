@@ -18,6 +18,7 @@ import type { ArtifactStore } from '../artifact-store.ts';
 import { usesLinkedAddresses, Undeliverable } from './channel.ts';
 import type { Channel, Message } from './channel.ts';
 import type { MessageSettings } from './channels.ts';
+import { hashReplyToken } from './mail-secret.ts';
 import { readShownFiles } from './shown-files.ts';
 
 export interface ComposeDeps {
@@ -57,7 +58,7 @@ export async function prepareDeliveryMessage(
     previousMessageId ?? (isMail ? await deps.store.mails.findFirstRequestMailId(requestId, person) : undefined);
   const message = { ...common, id, ...(first === undefined || first === id ? {} : { previousMessageId: first }) };
   if (!isDecisionNeeded(type) || !(await canDecideInChannel(request, channel, to, deps))) return message;
-  const code = codes.createCode(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
+  const code = codes.createReplyToken(isMail ? messageIdentity : { ...messageIdentity, notificationId: id });
   const answerable = await attachFiles({ ...message, code }, request, channel, deps);
   // People in a shared place answer the same message, each once.
   for (const each of to) {
@@ -70,7 +71,7 @@ export async function prepareDeliveryMessage(
       address: findAddressId(channel, each.address),
       subject: title,
       digest,
-      tokenHash: codes.hashCode(code),
+      tokenHash: hashReplyToken(code),
       sentAt: time,
       ...omitUndefined({ hidden: answerable.hidden }),
       ...(isMail ? {} : { channel: channel.name }),

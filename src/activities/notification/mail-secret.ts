@@ -12,22 +12,26 @@ export interface MessageIdentity {
   readonly digest: string;
 }
 
-/** Derives ids, codes and signatures from `MANDATE_MAIL_SECRET`, with a separate purpose for each. */
+/** Derives ids, codes and signatures from a secret, with a separate purpose for each. */
 export interface MailCodeDeriver {
   /** Returns the Message-ID of a message, with angle brackets. */
-  createMessageId(messageIdentity: MessageIdentity, domain: string): string;
+  createMessageId(messageIdentity: MessageIdentity): string;
   createReplyToken(messageIdentity: MessageIdentity): string;
   /** Returns the Message-ID of the automatic reply to an answer. */
-  createAutoReplyMessageId(evidenceId: string, domain: string): string;
+  createAutoReplyMessageId(evidenceId: string): string;
   /** Returns an id for an answer that is reproducible and cannot be guessed. */
   createEvidenceId(source: Json): string;
-  /** Signs the evidence that the mail reader extracts. */
+  /** Signs the evidence of an answer. */
   signEvidence(evidence: JsonObject): string;
   isSignedEvidence(evidence: JsonObject, signature: string): boolean;
 }
 
-/** `secret` is the value of the setting: at least 32 bytes in base64, or several as `new,old`. */
-export function createMailCodeDeriver(secret: string): MailCodeDeriver {
+/**
+ * `secret` has at least 32 bytes in base64, or is several as `new,old`. The domain of the address `from` ends each
+ * message id.
+ */
+export function createMailCodeDeriver(secret: string, from = ''): MailCodeDeriver {
+  const domain = from.slice(from.lastIndexOf('@') + 1);
   const secrets = listSecrets(secret);
   const computeMac = (purpose: string, content: object, key = secrets[0] ?? ''): Buffer =>
     createHmac('sha256', Buffer.from(key, 'base64'))
@@ -37,9 +41,9 @@ export function createMailCodeDeriver(secret: string): MailCodeDeriver {
   const computeShortMac = (purpose: string, content: object): string =>
     computeMac(purpose, content).subarray(0, 24).toString('base64url');
   return {
-    createMessageId: (messageIdentity, domain) => `<${computeShortMac('message-id', messageIdentity)}@${domain}>`,
+    createMessageId: (messageIdentity) => `<${computeShortMac('message-id', messageIdentity)}@${domain}>`,
     createReplyToken: (messageIdentity) => formatReplyToken(computeShortMac('token', messageIdentity)),
-    createAutoReplyMessageId: (evidenceId, domain) => `<${computeShortMac('answer-id', { evidenceId })}@${domain}>`,
+    createAutoReplyMessageId: (evidenceId) => `<${computeShortMac('answer-id', { evidenceId })}@${domain}>`,
     createEvidenceId: (source) => computeMac('evidence-id', { of: source }).toString('hex'),
     signEvidence: (evidence) => computeMac('evidence', evidence).toString('base64url'),
     isSignedEvidence(evidence, signature) {

@@ -1,26 +1,21 @@
 import { Context } from '@temporalio/activity';
 import { WorkflowNotFoundError, WorkflowUpdateFailedError } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
+import { AnswerInput } from '../../contract/answer.ts';
 import { MAIL_PROOF_PREFIX } from '../../contract/approval/decision.ts';
-import type { Edits } from '../../contract/approval/terms.ts';
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { ReplyInput } from '../../contract/reply.ts';
-import type { AnswerToSender, JudgedReply, MailEvidence, ReplyOutcome } from '../../contract/reply.ts';
-import { parseInput } from '../../failures.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { AnswerToSender, JudgedReply, ReplyOutcome } from '../../contract/reply.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { answerLateDecision, isOpen } from '../../policy/approval/request-status.ts';
-import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
-import { parseMessageIds } from '../../policy/reply/sender.ts';
+import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
-import { createMailCodeDeriver } from '../notification/mail-secret.ts';
-import type { MailCodeDeriver } from '../notification/mail-secret.ts';
-import type { MailOauth } from '../notification/mail-oauth.ts';
-import { createMailer } from '../notification/mailer.ts';
-import { judgeMail } from './judge-reply.ts';
-import type { Judgement } from './judge-reply.ts';
+import type { Channels } from '../notification/channels.ts';
+import { createButtonReplies } from './button-replies.ts';
+import { createMailReplies } from './mail-replies.ts';
+import type { MailSettings } from './mail-replies.ts';
 
 export interface ReplyActivities {
   /** Judges an answer, and sends its decision to the request. Safe to repeat. */
@@ -28,78 +23,47 @@ export interface ReplyActivities {
   answerSender(answer: AnswerToSender): Promise<void>;
 }
 
-export interface ReplyDeps {
-  readonly store: Pick<Store, 'ledger' | 'mails' | 'principals' | 'requests'>;
-  /** The secret for codes and signatures. Undefined without mail, like the other settings. */
-  readonly secret: string | undefined;
-  readonly smtpUrl: string | undefined;
-  readonly from: string | undefined;
-  readonly oauth: MailOauth | undefined;
+interface ReplyDeps {
+  readonly store: Store;
+  readonly channels: Channels;
+  readonly mail: MailSettings;
 }
 
-/** A decision that was read from an answer. */
-export interface AnsweredDecision extends Omit<Extract<Judgement, { kind: 'decision' }>, 'run' | 'sender' | 'kind'> {
-  readonly edits?: Edits;
-}
-
-export function createReplyActivities(deps: ReplyDeps): ReplyActivities {
-  const { store, smtpUrl, from, oauth } = deps;
-  const secret = deps.secret === undefined ? undefined : createMailCodeDeriver(deps.secret);
-  const mailer = smtpUrl === undefined || from === undefined ? undefined : createMailer({ smtpUrl, from, oauth });
+export function createReplyActivities({ store, channels, mail }: ReplyDeps): ReplyActivities {
+  const byMail = createMailReplies(mail, store);
+  const byButton = createButtonReplies(channels, store);
 
   return {
     async judgeReply(input) {
-      const { workflowId, call, nowMs } = requireCallFromWorkflow();
-      const { evidence, signature } = parseInput(ReplyInput, input, `Reply ${workflowId}`);
+      const { call, nowMs } = requireCallFromWorkflow();
       const time = new Date(nowMs).toISOString();
-      const judged = requireSecret(secret).isSignedEvidence(evidence, signature)
-        ? await judgeMail(evidence, { store, now: time, ours: from })
-        : FORGED;
-      const answer = judged.kind === 'decision' ? await sendDecisionToWorkflow(judged, store) : undefined;
-      // The code stays used after `Frozen`. Otherwise, a copy of the mail could be sent again when decisions are
-      // possible again.
-      if (judged.kind === 'decision' && answer?.outcome === 'Invalid') await store.mails.makeMailUsableAgain(judged);
-      if (answer?.outcome !== 'accepted') {
+      const source = AnswerInput.safeParse(input).success ? byButton : byMail;
+      const { via, judged, replyTo } = await source.judge(input, time);
+      const recordRefusal = async (details: JsonObject): Promise<void> => {
         const { run, requestId, messageId } = judged;
-        const body = { via: evidence.via, requestId, messageId, ...toRefusalDetails(judged, answer) };
+        const body = { via, requestId, messageId, ...details };
         await store.ledger.append([{ entryId: `${call}/refused`, run, agent: null, type: 'mail.refused', time, body }]);
-      }
-      return {
-        outcome: toReplyWorkflowResult(judged, answer),
-        ...omitUndefined({ toSender: createAnswerToSender(evidence, judged, answer) }),
       };
+      const finish = async (outcome: ReplyOutcome, answer?: DecisionAnswer): Promise<JudgedReply> => ({
+        outcome,
+        ...omitUndefined({ toSender: await replyTo(answer) }),
+      });
+
+      if (judged.kind === 'refused') {
+        await recordRefusal({ why: judged.why, from: judged.from });
+        return finish({ outcome: 'refused', why: judged.why });
+      }
+      const { requestId, verdict, decisionId } = judged;
+      const answer = await sendDecision(judged, store);
+      // The code stays used after `Frozen`. Otherwise, a copy of the answer could be sent again when decisions are
+      // possible again.
+      if (answer.outcome === 'Invalid') await store.mails.makeMailUsableAgain(judged);
+      if (answer.outcome !== 'accepted') await recordRefusal({ why: answer.outcome, verdict, decisionId });
+      return finish({ outcome: 'decided', requestId, answer }, answer);
     },
 
-    async answerSender({ evidenceId, to, thread, onceFor, ...text }) {
-      if (mailer === undefined || from === undefined) return;
-      const date = new Date();
-      const told = { address: to, answeredTo: evidenceId, time: date.toISOString() };
-      if (onceFor !== undefined && !(await store.mails.reserveReply({ ...told, messageId: onceFor }))) return;
-      const messageId = requireSecret(secret).createAutoReplyMessageId(
-        evidenceId,
-        from.slice(from.lastIndexOf('@') + 1),
-      );
-      await mailer.send({ ...text, to, messageId, date, autoSubmitted: 'auto-replied', thread });
-    },
+    answerSender: (reply) => ('via' in reply ? byButton : byMail).send(reply),
   };
-}
-
-const FORGED = {
-  kind: 'refused',
-  why: 'forged',
-  run: 'mail',
-  requestId: null,
-  messageId: null,
-  from: null,
-  sender: null,
-} as const;
-
-/** Mails cannot be checked without the secret, so the activity is retried until the secret is set. */
-function requireSecret(secret: MailCodeDeriver | undefined): MailCodeDeriver {
-  if (secret !== undefined) return secret;
-  throw new Error(
-    'A mail reply waits, because MANDATE_MAIL_SECRET is not set for this worker. Set it to the same value as in the process that receives mails (role mail).',
-  );
 }
 
 // After this time, the activity is retried.
@@ -109,8 +73,8 @@ const ANSWER_WITHIN_MS = 20_000;
  * Sends a decision to the workflow of its request. The decision has the same id in every attempt, so that it counts
  * once. The update has a random id, because others could use a predictable id first and determine the answer.
  */
-export async function sendDecisionToWorkflow(
-  { requestId, decisionId, principal, verdict, reason, edits }: AnsweredDecision,
+async function sendDecision(
+  { requestId, decisionId, principal, verdict, reason, edits }: MailDecision,
   { requests }: Pick<Store, 'requests'>,
 ): Promise<DecisionAnswer> {
   const stored = await requests.get(requestId);
@@ -145,41 +109,4 @@ export async function sendDecisionToWorkflow(
       `Request ${requestId} is open, but its workflow did not accept the decision. Mandate sends the decision again, and it counts once.`,
     );
   return answerLateDecision(item, principal, verdict);
-}
-
-function toRefusalDetails(judged: Judgement, answer: DecisionAnswer | undefined): JsonObject {
-  if (judged.kind === 'refused') return { why: judged.why, from: judged.from };
-  return { why: answer?.outcome ?? 'Invalid', verdict: judged.verdict, decisionId: judged.decisionId };
-}
-
-function toReplyWorkflowResult(judged: Judgement, answer: DecisionAnswer | undefined): ReplyOutcome {
-  if (judged.kind === 'refused') return { outcome: 'refused', why: judged.why };
-  if (answer === undefined) return { outcome: 'refused', why: 'no_decision' };
-  return { outcome: 'decided', requestId: judged.requestId, answer };
-}
-
-/** Placeholder if there is no original message. */
-const NONE_OF_OURS = '-';
-
-// Headers must not contain arbitrary text from a received message id.
-const PLAIN_ID = /^<[\x21-\x7e]{1,400}>$/;
-
-/** Returns the reply to the author of a mail, or undefined if none is sent. */
-function createAnswerToSender(
-  { id: evidenceId, unread, messageId: named }: MailEvidence,
-  judged: Judgement,
-  answer: DecisionAnswer | undefined,
-): AnswerToSender | undefined {
-  const { sender } = judged;
-  if (sender === null) return undefined;
-  const { address: to, messageId, subject } = sender;
-  const thread = [messageId ?? '', ...parseMessageIds(named ?? undefined).slice(0, 1)].filter((id) =>
-    PLAIN_ID.test(id),
-  );
-  const common = { evidenceId, to, thread };
-  if (judged.kind === 'decision')
-    return answer && { ...common, ...decisionResultMail(subject, judged.verdict, answer) };
-  const { why, requestId } = judged;
-  if (why === 'forged' || why === 'automatic') return undefined;
-  return { ...common, onceFor: messageId ?? NONE_OF_OURS, ...refusedReplyMail(subject, why, requestId, unread) };
 }

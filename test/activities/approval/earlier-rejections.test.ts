@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { allowRejectedActionAgain } from '../../../src/activities/approval/ask-again.ts';
+import { applyOrder } from '../../../src/activities/order/apply-order.ts';
 import { newId } from '../../../src/lib/new-id.ts';
 import { proveAskAgain } from '../../../src/client.ts';
 import type { DispatchOutcome, DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
@@ -168,15 +168,15 @@ describe('asking again', () => {
     const run = `run-${newId()}`;
     const { requestId } = await rejected(run);
 
-    const others = await allowRejectedActionAgain(order(requestId, 'ana'), Date.now(), trusting());
+    const others = await applyOrder('askAgain', order(requestId, 'ana'), { ...trusting(), operators: undefined });
     expect(others).toMatchObject({ outcome: 'NotAnApprover', message: expect.stringContaining('Only ben') });
     expect(outcomeOf(await propose(run))).toMatchObject({ status: 'rejected' });
 
-    expect(await allowRejectedActionAgain(order(requestId, 'ben'), Date.now(), trusting())).toMatchObject({
+    expect(await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined })).toMatchObject({
       outcome: 'accepted',
     });
     expect(await (await propose(run)).item()).toMatchObject({ status: 'pending' });
-    expect(await allowRejectedActionAgain(order(requestId, 'ben'), Date.now(), trusting())).toMatchObject({
+    expect(await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined })).toMatchObject({
       outcome: 'unchanged',
     });
     const entries = await store.ledger.listEntries({ run, type: 'approval.allowed_again' });
@@ -187,7 +187,7 @@ describe('asking again', () => {
     const run = `run-${newId()}`;
     const [first, second] = [await propose(run), await propose(run)];
     await first.decide({ by: 'ben', verdict: 'reject', reason: 'not on a Friday' });
-    await allowRejectedActionAgain(order(first.requestId, 'ben'), Date.now(), trusting());
+    await applyOrder('askAgain', order(first.requestId, 'ben'), { ...trusting(), operators: undefined });
 
     const [signal] = first.signals;
     await second.judge([{ kind: 'supersede', payload: signal?.payload, atMs: Date.now() }]);
@@ -203,13 +203,13 @@ describe('asking again', () => {
     const { requestId } = await rejected(run);
     const deps = { store, trustNamespace: false };
 
-    const unproven = await allowRejectedActionAgain(order(requestId, 'ben'), Date.now(), deps);
+    const unproven = await applyOrder('askAgain', order(requestId, 'ben'), { ...deps, operators: undefined });
     expect(unproven).toMatchObject({ outcome: 'NotAnApprover' });
 
     const proven = { requestId, ...proveAskAgain(ben, requestId) };
-    expect(await allowRejectedActionAgain(proven, Date.now(), deps)).toMatchObject({ outcome: 'accepted' });
+    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({ outcome: 'accepted' });
     const again = await rejected(run);
-    expect(await allowRejectedActionAgain(proven, Date.now(), deps)).toMatchObject({ outcome: 'accepted' });
+    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({ outcome: 'accepted' });
     expect(outcomeOf(await propose(run)).error).toContain(again.requestId);
   });
 });

@@ -2,8 +2,7 @@ import type { SMTPServerOptions } from 'smtp-server';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Undeliverable } from '../../../src/activities/notification/channel.ts';
 import { createMailChannel } from '../../../src/activities/notification/mail-channel.ts';
-import { createMessageCodeFactory } from '../../../src/activities/notification/message-codes.ts';
-import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
+import { createMailCodeDeriver, hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
 import type { InboxItem } from '../../../src/contract/approval/request.ts';
 import type { Delivery, NotificationClass } from '../../../src/contract/notification.ts';
 import { findFirstDistinctReplyTokens } from '../../../src/contract/reply.ts';
@@ -42,7 +41,7 @@ describeOnSqlite('the mail channel', (fresh) => {
 
   const send = (delivery: Delivery, { page, ...server }: { smtpUrl?: string; page?: string } = {}) => {
     const from = 'approvals@mandate.example';
-    const codes = createMessageCodeFactory({ secret: SECRET, from });
+    const codes = createMailCodeDeriver(SECRET, from);
     return sendOver(createMailChannel({ smtpUrl: inbox.url, from, ...server }), delivery, { store, codes, page });
   };
 

@@ -2,11 +2,11 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { recordAnswer } from '../../../src/activities/answer/judge-answer.ts';
+import { recordAnswer } from '../../../src/activities/reply/judge-answer.ts';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
 import type { Channel, Message } from '../../../src/activities/notification/channel.ts';
 import { prepareDeliveryMessage } from '../../../src/activities/notification/compose-message.ts';
-import { createMessageCodeFactory } from '../../../src/activities/notification/message-codes.ts';
+import { createMailCodeDeriver, hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
 import type { Action } from '../../../src/contract/action.ts';
 import type { Verdict } from '../../../src/contract/approval/terms.ts';
 import { sha256Hex } from '../../../src/contract/canonical.ts';
@@ -19,7 +19,7 @@ import { anInboxItem } from '../../support/inbox-items.ts';
 import { aNotification } from '../../support/notifications.ts';
 
 const TIME = '2026-03-01T12:00:00.000Z';
-const codes = createMessageCodeFactory({ secret: Buffer.alloc(32, 5).toString('base64') });
+const codes = createMailCodeDeriver(Buffer.alloc(32, 5).toString('base64'));
 const CHAT: Channel = {
   name: 'chat',
   takesAnswers: true,
@@ -63,11 +63,11 @@ describeOnSqlite('a message with buttons', (fresh) => {
       messageId: null,
       receivedAt: TIME,
     };
-    const judged = await recordAnswer({ ...evidence, codeHash: codes.hashCode(code), verdict }, CHAT, {
+    const judged = await recordAnswer({ ...evidence, codeHash: hashReplyToken(code), verdict }, CHAT, {
       store,
       now: TIME,
     });
-    return 'why' in judged ? judged.why : judged.decision.verdict;
+    return 'why' in judged ? judged.why : judged.verdict;
   }
 
   it('shows a text file whole, without credentials, and approves', async () => {

@@ -56,7 +56,7 @@ describeOnEachDatabase('the pause of all executors', (fresh) => {
       kind: 'paused',
       what: 'executor',
       ...IN_FORCE,
-      resume: 'mandate executor start',
+      resume: 'mandate resume --executors',
     });
     expect(resumed).toEqual(IN_FORCE);
     expect((await executors.readStatus(at('12:30:00'))).pause).toBeNull();

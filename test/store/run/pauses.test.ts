@@ -11,7 +11,7 @@ const ORDER = { by: 'ada', reason: 'a drill', time: '2026-03-01T10:05:00.000Z' }
 
 describeOnEachDatabase('a pause', (fresh) => {
   it.each<[string, CallsTarget, string]>([
-    ['all executors', { scope: 'executors' }, 'mandate executor start'],
+    ['all executors', { scope: 'executors' }, 'mandate resume --executors'],
     ['all tools', { scope: 'tool' }, 'mandate limits resume'],
     ['a tool', { scope: 'tool', tool: 'webhook' }, 'mandate resume --tool webhook'],
     ['an agent', { scope: 'agent', agent: 'agent-1' }, 'mandate resume --agent agent-1'],

@@ -3,17 +3,16 @@ import type { AnswerEvidence } from '../../contract/answer.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ReplyRefusal } from '../../contract/reply.ts';
-import type { FoundMail, MailDecision } from '../../store/notification/mails.ts';
+import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { Channel } from '../notification/channel.ts';
 import { findAddress, findAddressId } from '../notification/compose-message.ts';
+import type { ReplyJudgement } from './reply-source.ts';
 
-/** A recorded decision, or the reason why the answer was refused. */
-export type JudgedAnswer =
-  | { readonly message: FoundMail; readonly decision: MailDecision }
-  | { readonly message: FoundMail | undefined; readonly why: ReplyRefusal };
+/** `principal` is the person to whom the message was sent. */
+export type JudgedAnswer = ReplyJudgement & { readonly principal?: string };
 
 /** Finds the message by the answer's code, checks who answered, and records the decision. Each code counts once. */
 export async function recordAnswer(
@@ -26,13 +25,16 @@ export async function recordAnswer(
 ): Promise<JudgedAnswer> {
   const messages = (await store.mails.findMails([], [codeHash])).filter((each) => each.channel === via);
   const message = from === null ? messages[0] : messages.find(({ address }) => address === from);
-  if (message === undefined)
-    return { message: messages[0], why: messages.length === 0 ? 'bad_token' : 'not_an_approver' };
+  const refuse = (why: ReplyRefusal): JudgedAnswer => {
+    const { run = via, requestId = null, messageId = null, principal } = message ?? messages[0] ?? {};
+    return { kind: 'refused', why, run, requestId, messageId, from, ...omitUndefined({ principal }) };
+  };
+  if (message === undefined) return refuse(messages.length === 0 ? 'bad_token' : 'not_an_approver');
   const { messageId, requestId, principal, digest } = message;
   const address = await findAddress(principal, channel, store);
   if (address === undefined || findAddressId(channel, address) !== message.address)
-    return { message, why: 'not_an_approver' };
-  if (verdict === 'approve' && message.hidden !== null) return { message, why: 'not_shown' };
+    return refuse('not_an_approver');
+  if (verdict === 'approve' && message.hidden !== null) return refuse('not_shown');
   const edits = forSession === true ? await findAllowForSessionEdit(requestId, store) : undefined;
   const decision: MailDecision = {
     decisionId: toAnswerDecisionId(id),
@@ -45,8 +47,8 @@ export async function recordAnswer(
     receivedAt,
   };
   return (await store.mails.saveDecision(decision, now)) === 'used'
-    ? { message, why: 'used_token' }
-    : { message, decision };
+    ? refuse('used_token')
+    : { kind: 'decision', run: message.run, ...decision };
 }
 
 async function findAllowForSessionEdit(

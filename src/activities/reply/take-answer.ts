@@ -7,13 +7,13 @@ import { truncate } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
 import type { Answer } from '../notification/channel.ts';
 import { hashReplyToken } from '../notification/mail-secret.ts';
-import type { AnswerKey } from '../notification/message-codes.ts';
+import type { MailCodeDeriver } from '../notification/mail-secret.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 
 export interface AnswerTaker {
   readonly client: Client;
   readonly store: Pick<Store, 'mails'>;
-  readonly answerKey: AnswerKey;
+  readonly answerKey: MailCodeDeriver;
 }
 
 const MAX_REASON = 10_000;
@@ -32,7 +32,7 @@ export async function startReplyWorkflowForAnswer(
   const { id: answerId, code, from = null, messageId = null, verdict, forSession, receivedAt } = answer;
   const reason = answer.reason ?? (verdict === 'reject' ? NO_REASON : undefined);
   const codeHash = hashReplyToken(code);
-  const id = answerKey.createAnswerId({ via, id: answerId });
+  const id = answerKey.createEvidenceId({ via, id: answerId });
   const messages = await store.mails.findMails([], [codeHash]);
   // Strangers can write to a public topic, so unknown codes are ignored.
   if (from === null && messages.length === 0) return undefined;
@@ -51,7 +51,7 @@ export async function startReplyWorkflowForAnswer(
   return startWorkflowOnce(client, 'reply', {
     workflowId: replyWorkflowId(id),
     taskQueue: TASK_QUEUES.worker,
-    args: [{ evidence, signature: answerKey.sign(evidence) }],
+    args: [{ evidence, signature: answerKey.signEvidence(evidence) }],
     staticSummary: `an answer over ${via}`,
   });
 }

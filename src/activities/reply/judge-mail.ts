@@ -9,9 +9,10 @@ import {
   mayAutoReplyToMail,
   parseMessageIds,
 } from '../../policy/reply/sender.ts';
-import type { FoundMail, MailDecision } from '../../store/notification/mails.ts';
+import type { FoundMail } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { findActivePersonEmail } from '../../store/approval/principals.ts';
+import type { ReplyJudgement } from './reply-source.ts';
 
 /** The recipient of an automatic reply, and the message that it refers to. */
 interface Correspondent {
@@ -21,23 +22,8 @@ interface Correspondent {
   readonly subject: string;
 }
 
-/** The result of a reply: a stored decision, or the reason why it is not one. */
-export type Judgement = {
-  /** The run whose ledger records it. */
-  readonly run: string;
-  /** The recipient of an automatic reply, or null if none is sent. */
-  readonly sender: Correspondent | null;
-} & (
-  | ({ readonly kind: 'decision' } & MailDecision)
-  | {
-      readonly kind: 'refused';
-      readonly why: ReplyRefusal;
-      readonly requestId: string | null;
-      readonly messageId: string | null;
-      /** The sender that the mail names, or null if it does not name exactly one. */
-      readonly from: string | null;
-    }
-);
+/** `sender` is the recipient of an automatic reply, or null if none is sent. */
+export type Judgement = ReplyJudgement & { readonly sender: Correspondent | null };
 
 interface Around {
   readonly store: Pick<Store, 'mails' | 'principals'>;
