@@ -83,14 +83,20 @@ const decisionOperation = (verdict: 'approve' | 'reject') => ({
   answer: z.union([DecisionAnswer, RecordedDecision]),
 });
 
-function toOperation(row: OrderRow) {
+interface OrderOperation extends Operation {
+  readonly method: 'post';
+  readonly input: z.ZodType<object, object>;
+  readonly answer: z.ZodType<object>;
+}
+
+function toOperation(row: OrderRow): OrderOperation {
   const { path, what, fields, answer, unapplied, waits, operators } = row;
   const author = { ...AUTHOR, orderId: AUTHOR.orderId.exactOptional(), proof: operators ? proof.optional() : proof };
   const others = Object.keys(unapplied ?? {}).map((member) => [member, answer.shape[member]]);
   return definePost(path, {
     what,
-    input: z.strictObject({ ...splitByPath(row, fields).body, ...author }) as z.ZodType<object, object>,
-    answer: (waits ? z.union([answer, Recorded.extend(Object.fromEntries(others))]) : answer) as z.ZodType<object>,
+    input: z.strictObject({ ...splitByPath(row, fields).body, ...author }),
+    answer: waits ? z.union([answer, Recorded.extend(Object.fromEntries(others))]) : answer,
     ...(operators && { operators }),
   });
 }

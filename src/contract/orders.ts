@@ -54,7 +54,9 @@ export const ORDERS = {
     what: 'allow an action that you rejected to be proposed again in its run',
     fields: { requestId: Id, reason: Title.exactOptional() },
     signed: { order: 'ask again' },
-    answer: Answer.extend({ outcome: z.enum(['accepted', 'unchanged', 'NotAnApprover', 'Invalid']) }).meta({ id: 'AskAgainAnswer' }),
+    answer: Answer.extend({ outcome: z.enum(['accepted', 'unchanged', 'NotAnApprover', 'Invalid']) }).meta({
+      id: 'AskAgainAnswer',
+    }),
     waits: true,
   },
 
@@ -89,7 +91,12 @@ export const ORDERS = {
   orderPause: {
     path: '/pauses/orders',
     what: 'pause or resume the executors, an agent, a tool or all tools',
-    fields: { order: z.enum(['pause', 'resume']), reason: Reason, executors: z.literal(true).exactOptional(), ...ACTIONS },
+    fields: {
+      order: z.enum(['pause', 'resume']),
+      reason: Reason,
+      executors: z.literal(true).exactOptional(),
+      ...ACTIONS,
+    },
     signed: { pauses: true },
     answer: PauseAnswer,
     unapplied: { changed: false, goesOn: NONE },
@@ -153,17 +160,17 @@ export function mapOrders<T>(create: (name: OrderName, row: OrderRow) => T): Rec
 }
 
 export function orderSchema(name: OrderName): z.ZodType<WireOrder> {
-  return z
-    .strictObject({ ...ORDERS[name].fields, ...AUTHOR })
-    .refine(({ by, proof }) => by !== undefined || proof !== undefined, {
-      path: ['by'],
-      message: 'an order must name its author in the field "by", or contain a proof',
-    });
+  const { fields }: OrderRow = ORDERS[name];
+  return z.strictObject({ ...fields, ...AUTHOR }).refine(({ by, proof }) => by !== undefined || proof !== undefined, {
+    path: ['by'],
+    message: 'an order must name its author in the field "by", or contain a proof',
+  });
 }
 
 /** Returns what the proof of an order covers: its fields and its id. */
 export function provenFields(name: OrderName, { by: _by, proof: _proof, ...order }: WireOrder): ProvenFields {
-  return { ...order, ...ORDERS[name].signed } as ProvenFields;
+  const { signed }: OrderRow = ORDERS[name];
+  return { ...order, ...signed } as ProvenFields;
 }
 
 /** Completes the answer to an order that was not applied. */

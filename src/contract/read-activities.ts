@@ -5,7 +5,7 @@ import type { InboxItem } from './approval/request.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
 import type { LimitView } from './dispatch/limits.ts';
 import type { GlobalStopView } from './global-stop.ts';
-import type { StandingApprovalRecord } from './grant.ts';
+import type { StandingApprovalRecord } from './standing-approval.ts';
 import type { LedgerEntry } from './ledger.ts';
 import type { PauseView } from './pause.ts';
 import type { RunEvents } from './run/event.ts';
@@ -89,7 +89,10 @@ export interface ReadActivities {
     readonly after?: Pick<StandingApprovalRecord, 'expiresAt' | 'id'>;
   }): Promise<readonly StandingApprovalRecord[]>;
   /** Returns entries after a position. */
-  readLedger(query: { readonly run?: string | undefined; readonly after?: number | undefined }): Promise<readonly LedgerEntry[]>;
+  readLedger(query: {
+    readonly run?: string | undefined;
+    readonly after?: number | undefined;
+  }): Promise<readonly LedgerEntry[]>;
   /** Returns events after a position. Waits up to 20 seconds if there are none yet. */
   readEvents(input: { readonly runId: string; readonly after: number }): Promise<RunEvents>;
   /** Returns the end of an agent's log, or an empty text. */

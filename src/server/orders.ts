@@ -10,7 +10,12 @@ export function ordersOf({ token }: Pick<Signer, 'token'>, options: ServerOption
 }
 
 /** Gives an order that came over the API. Without a proof, which only routes for operators allow, the caller gives it. */
-export function giveOrder(name: OrderName, order: Order<OrderName>, by: string, options: ServerOptions): Promise<object> {
+export function giveOrder(
+  name: OrderName,
+  order: Order<OrderName>,
+  by: string,
+  options: ServerOptions,
+): Promise<object> {
   const isUnsigned = order.proof === undefined;
   return createSender(options, isUnsigned).send(name, isUnsigned ? { ...order, by } : order);
 }

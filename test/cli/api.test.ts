@@ -90,6 +90,21 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     expect(ledger).toMatchObject({ ok: true });
   });
 
+  it('ends each pause with the command that it prints', async () => {
+    for (const target of [
+      ['pause', '--executors'],
+      ['pause', '--agent', 'packer'],
+      ['limits', 'pause'],
+    ])
+      await gus.json(target);
+    const pauses = await gus.json<{ resume: string }[]>(['paused']);
+
+    for (const { resume } of pauses) await gus.json(resume.split(' ').slice(1));
+
+    expect(pauses).toHaveLength(3);
+    expect(await mandate.store.pauses.list()).toEqual([]);
+  });
+
   it('names the user who paused a schedule once', async () => {
     await gus.json(['schedule', gus.file('gate.yaml'), '--name', 'nightly', '--cron', '0 2 * * *']);
     await gus.run(['schedule', 'pause', 'nightly', '--reason', 'holidays']);

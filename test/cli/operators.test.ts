@@ -67,7 +67,9 @@ it('pauses all executors after their running actions, and resumes them', async (
   expect(again).toEqual({ outcome: 'unchanged', ...STOPPED, begun: [] });
   expect(status.exitCode).toBe(3);
   expect(JSON.parse(status.stdout)).toMatchObject({ alive: [{}], pause: STOPPED });
-  expect(text.stdout).toMatch(/Paused by ada since .*: the receiver is on fire; resume with: mandate resume --executors/);
+  expect(text.stdout).toMatch(
+    /Paused by ada since .*: the receiver is on fire; resume with: mandate resume --executors/,
+  );
   expect(started).toEqual({ outcome: 'started', ...STOPPED });
   expect(twice).toEqual({ outcome: 'unchanged' });
   expect(await first.result()).toMatchObject({ status: 'completed' });
@@ -98,7 +100,7 @@ it('names the command that resumes effects while everything is stopped', async (
 
   expect(deferred.reason).toMatch(/^olga stopped everything at .*: a drill\. .*mandate start-again$/);
   expect(status.exitCode).toBe(3);
-  expect(started.stdout).toMatch(/^Resumed the executors\. They were paused by ada/);
+  expect(started.stdout).toMatch(/^Resumed the executors; paused by ada/);
   for (const text of [started.stderr, status.stdout, doctor.stdout]) {
     expect(text).toMatch(/(stopped|paused).* by olga.*: a drill; resume with: mandate start-again/i);
   }

@@ -14,7 +14,7 @@ const NOTHING = {} as never;
 const DECISION = { verdict: 'approve', by: 'ada' } as const;
 
 /** The result of each method for an unknown id in an empty namespace. */
-type Asking = Omit<Mandate, 'follow' | 'schedules'>;
+type Asking = Omit<Mandate, 'follow' | 'ledger' | 'schedules'>;
 const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, answer: unknown] } = {
   start: [[NOTHING], 'InvalidInput'],
   show: [['gone'], 'UnknownRun'],
@@ -40,6 +40,13 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   promote: [[NOTHING], 'InvalidInput'],
   orderAgent: [[NOTHING], 'InvalidInput'],
   orderAll: [[NOTHING], 'InvalidInput'],
+  orderPause: [[NOTHING], 'InvalidInput'],
+  orderLimits: [[NOTHING], 'InvalidInput'],
+  pause: [[NOTHING], 'InvalidInput'],
+  resume: [[{ scope: 'run', run: 'gone' }, { by: 'ada' }], 'UnknownRun'],
+  pauses: [[], []],
+  limits: [[], []],
+  standingApprovals: [[], []],
   standstill: [[], { runs: [] }],
   draft: [['gone'], 'UnknownRequest'],
   unknowns: [[], []],

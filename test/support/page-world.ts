@@ -34,7 +34,8 @@ export class PageWorld {
         if (answer === undefined) throw new Error(`There is no request ${id}.`);
         return answer;
       },
-      askAgain: (order: unknown) => applyOrder('askAgain', order, { store, trustNamespace: false, operators: undefined }),
+      askAgain: (order: unknown) =>
+        applyOrder('askAgain', order, { store, trustNamespace: false, operators: undefined }),
       grant: (request: GrantRequest) => {
         this.grants.push(request);
         return Promise.reject(new MandateError('NoWorker', 'no worker is running'));

@@ -32,8 +32,7 @@ export async function recordAnswer(
   if (message === undefined) return refuse(messages.length === 0 ? 'bad_token' : 'not_an_approver');
   const { messageId, requestId, principal, digest } = message;
   const address = await findAddress(principal, channel, store);
-  if (address === undefined || findAddressId(channel, address) !== message.address)
-    return refuse('not_an_approver');
+  if (address === undefined || findAddressId(channel, address) !== message.address) return refuse('not_an_approver');
   if (verdict === 'approve' && message.hidden !== null) return refuse('not_shown');
   const edits = forSession === true ? await findAllowForSessionEdit(requestId, store) : undefined;
   const decision: MailDecision = {

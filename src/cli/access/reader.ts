@@ -35,9 +35,7 @@ export async function withReader<T>(
   if (isNoServerConfigured(process.env) || (prefersStore && hasAccessToWorkersStore(config))) {
     const { hardening } = config;
     try {
-      return await withStore((store) =>
-        run(createReader(readDirectly(createReadActivities({ store, hardening })))),
-      );
+      return await withStore((store) => run(createReader(readDirectly(createReadActivities({ store, hardening })))));
     } catch (error) {
       if (!(error instanceof MandateError)) throw error;
       unknown = error;

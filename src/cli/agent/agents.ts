@@ -76,7 +76,7 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
     .action(async (agent: string, { reason, as, json = false }: OrderOptions) => {
       const wanted = { agent, order, reason: parseReason(reason) };
       const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted));
-      printOrderAnswer(json, { agent, ...answer });
+      printOrderAnswer(json, answer, { agent, ...answer });
     });
 }
 

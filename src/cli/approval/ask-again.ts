@@ -14,6 +14,7 @@ export function addAllowAnotherRequestCommand(program: Command): void {
     )
     .action(async (requestId: string, { reason, as, json }: OrderOptions) => {
       const order = { requestId, ...omitUndefined({ reason }) };
-      printOrderAnswer(json, { requestId, ...(await giveOrder('ask-again', as, (orders) => orders.askAgain(order))) });
+      const answer = await giveOrder('ask-again', as, (orders) => orders.askAgain(order));
+      printOrderAnswer(json, answer, { requestId, ...answer });
     });
 }

@@ -87,7 +87,11 @@ function addTargetCommand(program: Command, change: Change, description: string)
     .action(async (run: string | undefined, options: TargetOptions) => {
       const target = parseTarget(change, run, options);
       if (target.scope === 'everything') return changeEverything(change, change, options);
-      const { pause: _pause, changed: _changed, ...answer }: PauseOutcome & { changed?: boolean } = await changePause(change, change, target, options);
+      const {
+        pause: _pause,
+        changed: _changed,
+        ...answer
+      }: PauseOutcome & { changed?: boolean } = await changePause(change, change, target, options);
       const isStopping = change === 'pause' && (answer.goesOn?.length ?? 0) > 0;
       const rest = isStopping && {
         goesOn: await waitBriefly(

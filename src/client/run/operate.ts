@@ -32,11 +32,7 @@ const SIGNALS = {
 };
 
 /** Sends an order to a run and returns its result. Throws `UnknownRun`, and `InvalidInput` for an invalid order. */
-export async function sendRunOrder(
-  client: Client,
-  runId: string,
-  input: IncomingOrder,
-): Promise<RunOrderResult> {
+export async function sendRunOrder(client: Client, runId: string, input: IncomingOrder): Promise<RunOrderResult> {
   const read = parseOrder(input);
   if (!read.ok) throw new MandateError('InvalidInput', read.message);
   // The same id for the update and the signal, so that the order counts once.

@@ -33,7 +33,8 @@ import { findAgentNamedInRequest, doesMandateExecuteAction, requestPath, summari
 import type { EarlierWork } from '../record/track-record.tsx';
 
 /** Adds the pages of single requests, where people decide them. */
-export function addRequestRoutes(app: Page, { store, mandate, artifacts }: ServerOptions): void {
+export function addRequestRoutes(app: Page, options: ServerOptions): void {
+  const { store, mandate, artifacts } = options;
   app.get('/requests/:id', (context) => showRequest(context, context.req.param('id')));
 
   app.get('/requests/:id/files/:digest', async (context) => {

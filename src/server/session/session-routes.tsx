@@ -12,10 +12,8 @@ import { CodingAgentSessionListPage } from './sessions.tsx';
 const PAGE = 50;
 
 /** Adds the pages of coding agents' sessions, which operators can revoke. */
-export function addCodingAgentSessionRoutes(
-  app: Page,
-  { store, mandate }: Pick<ServerOptions, 'store' | 'mandate'>,
-): void {
+export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): void {
+  const { store } = options;
   const reads = createReadActivities({ store });
 
   app.get('/sessions', async (context) => {

@@ -172,11 +172,15 @@ describe('asking again', () => {
     expect(others).toMatchObject({ outcome: 'NotAnApprover', message: expect.stringContaining('Only ben') });
     expect(outcomeOf(await propose(run))).toMatchObject({ status: 'rejected' });
 
-    expect(await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined })).toMatchObject({
+    expect(
+      await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined }),
+    ).toMatchObject({
       outcome: 'accepted',
     });
     expect(await (await propose(run)).item()).toMatchObject({ status: 'pending' });
-    expect(await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined })).toMatchObject({
+    expect(
+      await applyOrder('askAgain', order(requestId, 'ben'), { ...trusting(), operators: undefined }),
+    ).toMatchObject({
       outcome: 'unchanged',
     });
     const entries = await store.ledger.listEntries({ run, type: 'approval.allowed_again' });
@@ -207,9 +211,13 @@ describe('asking again', () => {
     expect(unproven).toMatchObject({ outcome: 'NotAnApprover' });
 
     const proven = { requestId, ...proveAskAgain(ben, requestId) };
-    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({ outcome: 'accepted' });
+    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({
+      outcome: 'accepted',
+    });
     const again = await rejected(run);
-    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({ outcome: 'accepted' });
+    expect(await applyOrder('askAgain', proven, { ...deps, operators: undefined })).toMatchObject({
+      outcome: 'accepted',
+    });
     expect(outcomeOf(await propose(run)).error).toContain(again.requestId);
   });
 });

@@ -4,6 +4,7 @@ import { beforeEach, expect, it } from 'vitest';
 import { createOrderActivities } from '../../../src/activities/index.ts';
 import type { OrderActivities } from '../../../src/activities/index.ts';
 import { proveAgentOrder, proveStandstill } from '../../../src/client.ts';
+import { signOrder, signProof } from '../../../src/client/prove-order.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -21,6 +22,27 @@ describeOnEachDatabase('an order that had no effect', (fresh) => {
     const activities = createOrderActivities({ store, trustNamespace: false, operators: undefined });
     return new MockActivityEnvironment({ scheduledTimestampMs: Date.now() }).run(() => activities[name](given));
   }
+
+  it.each([
+    ['orderAll', { order: 'start', reason: 'go on' }, { everything: true }, 'unchanged'],
+    ['orderAgent', { agent: 'worker-1', order: 'reinstate', reason: 'it may' }, {}, 'unchanged'],
+    // The request does not exist, which only an authenticated author learns.
+    ['askAgain', { requestId: 'r1' }, { order: 'ask again' }, 'Invalid'],
+  ] as const)('%s accepts the proof that released clients sign', async (name, fields, added, outcome) => {
+    const given = { ...fields, orderId: 'o1' };
+    const proof = signProof(token, { ...given, ...added } as Parameters<typeof signProof>[1]);
+
+    expect(await order(name, { ...given, proof })).toMatchObject({ outcome });
+    expect((await store.proofs.findAnswers([proof])).size).toBe(1);
+    expect(await store.ledger.listEntries({ type: 'message.refused' })).toEqual([]);
+  });
+
+  it('is refused with the proof of another order that has the same fields', async () => {
+    const given = signOrder(token, 'orderLimits', { order: 'pause', reason: 'a drill' });
+
+    expect(await order('orderPause', given)).toMatchObject({ outcome: 'Invalid', changed: false });
+    expect(await store.pauses.list()).toEqual([]);
+  });
 
   it('cannot be replayed after everything was stopped', async () => {
     const early = proveStandstill(token, { order: 'start', reason: 'go on' });

@@ -91,7 +91,7 @@ describe('mandate limits', () => {
     expect(second).toEqual({ outcome: 'already_paused', tool: 'webhook', agent: null, ...standing });
     expect(general).toEqual({ outcome: 'not_paused', tool: null, agent: null });
     expect(agents).toEqual({ outcome: 'not_paused', tool: 'webhook', agent: 'packer' });
-    expect(resumed.stdout).toMatch(/^Resumed webhook actions\. They were paused by ada since .*: it is down\.$/);
+    expect(resumed.stdout).toMatch(/^Resumed webhook; paused by ada since .*: it is down\.$/);
     expect(resumed.exitCode).toBe(0);
   });
 
@@ -99,9 +99,7 @@ describe('mandate limits', () => {
     const paused = await cli.run(['limits', 'pause', '--agent', 'team $HOME', '--as', 'ada']);
     const listed = await cli.json(['paused']);
 
-    expect(paused.stdout).toBe(
-      "Paused all programs and actions of agent team $HOME. Resume with: mandate resume --agent 'team $HOME'",
-    );
+    expect(paused.stdout).toBe("Paused agent team $HOME. Resume with: mandate resume --agent 'team $HOME'");
     expect(JSON.stringify(listed)).toContain('"scope":"agent","agent":"team $HOME"');
   });
 
