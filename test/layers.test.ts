@@ -78,17 +78,19 @@ it('workflows load neither schemas nor hashing, which would slow down each run',
   expect(modules.sort()).toEqual(['@temporalio/common', '@temporalio/workflow']);
 });
 
-it.each(['cli/access/reader.ts', 'cli/access/session.ts', 'client/remote.ts'])(
-  '%s loads nothing of Temporal, which takes long',
-  (start) => {
-    const loaded = new Set([start]);
-    for (const file of loaded)
-      for (const { from, to, typesOnly, isLater } of imports)
-        if (from === file && !typesOnly && !isLater) loaded.add(to);
+it.each([
+  'cli/access/reader.ts',
+  'cli/access/session.ts',
+  'cli/dispatch/limits.ts',
+  'cli/dispatch/executor.ts',
+  'client/remote.ts',
+])('%s loads nothing of Temporal, which takes long', (start) => {
+  const loaded = new Set([start]);
+  for (const file of loaded)
+    for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
 
-    expect([...loaded].filter((each) => TEMPORAL.test(each))).toEqual([]);
-  },
-);
+  expect([...loaded].filter((each) => TEMPORAL.test(each))).toEqual([]);
+});
 
 function shown(some: readonly Import[]): string[] {
   return [...new Set(some.map(({ from, to }) => `${from} -> ${to}`))].sort();

@@ -1,5 +1,4 @@
 import type { Command } from 'commander';
-import { createDirectSender } from '../activities/order/direct-orders.ts';
 import type { Workers } from '../activities/order/direct-orders.ts';
 import { createOrders, toSender } from '../client/orders.ts';
 import type { Orders } from '../client/orders.ts';
@@ -41,6 +40,8 @@ export async function giveOrder<T>(
   if (!hasAccessToWorkersStore(readConfig(process.env))) {
     return WORKERS.connect((sender) => give(createOrders(sender, signer)));
   }
+  // Loads parts of Temporal, which the reading commands in the same files do not need.
+  const { createDirectSender } = await import('../activities/order/direct-orders.ts');
   return withStore(async (store) => {
     const sender = createDirectSender(WORKERS, {
       store,

@@ -136,7 +136,9 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     standstill: async () => call('standstill', {}),
     pauses: async () => call('pauses', {}),
     limits: async ({ tool, agent } = {}) =>
-      (await call('limits', {}, { agent })).filter((view) => tool === undefined || view.tool === null || includesSubject([tool], view.tool)),
+      (await call('limits', {}, { agent })).filter(
+        (view) => tool === undefined || view.tool === null || includesSubject([tool], view.tool),
+      ),
     standingApprovals: async ({ all = false } = {}) => call('mandates', {}, { all: String(all) }),
     ledger: ({ run } = {}) => exportLedger(access, run),
   };

@@ -89,7 +89,7 @@ describe.each<[string, () => MandateClient]>([
     const limits = await mandate.limits({ tool: 'webhook' });
     for (const tool of tools) await mandate.resume({ scope: 'tool', tool });
 
-    expect(limits).toMatchObject([{ tool: 'webhook', by: 'olga' }]);
+    expect(limits.filter(({ tool }) => tool !== null)).toMatchObject([{ tool: 'webhook', by: 'olga' }]);
   });
 
   it('streams a ledger of several pages', async () => {

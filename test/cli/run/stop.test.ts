@@ -51,8 +51,8 @@ it('pauses each scope and lists how to resume it', async () => {
   const wrong = await cli.run(['pause', '--all', '--executors'], { env });
 
   expect(listed.map(({ resume }) => resume).sort()).toEqual([
-    'mandate resume --executors',
     'mandate resume --agent packer',
+    'mandate resume --executors',
     'mandate resume --tool webhook',
     'mandate resume --tool webhook --agent packer',
   ]);
