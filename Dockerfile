@@ -14,7 +14,7 @@ RUN apt-get update \
 # The agents' user may pass through the data folder, but not list it. Volumes that are mounted here take over the owner.
 RUN install --directory --owner=node --group=node --mode=711 /var/lib/mandate \
   && install --directory --owner=node --group=node \
-  /var/lib/mandate/artifacts /var/lib/mandate/registries /var/lib/mandate/workspaces
+  /var/lib/mandate/artifacts /var/lib/mandate/registries /var/lib/mandate/workspaces /backups
 # Whom agents' programs run as: see MANDATE_AGENT_USER in docker-compose.yml.
 RUN useradd --uid 10001 --create-home agent
 WORKDIR /app

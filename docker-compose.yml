@@ -306,10 +306,23 @@ services:
       - *pipelines
       - artifacts:/var/lib/mandate/artifacts:ro
 
+  # Needs no running worker: docker compose run --rm mandate-backup backup /backups/NAME. See docs/backups.md.
+  mandate-backup:
+    <<: *mandate
+    profiles: [cli]
+    restart: 'no'
+    environment: *settings
+    secrets: [database_url]
+    volumes:
+      - backups:/backups
+      - artifacts:/var/lib/mandate/artifacts
+      - registries:/var/lib/mandate/registries
+
 networks:
   codec:
 
 volumes:
+  backups:
   postgresql:
   artifacts:
   registries:

@@ -4,3 +4,6 @@
 # How people reach the page, and how they sign in to it: docs/page.md.
 page:
   url: http://127.0.0.1:8320
+
+# These are the defaults: docs/backups.md. Setting one applies it to the data of earlier releases too.
+# retention: { workspaces: 7d, sessions: 30d, content: 400d }

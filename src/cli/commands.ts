@@ -79,6 +79,9 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     worker: async () => (await import('./setup/worker.ts')).addWorkerCommand,
     executor: async () => (await import('./dispatch/executor.ts')).addExecutorCommands,
     health: async () => (await import('./operations/health.ts')).addHealthCommand,
+    backup: async () => (await import('./operations/backup.ts')).addBackupCommand,
+    restore: async () => (await import('./operations/backup.ts')).addRestoreCommand,
+    prune: async () => (await import('./operations/prune.ts')).addPruneCommand,
   },
 };
 

@@ -197,6 +197,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
       oauth: variables.MANDATE_MAIL_OAUTH,
     },
     hardening,
+    retention: file.retention,
     /** Approvers of standing approvals. Default: those named in the grant. */
     standingApprovers: approvals.mandates,
     approvalRules: approvals.rules,

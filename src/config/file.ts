@@ -20,6 +20,7 @@ import { decodeTextFile } from './decode-text.ts';
 import { expandHome } from '../files/home.ts';
 import { describeReadError, readUserFile } from '../files/read-file.ts';
 import { parseYaml } from './yaml.ts';
+import { Retention } from '../policy/retention.ts';
 
 const Approvals = z.strictObject({
   /** Channels for requests without a route. Default: none, so requests appear only in the inbox. */
@@ -54,6 +55,8 @@ const Sections = z.strictObject({
     .default([]),
   /** Events of other services that start runs. */
   events: Events.prefault({}),
+  /** How long ended things are kept. */
+  retention: Retention.default({}),
   /** Time after which an agent without heartbeats loses its task. */
   lockSeconds: createSecondsSchema(10, 86_400).default(300),
   /** Timeout for heartbeats of a machine that runs an agent. */

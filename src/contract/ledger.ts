@@ -48,6 +48,7 @@ export const LedgerEntryType = z.enum([
   'draft.created',
   'draft.edited',
   'draft.deferred',
+  'draft.confirmed',
   'draft.ended',
   'attestation.given',
   'attestation.used',
@@ -83,6 +84,7 @@ export const LedgerEntryType = z.enum([
   'call.approved',
   'mail.refused',
   'message.refused',
+  'data.pruned',
 ]);
 export type LedgerEntryType = z.infer<typeof LedgerEntryType>;
 

@@ -39,6 +39,7 @@ import { createTrackedItems } from './dispatch/tracked-items.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
 import { readStatus } from './operations/status.ts';
+import { createPruning } from './operations/retention.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
 export type StoreLocation = { readonly url: string } | { readonly file: string };
@@ -58,7 +59,12 @@ export async function openStore(
   approvalsOver: readonly string[] = [],
   routes: ConfiguredRoutes = {},
 ): Promise<Store> {
-  return createStore(createDatabase(await connectToDatabase(where)), approvalsOver, routes);
+  return createStore(await openDatabase(where), approvalsOver, routes);
+}
+
+/** Opens a database for work on all of its tables, such as a backup. */
+export async function openDatabase(where: StoreLocation): Promise<Database> {
+  return createDatabase(await connectToDatabase(where));
 }
 
 /** Loads only the library of the configured database, because loading takes a while. */
@@ -107,6 +113,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     sessions: createLoginSessions(database),
     identities: createIdentities(database),
     trust: createTrust(database),
+    pruning: createPruning(database),
     readStatus: (nowMs: number) => readStatus(database, nowMs),
     migrate: () => migrate(database),
     requireCompatibleSchema: () => requireCompatibleSchema(database),

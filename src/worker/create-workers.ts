@@ -58,6 +58,7 @@ import { loadExtensions } from '../temporal/extensions.ts';
 import type { Extensions } from '../temporal/extensions.ts';
 import { requirePayloadKeys } from './require-keys.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import { pruneHourly } from './retention/hourly.ts';
 
 /** Roles with activities and a task queue. */
 type WorkingRole = Exclude<Role, 'mail'>;
@@ -223,6 +224,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         worker,
         () => [
           stopAllOnLedgerLoss(),
+          pruneHourly('rows', store, config, createWarningLogger('cannot prune the database; retrying in an hour')),
           followGithubRuns(client, deps, createWarningLogger('cannot follow the runs of GitHub events; retrying')),
           listenForAnswers({
             client,
@@ -298,6 +300,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         }),
         () => [
           stopAllOnLedgerLoss(),
+          pruneHourly('files', store, config, createWarningLogger('cannot prune all files; retrying in an hour')),
           runInBackground(
             (stopping) => failOrphanedActivities(client, stopping),
             createWarningLogger('cannot retry the work of a killed process; the work waits for its timeout'),

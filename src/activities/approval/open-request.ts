@@ -13,7 +13,7 @@ import { createEmptyChanges } from '../../policy/approval/request-changes.ts';
 import type { RequestChanges } from '../../policy/approval/request-changes.ts';
 import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import { createDraft } from '../../policy/dispatch/draft-state.ts';
+import { holdDraft, createDraft } from '../../policy/dispatch/draft-state.ts';
 import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
@@ -142,7 +142,10 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
       `The workflow id ${workflowId} is invalid for action ${requestId}. Start the workflow with this id: ${actionWorkflowId(requestId)}`,
     );
   }
-  const made: RequestState = { requestId, workflowId, createdAtMs: nowMs, draft: createDraft(request, nowMs) };
+  // A run that was open in a restored backup repeats its later steps, and proposes their actions again.
+  const backupAt = proposed && (await deps.store.runs.get(request.run))?.restoredFrom;
+  const created = backupAt === undefined ? createDraft(request, nowMs) : holdDraft(createDraft(request, nowMs), backupAt);
+  const made: RequestState = { requestId, workflowId, createdAtMs: nowMs, draft: created };
   // Any client of the namespace can name an agent, so a standing approval covers only the agent's own proposals.
   const mayUseStandingApproval = proposed !== undefined || deps.trustNamespace;
   // An ending agent withdraws its proposals, but cannot reach workflows that start later.
@@ -155,7 +158,7 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
         }
       : await findApprovalPath(request, deps, nowMs, { mayUseStandingApproval, isProven });
   return openRequestOnce(made, digestOf({ ...request }), call, deps, (changes) => {
-    const draft = new DraftLifecycle(createDraft(request, nowMs), changes);
+    const draft = new DraftLifecycle(created, changes);
     draft.recordCreation();
     return applyApprovalPath(made, draft, approvalPath, changes);
   });

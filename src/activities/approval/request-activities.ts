@@ -19,6 +19,7 @@ import { buildRequestUpdate } from './request-change.ts';
 import { openActionRequest, openApprovalRequest, openCallRequest } from './open-request.ts';
 import type { RequestDeps } from './request-deps.ts';
 import { showNeededDecisionsOnRun } from './show-on-run.ts';
+import { confirmHeldDraft } from '../dispatch/held-draft.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';
@@ -81,7 +82,7 @@ async function reconcileAction(
       `The outcome was not recorded, because request ${id} is not in the database. If a backup was restored, list the missing results with: mandate restored`,
     );
   const { version, state } = existing;
-  const { status } = existing.state.draft;
+  const { status, restoredFrom } = existing.state.draft;
   let nextStep = buildRequestUpdate(state, undefined, call.nowMs).createCallerAnswer(version);
   const parsed = Reconciliation.safeParse(payload);
   if (!parsed.success) {
@@ -94,7 +95,8 @@ async function reconcileAction(
   const name = draftIdentity(existing.state.draft);
   const answer = await deps.store.proofs.answerOnce<ReconcileAnswer>(verified.genuine, id, async () => {
     // If this call is repeated after it settled the outcome, it continues and gets its first answer.
-    if (status !== 'needs_reconciliation' && existing.lastCall !== call.call) {
+    const isHeld = restoredFrom !== undefined && status === 'approved';
+    if (status !== 'needs_reconciliation' && !isHeld && existing.lastCall !== call.call) {
       const message = `Action ${id} has no unknown outcome: its status is ${status}. List unknown outcomes with: mandate inbox --unknown`;
       return { outcome: isFinalStatus(status) ? 'AlreadySettled' : 'NotUnknown', status, message };
     }
@@ -105,6 +107,10 @@ async function reconcileAction(
       return { outcome: refused, status, message: verified.message };
     }
     const { by } = verified;
+    if (status === 'approved' && outcome === 'did_not_happen') {
+      nextStep = await confirmHeldDraft(existing, { by, reason }, call, deps);
+      return { outcome: 'accepted', status };
+    }
     const acted: ExecutionResult =
       outcome === 'happened'
         ? { happened: { settledBy: by, ...omitUndefined({ url, reason }) } }

@@ -23,6 +23,7 @@ import type { ReadyAction } from '../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeDraft, explainRevocation } from './judge-draft.ts';
 import type { ExecutableDraft, Refusal } from './judge-draft.ts';
+import { lookUpHeldDraft } from './held-draft.ts';
 
 // Limits checks that call other services, such as a registry, so that enough time is left for the effect.
 const JUDGE_MS = 10_000;
@@ -68,6 +69,8 @@ export async function claimDraft(
       if (draft?.status !== 'approved' || existing.state.workflowId !== call.workflowId)
         return getNextRequestStep(existing, call);
       const signed = await createSignedDraft(draft, existing.state, deps);
+      const found = await lookUpHeldDraft(draft, signed, call, deps);
+      if (found !== undefined) return found;
       const judged = await judgeDraft(
         {
           ...signed,
@@ -245,6 +248,8 @@ export function applyClaimRefusal(
       return result.stop.kind === 'revoked'
         ? changing.endWithoutExecution('cancelled', explainRevocation(draft))
         : changing.deferExecution({ result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
+    case 'unconfirmed':
+      return changing.awaitConfirmation(nowMs);
     case 'limited':
       return changing.deferExecution(createDeferral(result.answer, draft.kind), nowMs);
     case 'attestation_used': {

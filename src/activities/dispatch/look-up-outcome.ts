@@ -1,18 +1,13 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
-import type { SignedDraft } from '../../contract/dispatch/draft.ts';
 import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
-import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change.ts';
 import type { LookUpResult } from '../kinds/define-kind.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
-import { callWithRetries } from '../retry.ts';
-import { sanitizeError } from '../../lib/without-secrets.ts';
 import { requireCurrentRequest, getNextRequestStep } from './claim-draft.ts';
-import { toShortRedactedErrorSentence } from './error-sentence.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { recordOutcome } from './settle-outcome.ts';
+import { lookUpAtProvider } from './look-up-at-provider.ts';
 
 // If the provider answers within this time, operators get no alert.
 const FIRST_LOOK_MS = 10_000;
@@ -82,35 +77,4 @@ export function markOutcomeUnknown(
         draft.markUnknown(error, nowMs);
       }),
   );
-}
-
-async function lookUpAtProvider(
-  { draft, signature }: SignedDraft,
-  deps: ExecutorDeps,
-  signal: AbortSignal,
-): Promise<LookUpResult> {
-  const check = verifySignedDraft({ keys: (await deps.keys()).byId, draft, signature, now: draft.createdAt });
-  if (check !== 'ok') {
-    return {
-      unknown: `Mandate cannot look up whether action ${draft.id} happened, because the signature of its record is not valid (${check}).`,
-    };
-  }
-  const { kind, target, payload } = draft;
-  const ready = parseActionWithItsKind({ kind, target, payload });
-  if (!ready.ok) return { unknown: ready.reason };
-  try {
-    const seen = await callWithRetries({
-      name: `witness of ${kind}`,
-      subject: draft.id,
-      call: (attemptSignal) => ready.lookUp({ ...deps, draft, signal: AbortSignal.any([signal, attemptSignal]) }),
-      log: deps.store.calls,
-      signal,
-    });
-    return 'unknown' in seen.value ? { unknown: sanitizeError(seen.value.unknown) } : seen.value;
-  } catch (error) {
-    // Without an answer, the outcome stays unknown.
-    return {
-      unknown: `Mandate could not look up whether action ${draft.id} happened: ${toShortRedactedErrorSentence(error)}`,
-    };
-  }
 }

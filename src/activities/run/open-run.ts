@@ -157,6 +157,8 @@ async function checkContinuation(input: unknown, { runs }: Store): Promise<Conti
       `Run ${data.of} has not ended. Wait for it, or cancel it with: mandate cancel ${data.of}`,
     );
   }
+  if (earlier.prunedAt !== undefined)
+    throw createInvalidInputError(`Run ${data.of} cannot be continued, because retention removed its content. Start a new run.`);
   // Refuses an impossible stage before the workflow starts.
   continueFromStage({ ...data, earlier }, earlier);
   const { chaos: _chaos, enforcement: _enforcement, ...request } = earlier.request;

@@ -9,7 +9,7 @@ export const HOOK_FOLDER = 'judge';
 export const STARTING_FILE = 'starting';
 /** Exists after `mandate dev --stop`, until Mandate is started again. */
 export const STOPPED_FILE = 'stopped';
-const SERVER_FILE = 'server.conf';
+export const SERVER_FILE = 'server.conf';
 
 /** The running Mandate that the hooks ask. */
 export interface HookServer {

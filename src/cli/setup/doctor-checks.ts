@@ -27,6 +27,7 @@ import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
 import { checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
 import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
 import type { Diagnosis, CheckOutcome } from './diagnosis.ts';
+import { describeEarlierData } from '../operations/earlier-data.ts';
 
 const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;
 const WAITING = {
@@ -50,6 +51,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     ...(await checkTemporalServer(config, env)),
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
     await runCheck('database', () => checkDatabase(config)),
+    await runCheck('retention', () => checkRetention(config)),
     await runCheck('executor', () => checkExecutorAvailability(config, env)),
     await runCheck('draft key', () => checkDraftSigningKey(config, env)),
     await runCheck('kinds', () => checkConfiguredActionKinds(config)),
@@ -157,6 +159,13 @@ async function checkDatabase(config: Config): Promise<CheckOutcome> {
         'restore the database from a backup',
       )
     : warningWithFix('no database, because the first start was interrupted', 'restart Mandate with: mandate dev');
+}
+
+async function checkRetention(config: Config): Promise<CheckOutcome> {
+  // The check of the database reports why it cannot be read.
+  const earlier = await withOptionalStore(config, (store) => describeEarlierData(store, config)).catch(() => undefined);
+  if (earlier !== undefined) return warningWithFix(earlier.detail, earlier.todo);
+  return passedCheck('workers prune each hour; show what is due with: mandate prune --dry-run');
 }
 
 async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {

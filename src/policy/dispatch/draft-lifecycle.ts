@@ -140,6 +140,23 @@ export class DraftLifecycle {
     if (!again) this.addFact('draft.deferred', { result, reason, until: new Date(untilMs).toISOString() });
   }
 
+  /** Defers a draft that may have happened after a restored backup, and asks operators once. */
+  awaitConfirmation(nowMs: number): void {
+    const { id, kind } = this.name;
+    const error = `The backup of ${this.draft.restoredFrom ?? ''} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
+    if (this.draft.deferred?.reason !== error)
+      this.addNotification('effect_unknown', id, `${kind} ${id} waits. ${error}`, { kind, error });
+    this.deferExecution({ result: 'frozen', error }, nowMs);
+    this.draft = { ...this.draft, error };
+  }
+
+  /** Allows the claim of a held draft, because an operator has found that it did not happen. */
+  confirmNotExecuted(by: string, reason: string | undefined): void {
+    const { restoredFrom, deferred: _deferred, error: _error, ...draft } = this.draft;
+    this.draft = { ...draft, waits: 0 };
+    this.addFact('draft.confirmed', { by, ...omitUndefined({ backup: restoredFrom, reason }) });
+  }
+
   /** Ends a draft that was not started before it expired. */
   expireDraft(): void {
     const { deferred, call } = this.draft;
@@ -222,7 +239,8 @@ export class DraftLifecycle {
       ...outcome,
     });
     const { error: _error, ...draft } = this.draft;
-    this.draft = draft;
+    // A draft that was executed after a restored backup has no claim.
+    this.draft = draft.status === 'approved' ? { ...draft, status: 'executing' } : draft;
     if ('receipt' in outcome) this.setStatus('completed', { result: 'executed', receipt: outcome.receipt });
     else this.setStatus('completed_with_error', { result: 'execute_failed', error: outcome.error });
   }

@@ -48,6 +48,8 @@ export interface DraftState {
   readonly lookAtMs?: number;
   /** Set for the call of a tool, which its caller claims and executes. */
   readonly call?: CallState;
+  /** The time of a restored backup after which the action may have happened. Prevents its claim. */
+  readonly restoredFrom?: string;
 }
 
 export type Outcome = { readonly receipt: JsonObject } | { readonly error: string };
@@ -61,6 +63,11 @@ export function createDraft(request: DispatchInput, createdAtMs: number): DraftS
     waits: 0,
     looks: 0,
   };
+}
+
+/** Prevents the claim of a draft until an operator confirms that it did not happen after a restored backup. */
+export function holdDraft({ deferred: _deferred, ...draft }: DraftState, backupAt: string): DraftState {
+  return { ...draft, waits: 0, restoredFrom: draft.restoredFrom ?? backupAt };
 }
 
 export function currentAction({ request, edited }: DraftState): Action {

@@ -31,6 +31,10 @@ export interface RunRecord {
   readonly pause?: Pause;
   /** Set when the run is being ended: running stages were asked to stop, and no more start. */
   readonly stopping?: RunTermination;
+  /** When retention removed the inputs and outputs. */
+  readonly prunedAt?: string;
+  /** The time of the restored backup in which the run was open. It may have acted after that. */
+  readonly restoredFrom?: string;
   /** Number of refused messages. */
   readonly refused: number;
 }

@@ -41,6 +41,9 @@ export function toGroupKey(name: string): string {
 
 // Literal conditions, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`requests.ended = 0`;
+/** Includes approved actions that may have happened after a restored backup. */
+export const UNKNOWN = sql<boolean>`requests.status in ('needs_reconciliation', 'approved')
+  and (requests.status <> 'approved' or requests.restored_from is not null)`;
 const ENDED = sql<boolean>`requests.ended = 1`;
 
 // Fewer than a page has, because the next page continues after a request that no call waits for.
@@ -152,7 +155,7 @@ export function createRequestListQueries(database: Database) {
           .$if(ids !== undefined, (query) => query.where('id', 'in', ids ?? []))
           .$if(run !== '', (query) => query.where('run', '=', run))
           .$if(agent !== '', (query) => query.where('agent', '=', agent))
-          .$if(status !== '', (query) => query.where(OPEN).where('status', '=', status))
+          .$if(status !== '', (query) => query.where(OPEN).where(status === 'needs_reconciliation' ? UNKNOWN : sql<boolean>`status = ${status}`))
           .$if(hasEnded === true, (query) => query.where(ENDED))
           .$if(after !== undefined, (query) =>
             query.where((eb) =>
@@ -177,7 +180,7 @@ export function createRequestListQueries(database: Database) {
         const unknown = db
           .selectFrom('requests')
           .select(({ fn }) => fn.countAll().as('count'))
-          .where('status', '=', 'needs_reconciliation')
+          .where(UNKNOWN)
           .where(OPEN);
         const counts = await db
           .selectNoFrom([

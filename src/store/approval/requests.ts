@@ -126,6 +126,8 @@ export function createRequests(database: Database, notices: Notifications) {
           async (current, tx): Promise<RequestUpdate<Answer | 'changed'>> => {
             if (current?.version !== caller.version || Date.now() >= caller.byMs)
               return { createCallerAnswer: () => 'changed' };
+            if (current.state.draft?.restoredFrom !== undefined)
+              return createUpdate(current.state, { claimed: false, why: 'unconfirmed' });
             return createUpdate(current.state, preventedResult ?? (await claimEffect(database, tx, claim, terms)));
           },
         );
@@ -267,7 +269,7 @@ async function saveRequestChange<Answer>(
   return result;
 }
 
-function toRequestColumns(state: RequestState) {
+export function toRequestColumns(state: RequestState) {
   const { question, draft } = state;
   const isOpen = question !== undefined && !isEnded(question.approval);
   const endedAtMs = question?.approval.endedAtMs;
@@ -276,6 +278,7 @@ function toRequestColumns(state: RequestState) {
     agent: draft?.request.agent ?? (question === undefined ? null : subjectAgentOf(question.approval.terms)),
     status: isOpen || draft === undefined ? (question?.approval.status ?? '') : draft.status,
     ended: (draft === undefined ? !isOpen : isFinalStatus(draft.status)) ? 1 : 0,
+    restoredFrom: draft?.restoredFrom ?? null,
     decidedAt: endedAtMs === undefined ? null : new Date(endedAtMs).toISOString(),
     summary: question === undefined ? null : JSON.stringify(toInboxRow(toInboxItem(state, question))),
   };

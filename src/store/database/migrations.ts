@@ -22,6 +22,7 @@ import { githubRuns } from './migrations/0022-github-runs.ts';
 import { waitingCalls } from './migrations/0023-waiting-calls.ts';
 import { partialMessages } from './migrations/0024-partial-messages.ts';
 import { toolCalls } from './migrations/0026-tool-calls.ts';
+import { operations } from './migrations/0030-operations.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -60,4 +61,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0023_waiting_calls': { ...waitingCalls, worksFrom: '0012_compatibility' },
   '0024_partial_messages': { ...partialMessages, worksFrom: '0012_compatibility' },
   '0026_tool_calls': { ...toolCalls, worksFrom: '0012_compatibility' },
+  '0030_operations': { ...operations, worksFrom: '0012_compatibility' },
 };

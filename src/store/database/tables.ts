@@ -60,6 +60,10 @@ export const TABLES = {
     state: text,
     /** Whether the requester is proven, or needs no proof. Null for runs that an earlier version started. */
     requesterProven: asNullable(whole),
+    /** When retention removed the content. */
+    prunedAt: asNullable(text),
+    /** The time of the restored backup in which the run was open. */
+    restoredFrom: asNullable(text),
   },
 
   /** The newest known state of pull requests, issues, releases, branches and tags. */
@@ -447,6 +451,20 @@ export const TABLES = {
     summary: asNullable(text),
     /** The end of the approval: by a decision, its deadline or a cancellation. */
     decidedAt: asNullable(text),
+    /** When retention removed the content. */
+    prunedAt: asNullable(text),
+    /** The time of the restored backup after which the action may have happened. */
+    restoredFrom: asNullable(text),
+  },
+
+  /** One row: the defaults of retention apply to what began after this time. */
+  retention: {
+    since: asKey(text),
+  },
+
+  /** Artifacts of pruned runs whose files may still exist. */
+  released_artifacts: {
+    digest: asKey(text),
   },
 
   /** Actions that people rejected in a run, by digest. The run does not ask about them again. */

@@ -36,6 +36,8 @@ export type ClaimResult =
       readonly answer: Exclude<LimitAnswer, { kind: 'granted' }>;
       readonly alerts: readonly LimitAlert[];
     }
+  /** The draft may have been executed after a restored backup. */
+  | { readonly claimed: false; readonly why: 'unconfirmed' }
   /** Another draft has used the attestation, the standing approval has ended, or the budget is spent. */
   | { readonly claimed: false; readonly why: 'attestation_used' | 'not_covered' };
 

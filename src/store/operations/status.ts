@@ -4,7 +4,7 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';
 import { pauseKey } from '../../policy/pause.ts';
-import { ALL } from '../approval/request-lists.ts';
+import { ALL, UNKNOWN } from '../approval/request-lists.ts';
 import type { Database, DatabaseKind } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { createExecutorRegistry } from '../dispatch/executors.ts';
@@ -81,10 +81,10 @@ async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Ro
       min((select created_at from requests where id = asked.request_id)) as oldest
       from asked where who = ${ALL} group by priority
     union all select 'waiting', coalesce(${deferral}, ${actionKind}), count(*), min(coalesce(decided_at, created_at))
-      from requests where ended = 0 and status = 'approved' group by 2
+      from requests where ended = 0 and status = 'approved' and restored_from is null group by 2
     union all select 'unknown', null, count(*),
       min(coalesce((select claimed_at from effect_claims where draft_id = requests.id), created_at))
-      from requests where ended = 0 and status = 'needs_reconciliation'
+      from requests where ended = 0 and ${UNKNOWN}
     union all select 'run', null, count(*), min(started_at) from runs where ended_at is null
     union all select 'notice', null, count(*), min(created_at) from notices where told_at is null and retry_at is not null
     union all select 'pause', what, 1, since from pauses where what in (${sql.join(STOP_SCOPES.map(toPauseKey))})

@@ -1,0 +1,96 @@
+import path from 'node:path';
+import type { Command } from 'commander';
+import { isTemporalConfigured, readConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
+import { expandHome } from '../../files/home.ts';
+import { formatTwoColumns } from '../../policy/plain-text.ts';
+import { requireDirectDatabaseAccess } from '../access/api.ts';
+import { currentUser } from '../access/current-user.ts';
+import { findMissingStorePath } from '../access/store.ts';
+import { CommandError, EXIT, usageError } from '../errors.ts';
+import { printAnswer, printToStderr } from '../output.ts';
+import { formatBytes } from './bytes.ts';
+import type { Manifest } from './manifest.ts';
+import type { Restored } from './restore-backup.ts';
+
+const EXIT_CODES = 'Exit codes: 0 done, 1 failed, or done with a broken ledger';
+
+export function addBackupCommand(program: Command): void {
+  program
+    .command('backup')
+    .description('copy the database and the data folder')
+    .argument('<folder>', 'new or empty folder for the backup')
+    .option('--json', 'print the manifest as one JSON document')
+    .addHelpText('after', `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can go on running. The backup contains keys, so keep it private.\n\n${EXIT_CODES}`)
+    .action(async (given: string, { json = false }: { json?: boolean }) => {
+      const [config, folder] = [readLocalConfig(), resolveFolder(given)];
+      const missing = findMissingStorePath(config);
+      if (missing !== undefined)
+        throw new CommandError('NothingHere', `No database found at ${missing}.`, { hint: 'Set MANDATE_DATA or DATABASE_URL.' });
+      const manifest = await (await import('./create-backup.ts')).createBackup(config, folder);
+      const { database, temporal, ledger, files } = manifest;
+      printAnswer(json, manifest, () =>
+        formatTwoColumns([
+          ['backup', folder],
+          ['database', database],
+          ['temporal', temporal ? 'included' : 'not included; back up its database separately'],
+          ['files', `${files.count} (${formatBytes(files.bytes)})`],
+          ['ledger', describeLedger(ledger)],
+        ]),
+      );
+      process.exitCode = ledger.intact ? EXIT.ok : EXIT.failed;
+    });
+}
+
+export function addRestoreCommand(program: Command): void {
+  program
+    .command('restore')
+    .description('restore a backup into an empty installation')
+    .argument('<folder>', 'folder from: mandate backup')
+    .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held}')
+    .addHelpText('after', `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`)
+    .action(async (given: string, { json = false }: { json?: boolean }) => {
+      const { restoreBackup } = await import('./restore-backup.ts');
+      const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));
+      const { createdAt, ledger, held } = restored;
+      printAnswer(json, restored, () =>
+        formatTwoColumns([
+          ['restored', `the backup of ${createdAt}`],
+          ['ledger', describeLedger(ledger)],
+          ['open runs', String(held.runs)],
+          ['open actions', String(held.actions)],
+        ]),
+      );
+      if (!json) for (const line of listNextSteps(restored)) printToStderr(line);
+      process.exitCode = ledger.intact ? EXIT.ok : EXIT.failed;
+    });
+}
+
+function readLocalConfig(): Config {
+  const config = readConfig(process.env);
+  requireDirectDatabaseAccess(config);
+  return config;
+}
+
+function resolveFolder(given: string): string {
+  if (given === '') throw usageError('The name of the folder is empty.', { field: 'folder' });
+  return path.resolve(expandHome(given));
+}
+
+function describeLedger({ intact, entries, head }: Manifest['ledger']): string {
+  if (!intact) return `BROKEN after ${entries} entries; find the cause with: mandate ledger verify`;
+  return `intact, ${entries} entries${head === undefined ? '' : `, head ${head}`}`;
+}
+
+function listNextSteps({ temporal }: Restored): string[] {
+  const isLocal = !isTemporalConfigured(process.env);
+  const other = 'Open runs and requests that this Temporal server does not know will be cancelled.';
+  return [
+    ...(temporal === isLocal ? [] : [`The backup was made with another Temporal server. ${other}`]),
+    'Everything is stopped, because the backup lacks what happened after it. Next:',
+    `  1. Start Mandate: ${isLocal ? 'mandate dev' : 'mandate worker'}`,
+    '  2. Store the results that Temporal still knows: mandate restored --accept',
+    '  3. Resume, in three steps: mandate start-again --reason restored',
+    '  4. Confirm the actions that Mandate cannot look up: mandate inbox --unknown',
+  ];
+}

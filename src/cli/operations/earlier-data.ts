@@ -1,0 +1,34 @@
+import path from 'node:path';
+import type { Config } from '../../config/config.ts';
+import type { Store } from '../../store/open.ts';
+import { listDueWorkspaces, measureFolder } from '../../worker/retention/workspaces.ts';
+import { formatBytes } from './bytes.ts';
+
+/** Describes the data of earlier releases that stays because its retention is not set. Undefined if there is none. */
+export async function describeEarlierData(
+  { pruning }: Store,
+  { retention, dataFolder }: Config,
+): Promise<{ readonly detail: string; readonly todo: string } | undefined> {
+  const since = await pruning.getDefaultsSince();
+  const { runs, requests, sessions, notifications } = await pruning.countBefore(since);
+  let [workspaces, bytes] = [0, 0];
+  if (retention.workspaces === undefined) {
+    const root = path.join(dataFolder, 'workspaces');
+    for await (const { folder } of listDueWorkspaces(root, { from: '', before: since }, pruning)) {
+      workspaces += 1;
+      bytes += await measureFolder(folder);
+    }
+  }
+  const parts = (
+    [
+      ['workspaces', '7d', workspaces, `${workspaces} workspaces (${formatBytes(bytes)})`],
+      ['sessions', '30d', sessions + notifications, `${sessions} sessions, ${notifications} notifications`],
+      ['content', '400d', runs + requests, `${runs} runs, ${requests} requests`],
+    ] as const
+  ).filter(([part, , count]) => retention[part] === undefined && count > 0);
+  if (parts.length === 0) return undefined;
+  return {
+    detail: `Data of an earlier release is kept: ${parts.map(([, , , text]) => text).join(', ')}`,
+    todo: `to prune it, add to the configuration file: retention: { ${parts.map(([part, time]) => `${part}: ${time}`).join(', ')} }`,
+  };
+}

@@ -1,0 +1,117 @@
+import { existsSync } from 'node:fs';
+import { rename, rm } from 'node:fs/promises';
+import path from 'node:path';
+import type { Config } from '../../config/config.ts';
+import { prepareDataFolder } from '../../config/data-folder.ts';
+import { findDevServer } from '../../dev/environment.ts';
+import { withFileLock } from '../../dev/lock.ts';
+import type { Database } from '../../store/database/database.ts';
+import { migrate } from '../../store/database/migrate.ts';
+import { openDatabase } from '../../store/open.ts';
+import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
+import { findLoadObstacle, loadSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
+import { CommandError } from '../errors.ts';
+import { printToStderr } from '../output.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
+import { checkLedger } from './create-backup.ts';
+import { copyDurably, describeCopyError } from './files.ts';
+import { damagedBackup, DATA, DATABASE, listFiles, TEMPORAL_DATABASE, verifyBackup } from './manifest.ts';
+import type { Manifest } from './manifest.ts';
+
+export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'ledger'> {
+  /** What was open in the backup. */
+  readonly held: { readonly runs: number; readonly actions: number };
+}
+
+/**
+ * Restores a backup into an installation without a database, or with an empty one. The database is prepared as a copy
+ * and comes last, so a restore that fails or is killed can be repeated.
+ */
+export async function restoreBackup(config: Config, folder: string, by: string): Promise<Restored> {
+  const { dataFolder, databaseUrl } = config;
+  const target = databaseUrl === undefined ? undefined : await openDatabase({ url: databaseUrl });
+  try {
+    await requireUnused(config, target);
+    const manifest = await verifyBackup(folder);
+    await prepareDataFolder(dataFolder, printToStderr, config.agentUser !== undefined);
+    // Hooks of coding agents start a server, which waits for this lock.
+    return await withFileLock(path.join(dataFolder, 'dev.lock'), {}, async () => {
+      await requireUnused(config, target);
+      const staging = path.join(dataFolder, '.restoring');
+      await rm(staging, { recursive: true, force: true });
+      try {
+        return await install({ folder, manifest, staging, dataFolder, target, by });
+      } catch (cause) {
+        if (cause instanceof CommandError) throw cause;
+        const message = `The restore of ${folder} failed: ${describeCopyError(cause)}. Existing data is unchanged.`;
+        throw new CommandError('RestoreFailed', message, { cause, hint: 'Correct the cause, then repeat the command.' });
+      } finally {
+        await rm(staging, { recursive: true, force: true });
+      }
+    });
+  } finally {
+    await target?.close();
+  }
+}
+
+async function requireUnused(config: Config, target: Database | undefined): Promise<void> {
+  const { dataFolder } = config;
+  const obstacle = target && (await findLoadObstacle(target));
+  const server = (await findDevServer(config)) ?? (await findRunningPageServer(dataFolder, { wakes: false }));
+  if (server !== undefined || obstacle === 'used') {
+    const where = server === undefined ? 'on the database in DATABASE_URL' : `on ${dataFolder} (process ${server.pid})`;
+    throw new CommandError('AlreadyRunning', `Mandate is running ${where}. Nothing was changed.`, {
+      hint: 'Stop all of its processes first; on a developer\'s machine with: mandate dev --stop',
+    });
+  }
+  if (obstacle === 'filled') {
+    throw new CommandError('NotEmpty', 'The database in DATABASE_URL has data, and a restore replaces nothing.', {
+      hint: 'Create a new database, and name it in DATABASE_URL.',
+    });
+  }
+  if (target === undefined && existsSync(path.join(dataFolder, DATABASE))) {
+    throw new CommandError('NotEmpty', `The data folder ${dataFolder} has a database, and a restore replaces nothing.`, {
+      hint: 'Move the folder away, or set MANDATE_DATA to a new folder.',
+    });
+  }
+}
+
+interface Installation {
+  readonly folder: string;
+  readonly manifest: Manifest;
+  readonly staging: string;
+  readonly dataFolder: string;
+  /** PostgreSQL. Default: the SQLite file in the data folder. */
+  readonly target: Database | undefined;
+  readonly by: string;
+}
+
+async function install({ folder, manifest, staging, dataFolder, target, by }: Installation): Promise<Restored> {
+  const { createdAt, temporal, ledger } = manifest;
+  const staged = path.join(staging, DATABASE);
+  await copyDurably(path.join(folder, DATA, DATABASE), staged);
+  const held = await withSnapshot(staged, async (snapshot) => {
+    if (ledger.intact && !(await checkLedger(snapshot, ledger.head)).intact)
+      throw damagedBackup(folder, 'its ledger does not match the manifest');
+    await migrate(snapshot);
+    return holdOpenWork(snapshot, createdAt, by);
+  });
+  for await (const { name } of listFiles(folder)) {
+    const file = path.join(dataFolder, name);
+    // Files that survived are at least as new as the backup. So is a Temporal database, which knows later outcomes.
+    if (name === DATABASE || existsSync(file)) continue;
+    if (name === TEMPORAL_DATABASE) await removeJournal(file);
+    await copyDurably(path.join(folder, DATA, name), file);
+  }
+  if (target !== undefined) await withSnapshot(staged, (snapshot) => loadSnapshot(snapshot, target));
+  else {
+    await removeJournal(path.join(dataFolder, DATABASE));
+    await rename(staged, path.join(dataFolder, DATABASE));
+  }
+  return { createdAt, temporal, ledger, held };
+}
+
+/** SQLite would apply the journal of a lost database to the restored one. */
+async function removeJournal(file: string): Promise<void> {
+  for (const suffix of ['-wal', '-shm', '-journal']) await rm(`${file}${suffix}`, { force: true });
+}

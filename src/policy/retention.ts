@@ -1,0 +1,111 @@
+import { z } from 'zod';
+import type { Action } from '../contract/action.ts';
+import { createSecondsSchema } from '../contract/duration.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { RunInput } from '../contract/run/run.ts';
+import type { AgentRecord } from './agent/record.ts';
+import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
+import type { Vote } from './approval/state.ts';
+import type { DraftState } from './dispatch/draft-state.ts';
+import type { StageRecord } from './run/record.ts';
+
+const DAY = 86_400;
+
+// A unit is required, because "30" would mean seconds, and delete nearly everything.
+const Keep = z.union(
+  [z.literal('never'), z.string().regex(/[a-z]$/).pipe(createSecondsSchema(1, 36_500 * DAY) as z.ZodType<number, string>)],
+  'the retention must be a duration such as 7d, or never',
+);
+
+/** How long ended things are kept, in seconds. */
+export const Retention = z.strictObject({
+  workspaces: Keep.optional(),
+  sessions: Keep.optional(),
+  content: Keep.optional(),
+});
+export type Retention = z.infer<typeof Retention>;
+
+const DEFAULT_SECONDS: Record<keyof Retention, number> = { workspaces: 7 * DAY, sessions: 30 * DAY, content: 400 * DAY };
+
+/** Selects what began at or after `from`, and ended before `before`. */
+export interface Period {
+  readonly from: string;
+  readonly before: string;
+}
+
+/** Returns what is due, or undefined for `never`. A default spares everything that began before `defaultsSince`. */
+export function findDuePeriod(
+  retention: Retention,
+  part: keyof Retention,
+  defaultsSince: string,
+  nowMs: number,
+): Period | undefined {
+  const given = retention[part];
+  if (given === 'never') return undefined;
+  const before = new Date(nowMs - (given ?? DEFAULT_SECONDS[part]) * 1_000).toISOString();
+  return { from: given === undefined ? defaultsSince : '', before };
+}
+
+/** Replaces a title or a reason that retention has removed. */
+export const REMOVED = 'Removed by retention';
+
+/** Removes titles, payloads and reasons. Ids, people, kind, target, digests, outcome and times stay. */
+export function emptyRequest({ question, draft, ...identity }: RequestState): RequestState {
+  return { ...identity, ...omitUndefined({ question: question && emptyQuestion(question), draft: draft && emptyDraft(draft) }) };
+}
+
+function emptyQuestion({ subject, approval, lastRefusal: _refusal, ...question }: ApprovalQuestion): ApprovalQuestion {
+  const { risk: _risk, ...about } = subject;
+  const emptyVote = (vote: Vote): Vote => ({ ...vote, ...(vote.reason !== undefined && { reason: REMOVED }) });
+  return {
+    ...question,
+    subject: { ...about, title: REMOVED, context: {} },
+    approval: {
+      ...approval,
+      terms: { ...approval.terms, action: emptyAction(approval.terms.action) },
+      action: emptyAction(approval.action),
+      approvals: approval.approvals.map(emptyVote),
+      rejections: approval.rejections.map(emptyVote),
+      accepted: approval.accepted.map(({ decision: { edits: _edits, ...decision }, atMs }) => ({
+        decision: { ...decision, ...(decision.reason !== undefined && { reason: REMOVED }) },
+        atMs,
+      })),
+    },
+  };
+}
+
+function emptyDraft({ request, edited, ...draft }: DraftState): DraftState {
+  const { reason: _reason, concern: _concern, found: _found, ...kept } = request;
+  return {
+    ...draft,
+    // The error of a rejection quotes the approver's reason.
+    ...(draft.status === 'rejected' && { error: REMOVED }),
+    ...(edited && { edited: emptyAction(edited) }),
+    request: { ...kept, title: REMOVED, action: emptyAction(request.action) },
+  };
+}
+
+function emptyAction(action: Action): Action {
+  return { ...action, payload: {} };
+}
+
+/** Removes the inputs of a run, and the stages of its pipeline with their objectives. */
+export function emptyRunInput({ pipeline: { description: _description, ...pipeline }, ...input }: RunInput): RunInput {
+  return { ...input, inputs: {}, pipeline: { ...pipeline, inputs: {}, variables: {}, stages: [] } };
+}
+
+export function emptyStage({ entries: _entries, note: _note, ...stage }: StageRecord): StageRecord {
+  return { ...stage, outputs: {}, ...(stage.error !== undefined && { error: REMOVED }) };
+}
+
+/** Keeps what the track record of an agent needs. */
+export function emptyAgent(agent: AgentRecord): AgentRecord {
+  const { spec, phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct } = agent;
+  const { plan: _plan, task: _task, ...stage } = spec.stage;
+  return {
+    ...{ phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct },
+    ...{ findings: [], baseline: {}, lastErrors: [], acknowledged: [] },
+    ...omitUndefined({ usage: agent.usage, revocation: agent.revocation }),
+    spec: { ...spec, inputs: {}, names: {}, stage: { ...stage, agent: { ...stage.agent, objective: REMOVED } } },
+  };
+}

@@ -1,0 +1,118 @@
+import { sql } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
+import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
+import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import type { RunInput } from '../../contract/run/run.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { emptyAgent, emptyRequest, emptyRunInput, emptyStage } from '../../policy/retention.ts';
+import type { Period } from '../../policy/retention.ts';
+import type { RunRecord } from '../../policy/run/record.ts';
+import type { Tables } from '../database/tables.ts';
+import { PAGE } from './pages.ts';
+
+export interface Place {
+  readonly id: string;
+  readonly time: string;
+}
+
+const START: Place = { id: '', time: '' };
+const NO_ANSWER = { lastCall: '', lastAnswer: 'null' };
+
+/** Returns ended requests whose decision and outcome are due, unless their run is open. */
+export async function listDueRequests(db: Kysely<Tables>, { from, before }: Period, after = START): Promise<Place[]> {
+  // Literal conditions, because databases do not use a partial index for parameters.
+  const { rows } = await sql<Place>`
+    select id, created_at as time from requests
+    where ended = 1 and pruned_at is null and created_at >= ${from} and created_at < ${before}
+      and (created_at, id) > (${after.time}, ${after.id}) and coalesce(decided_at, '') < ${before}
+      and coalesce((select settled_at from effect_claims where draft_id = requests.id), '') < ${before}
+      and coalesce((select coalesce(ended_at, ${before}) from runs where id = requests.run), '') < ${before}
+    order by created_at, id limit ${PAGE}`.execute(db);
+  return rows;
+}
+
+export async function listDueRuns(db: Kysely<Tables>, { from, before }: Period, after = START): Promise<Place[]> {
+  const { rows } = await sql<Place>`
+    select id, ended_at as time from runs
+    where ended_at is not null and pruned_at is null and ended_at < ${before} and started_at >= ${from}
+      and (ended_at, id) > (${after.time}, ${after.id})
+    order by ended_at, id limit ${PAGE}`.execute(db);
+  return rows;
+}
+
+/** Returns the runs with an open request, an unknown outcome, or work in a clone that was not pushed. */
+export async function findUnfinishedRuns(db: Kysely<Tables>, runs: readonly string[]): Promise<Set<string>> {
+  if (runs.length === 0) return new Set();
+  const open = await db.selectFrom('requests').select('run').where('run', 'in', runs).where('ended', '=', 0).execute();
+  const unfinished = new Set(open.map(({ run }) => run ?? ''));
+  const agents = await db.selectFrom('agents').select('state').where('run', 'in', runs).execute();
+  for (const agent of agents.map(({ state }) => JSON.parse(state) as AgentRecord))
+    if (agent.coding !== undefined && !(await isDelivered(db, agent))) unfinished.add(agent.spec.runId);
+  return unfinished;
+}
+
+async function isDelivered(db: Kysely<Tables>, { spec: { runId, stage }, status }: AgentRecord): Promise<boolean> {
+  const bundle = await db
+    .selectFrom('outputs')
+    .select('artifactDigest')
+    .where('run', '=', runId)
+    .where('stage', '=', stage.name)
+    .where('name', '=', CHANGE_OUTPUTS.bundle)
+    .orderBy('sequence', 'desc')
+    .executeTakeFirst();
+  // An agent that did not complete may have left changes that Mandate never committed.
+  if (bundle === undefined) return status === 'COMPLETED';
+  const claims = await db.selectFrom('effect_claims').select(['kind', 'outcome', 'draft']).where('run', '=', runId).execute();
+  return claims.some(
+    ({ kind, outcome, draft }) =>
+      kind === 'git_push' && outcome === 'completed' && draft.includes(`"bundle":"${bundle.artifactDigest}"`),
+  );
+}
+
+/** Keeps the rows, which prevent that an id is used again. */
+export async function emptyRequests(tx: Transaction<Tables>, ids: readonly string[], prunedAt: string): Promise<void> {
+  for (const row of await tx.selectFrom('requests').select(['id', 'state']).where('id', 'in', ids).execute()) {
+    const state = emptyRequest(JSON.parse(row.state) as RequestState);
+    const summary = state.question && JSON.stringify(toInboxRow(toInboxItem(state, state.question)));
+    const columns = { ...NO_ANSWER, prunedAt, state: JSON.stringify(state), summary: summary ?? null };
+    await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
+  }
+  const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
+  await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
+  for (const table of ['mails', 'mail_decisions'] as const)
+    await tx.deleteFrom(table).where('requestId', 'in', ids).execute();
+}
+
+/** Releases the artifacts of the runs. A process that can write their folder deletes the files later. */
+export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[], prunedAt: string): Promise<void> {
+  for (const row of await tx.selectFrom('runs').select(['id', 'request', 'state']).where('id', 'in', ids).execute()) {
+    const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages'>;
+    const request = JSON.stringify(emptyRunInput(JSON.parse(row.request) as RunInput));
+    const state = JSON.stringify({ ...kept, variables: {}, stages: kept.stages.map(emptyStage) });
+    await tx.updateTable('runs').set({ ...NO_ANSWER, prunedAt, request, state }).where('id', '=', row.id).execute();
+  }
+  for (const row of await tx.selectFrom('agents').select(['id', 'state']).where('run', 'in', ids).execute()) {
+    const state = JSON.stringify(emptyAgent(JSON.parse(row.state) as AgentRecord));
+    await tx.updateTable('agents').set({ state }).where('id', '=', row.id).execute();
+  }
+  const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
+  await tx.updateTable('proposals').set({ request: null }).where('agentId', 'in', agents).execute();
+  await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
+  await sql`insert into released_artifacts (digest)
+    select distinct artifact_digest from outputs where run in (${sql.join(ids)}) and coalesce(artifact_digest, '') <> ''
+    on conflict do nothing`.execute(tx);
+  await tx.deleteFrom('outputs').where('run', 'in', ids).execute();
+}
+
+/** Returns the artifacts that only due runs have. One of several runs counts for the run with the lowest id. */
+export async function listOwnArtifacts(db: Kysely<Tables>, runs: readonly string[], period: Period): Promise<string[]> {
+  const { rows } = await sql<{ digest: string }>`
+    select distinct artifact_digest as digest from outputs as own
+    where run in (${sql.join(runs)}) and coalesce(artifact_digest, '') <> '' and not exists (
+      select 1 from outputs as other left join runs on runs.id = other.run
+      where other.artifact_digest = own.artifact_digest and (other.run < own.run
+        or coalesce(runs.ended_at, ${period.before}) >= ${period.before} or runs.started_at < ${period.from}))`.execute(db);
+  return rows.map(({ digest }) => digest);
+}

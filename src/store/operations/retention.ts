@@ -1,0 +1,128 @@
+import { sql } from 'kysely';
+import type { RawBuilder } from 'kysely';
+import type { Period } from '../../policy/retention.ts';
+import type { Database } from '../database/database.ts';
+import { PAGE, readPages } from './pages.ts';
+import { emptyRequests, emptyRuns, findUnfinishedRuns, listDueRequests, listDueRuns, listOwnArtifacts } from './prune-content.ts';
+import type { Place } from './prune-content.ts';
+
+export interface PruneOptions {
+  readonly isDryRun: boolean;
+  readonly nowMs: number;
+  /** Ends the work after the current page. */
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** `kept`: the run is due, but has an open request, an unknown outcome or undelivered work. */
+export type RunRetention = 'due' | 'kept' | 'recent';
+
+// A proof is valid for a day and a sign-in for 12 hours. Removing a used proof earlier would allow it again.
+const CREDENTIALS_MS = 2 * 86_400_000;
+
+export type Pruning = ReturnType<typeof createPruning>;
+
+/** Removes ended things in short transactions, which several processes can repeat. */
+export function createPruning(database: Database) {
+  const deleteRows = async (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) => {
+    const [from, column] = [sql.table(table), sql.ref(key)];
+    const read = (last = { id: '' }) =>
+      sql<{ id: string }>`select ${column} as id from ${from} where ${column} > ${last.id} and ${due} order by 1 limit ${PAGE}`;
+    let count = 0;
+    for await (const page of readPages<{ id: string }>((last) => database.read(async (db) => (await read(last).execute(db)).rows))) {
+      options.signal?.throwIfAborted();
+      const ids = sql.join(page.map(({ id }) => id));
+      if (!options.isDryRun)
+        await database.write((tx) => sql`delete from ${from} where ${column} in (${ids}) and ${due}`.execute(tx));
+      count += page.length;
+    }
+    return count;
+  };
+
+  return {
+    /** Returns the time of the upgrade or installation since which the defaults apply. */
+    async getDefaultsSince(): Promise<string> {
+      return (await database.read((db) => db.selectFrom('retention').select('since').executeTakeFirstOrThrow())).since;
+    },
+
+    /** Counts what began before a time and still has its content. */
+    async countBefore(time: string): Promise<Record<'runs' | 'requests' | 'sessions' | 'notifications', number>> {
+      const count = async (rows: RawBuilder<unknown>): Promise<number> =>
+        Number((await database.read((db) => sql<{ n: number }>`select count(*) as n from ${rows}`.execute(db))).rows[0]?.n);
+      return {
+        runs: await count(sql`runs where ended_at is not null and pruned_at is null and started_at < ${time}`),
+        requests: await count(sql`requests where ended = 1 and pruned_at is null and created_at < ${time}`),
+        sessions: await count(sql`agent_sessions where started_at < ${time}`),
+        notifications: await count(sql`notices where told_at is not null and created_at < ${time}`),
+      };
+    },
+
+    /** Omits ids that are not runs. */
+    classifyRuns(ids: readonly string[], { from, before }: Period): Promise<Map<string, RunRetention>> {
+      return database.read(async (db) => {
+        const runs = await db.selectFrom('runs').select(['id', 'startedAt', 'endedAt']).where('id', 'in', ids).execute();
+        const due = runs.filter(({ startedAt, endedAt }) => startedAt >= from && (endedAt ?? before) < before);
+        const kept = await findUnfinishedRuns(db, due.map(({ id }) => id));
+        return new Map(runs.map((run) => [run.id, kept.has(run.id) ? 'kept' : due.includes(run) ? 'due' : 'recent']));
+      });
+    },
+
+    async pruneSessions({ from, before }: Period, options: PruneOptions) {
+      const expired = [before, new Date(options.nowMs - CREDENTIALS_MS).toISOString()].sort()[0];
+      const used = sql`used_at >= ${from} and used_at < ${expired}`;
+      const idle = sql`started_at >= ${from} and last_call_at < ${before}
+        and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ended = 0)`;
+      const sent = sql`created_at >= ${from} and told_at < ${before}
+        and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
+      return {
+        sessions:
+          (await deleteRows('agent_sessions', 'id', idle, options)) + (await deleteRows('sessions', 'token', used, options)),
+        notifications: await deleteRows('notices', 'id', sent, options),
+        proofs: await deleteRows('used_proofs', 'proof', used, options),
+      };
+    },
+
+    async pruneRequests(period: Period, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {
+      let count = 0;
+      for await (const page of readPages<Place>((last) => database.read((db) => listDueRequests(db, period, last)))) {
+        signal?.throwIfAborted();
+        const ids = page.map(({ id }) => id);
+        if (!isDryRun) await database.write((tx) => emptyRequests(tx, ids, new Date(nowMs).toISOString()));
+        count += ids.length;
+      }
+      return count;
+    },
+
+    /** In a dry run, `onArtifacts` receives the artifacts that would be released. */
+    async pruneRuns(period: Period, { isDryRun, nowMs, signal }: PruneOptions, onArtifacts?: (digests: string[]) => Promise<void>): Promise<number> {
+      let count = 0;
+      for await (const page of readPages<Place>((last) => database.read((db) => listDueRuns(db, period, last)))) {
+        signal?.throwIfAborted();
+        const all = page.map(({ id }) => id);
+        const kept = await database.read((db) => findUnfinishedRuns(db, all));
+        const ids = all.filter((id) => !kept.has(id));
+        if (ids.length === 0) continue;
+        if (isDryRun) await onArtifacts?.(await database.read((db) => listOwnArtifacts(db, ids, period)));
+        else await database.write((tx) => emptyRuns(tx, ids, new Date(nowMs).toISOString()));
+        count += ids.length;
+      }
+      return count;
+    },
+
+    /** Yields the artifacts of pruned runs. `isUsed`: another run has the same file. */
+    listReleasedArtifacts(): AsyncGenerator<{ digest: string; isUsed: number }[], void> {
+      return readPages((last) =>
+        database.read(async (db) => {
+          const { rows } = await sql<{ digest: string; isUsed: number }>`
+            select digest, coalesce((select 1 from outputs where artifact_digest = digest limit 1), 0) as is_used
+            from released_artifacts where digest > ${last?.digest ?? ''} order by digest limit ${PAGE}`.execute(db);
+          return rows;
+        }),
+      );
+    },
+
+    async forgetArtifacts(digests: readonly string[]): Promise<void> {
+      if (digests.length === 0) return;
+      await database.write((tx) => tx.deleteFrom('released_artifacts').where('digest', 'in', digests).execute());
+    },
+  };
+}

@@ -1,0 +1,133 @@
+import { existsSync } from 'node:fs';
+import { mkdir, mkdtemp, readdir, rm, symlink, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createArtifactStore } from '../../src/activities/artifact-store.ts';
+import { describeEarlierData } from '../../src/cli/operations/earlier-data.ts';
+import { readConfig } from '../../src/config/config.ts';
+import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
+import type { AgentRecord } from '../../src/policy/agent/record.ts';
+import { Retention } from '../../src/policy/retention.ts';
+import { verifyLedger } from '../../src/policy/verify-ledger.ts';
+import { TABLES } from '../../src/store/database/tables.ts';
+import type { Store } from '../../src/store/open.ts';
+import { prune } from '../../src/worker/retention/prune.ts';
+import { anAgentInput, openedAgent } from '../support/agent-record.ts';
+import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
+import { executeAction } from '../support/executed-action.ts';
+import { PageWorld } from '../support/page-world.ts';
+import { aGate, aRunRequest } from '../support/pipelines.ts';
+import { openOn } from '../support/requests.ts';
+import { RunOnStore } from '../support/run-on-store.ts';
+
+const DAY = 86_400_000;
+const SECRET = 'private-words';
+const CODING = { base: { remote: 'r', branch: 'main', commit: 'a'.repeat(40) }, tree: '', startDigest: '', rules: '' };
+
+let dataFolder: string;
+beforeEach(async () => void (dataFolder = await mkdtemp(join(tmpdir(), 'mandate-retention-'))));
+afterEach(() => rm(dataFolder, { recursive: true }));
+
+function pruneIn(days: number, store: Store, retention: Retention = {}, isDryRun = false): ReturnType<typeof prune> {
+  const request = { parts: ['rows', 'files'], by: 'olga', isDryRun, nowMs: Date.now() + days * DAY } as const;
+  return prune(store, { dataFolder, retention }, request);
+}
+
+/** Adds a run with an agent, a workspace and an artifact. Returns the artifact's digest. */
+async function addRun(store: Store, run: string, { ends = true, content = run, agent = {} as Partial<AgentRecord>, atMs = Date.now() } = {}): Promise<string> {
+  const onStore = new RunOnStore(store, run);
+  await onStore.open(aRunRequest([aGate({ title: SECRET })], { description: SECRET }), atMs);
+  const spec = { ...anAgentInput(), runId: run, inputs: { task: SECRET } };
+  const record = { ...openedAgent(spec).agent, status: 'COMPLETED' as const, note: SECRET, ...agent };
+  await store.agents.getOrCreate(`agent/${run}/work`, { run, agent: 'worker-1' }, () => new AgentLifecycle(record));
+  const workspace = join(dataFolder, 'workspaces', run.replaceAll(':', '+58+'), 'work');
+  await mkdir(workspace, { recursive: true });
+  await writeFile(join(workspace, 'file'), content);
+  const { digest } = await createArtifactStore(join(dataFolder, 'artifacts')).storeFile(join(workspace, 'file'));
+  const output = { run, stage: 'work', agent: 'worker-1', phase: 'EXECUTE', class: 'beta', name: 'change.bundle' } as const;
+  await store.outputs.saveOutputAsLatest({ ...output, content: { SECRET }, artifactDigest: digest, time: new Date(atMs).toISOString() });
+  if (ends) await onStore.end({ 'stages[0]': { status: 'completed', outputs: { SECRET }, note: SECRET } }, atMs);
+  return digest;
+}
+
+const workspaces = async (): Promise<string[]> => (await readdir(join(dataFolder, 'workspaces'))).sort();
+const exists = (digest: string): boolean => existsSync(createArtifactStore(join(dataFolder, 'artifacts')).getArtifactPath(digest));
+
+describeOnEachDatabase('retention', (fresh) => {
+  it('removes each part at its default time, as the dry run says, and the pages still open', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    const world = new PageWorld(store);
+    await world.people('ana', 'gus');
+    const digest = await addRun(store, 'nightly:1');
+    const action = { kind: 'refund', target: { order: 7 }, payload: { note: SECRET } };
+    const request = await openOn(store, { title: SECRET, context: { SECRET }, action });
+    await request.decide({ by: 'ana', verdict: 'reject', reason: SECRET });
+    const now = new Date().toISOString();
+    const done = await executeAction(store, { title: SECRET }, { proposed: now, executed: now, outcome: { receipt: { id: 7 } } });
+    const claim = await store.claims.get(done);
+    await store.agentSessions.addAllowedCallCounts([{ sessionId: 'claude/1', folder: '/', startedAt: now, lastCallAt: now, allowed: 1 }]);
+
+    expect(Object.values((await pruneIn(6, store)).counts)).toEqual([0, 0, 0, 0, 0, 0, 0]);
+    expect((await pruneIn(8, store)).counts).toMatchObject({ workspaces: 1, sessions: 0 });
+    expect((await pruneIn(31, store)).counts).toMatchObject({ workspaces: 0, sessions: 1, runs: 0, requests: 0 });
+    const announced = await pruneIn(401, store, {}, true);
+    expect(announced).toMatchObject({ counts: { runs: 1, requests: 2, artifacts: 1 }, bytes: { artifacts: 9 } });
+    expect(exists(digest)).toBe(true);
+    expect(await pruneIn(401, store)).toEqual(announced);
+
+    expect([exists(digest), await workspaces()]).toEqual([false, []]);
+    for (const table of Object.keys(TABLES).filter((name) => name !== 'ledger'))
+      expect(JSON.stringify(await database.query(`select * from ${table}`)), table).not.toContain(SECRET);
+    expect(await store.claims.get(done)).toEqual(claim);
+    expect(await request.item()).toMatchObject({ status: 'rejected', kind: 'refund', votes: [{ by: 'ana' }] });
+    expect(await store.runs.getState('nightly:1')).toMatchObject({ status: 'completed' });
+    expect(await verifyLedger(store.ledger.streamEntries())).toMatchObject({ ok: true });
+    expect(await store.ledger.listEntries({ type: 'data.pruned' })).toHaveLength(3);
+    const cookie = await world.signIn('ana');
+    for (const path of [`/requests/${request.requestId}`, '/inbox', '/agents/packer', '/agents/worker-1', '/ledger'])
+      expect((await world.get(path, cookie)).status, path).toBe(200);
+    const again = { from: 'ask', of: 'nightly:1', requester: 'gus' };
+    await expect(new RunOnStore(store, 'again').open(again as never)).rejects.toThrow(/retention removed/);
+  });
+
+  it('never removes open work, unknown outcomes, undelivered changes or what it does not know', async () => {
+    const store = await openFresh(fresh);
+    const now = new Date().toISOString();
+    const shared = await addRun(store, 'open', { ends: false, content: 'same' });
+    await addRun(store, 'ended', { content: 'same' });
+    const undelivered = await addRun(store, 'undelivered', { agent: { coding: CODING } });
+    await addRun(store, 'unknown');
+    await executeAction(store, { run: 'unknown' }, { proposed: now, executed: now, outcome: 'unknown' });
+    const waiting = await openOn(store, { title: SECRET });
+    await mkdir(join(dataFolder, 'workspaces', 'foreign'));
+    await mkdir(join(dataFolder, 'mcp'));
+    await writeFile(join(dataFolder, 'mcp', 'files.json'), '{}');
+    await symlink(join(dataFolder, 'mcp'), join(dataFolder, 'workspaces', 'ended', 'link'));
+
+    const pruned = await pruneIn(10_000, store);
+
+    expect(pruned).toMatchObject({ counts: { workspaces: 1, runs: 1, requests: 0, artifacts: 0 }, kept: { count: 2 } });
+    expect(await workspaces()).toEqual(['foreign', 'open', 'undelivered', 'unknown']);
+    expect([exists(shared), exists(undelivered), existsSync(join(dataFolder, 'mcp', 'files.json'))]).toEqual([true, true, true]);
+    expect(await waiting.item()).toMatchObject({ title: SECRET });
+  });
+
+  it('spares the data of an earlier release until its retention is set', async () => {
+    const store = await openFresh(fresh);
+    await addRun(store, 'old', { atMs: Date.now() - 500 * DAY });
+    const config = readConfig({ MANDATE_DATA: dataFolder });
+
+    expect((await pruneIn(10_000, store)).counts).toMatchObject({ workspaces: 0, runs: 0 });
+    expect((await describeEarlierData(store, config))?.detail).toMatch(/1 workspaces \(3 B\).* 1 runs/);
+    const retention = Retention.parse({ workspaces: '7d', content: 'never', sessions: '30d' });
+    expect((await pruneIn(0, store, retention)).counts).toMatchObject({ workspaces: 1, runs: 0 });
+    expect(await describeEarlierData(store, { ...config, retention })).toBeUndefined();
+  });
+});
+
+it.each([{ content: 'soon' }, { content: 30 }, { content: '30' }, { content: '-1d' }, { artifacts: '7d' }])('refuses the retention %j', (given) => {
+  expect(Retention.safeParse(given).success).toBe(false);
+});
