@@ -9,6 +9,7 @@ import { measureHooks } from './measure-hooks.ts';
 import { measureInbox } from './measure-inbox.ts';
 import { measureJudge } from './measure-judge.ts';
 import { measureMcp } from './measure-mcp.ts';
+import { measureOperations } from './measure-operations.ts';
 import { measurePage } from './measure-page.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
@@ -28,6 +29,7 @@ const FULL = {
   revocations: 20,
   inbox: { few: 10, many: 500, reads: 20, decisions: 50 },
   page: { requests: 10_000, loads: 20, openPages: 100 },
+  operations: 1_000,
   hooks: { calls: 50, seconds: 20 },
   mcpCalls: 300,
 };
@@ -44,6 +46,7 @@ const QUICK = {
   revocations: 1,
   inbox: { few: 3, many: 20, reads: 2, decisions: 5 },
   page: { requests: 100, loads: 2, openPages: 5 },
+  operations: 3,
   hooks: { calls: 2, seconds: 1 },
   mcpCalls: 5,
 };
@@ -57,7 +60,7 @@ const { values: options } = parseArgs({
     postgresql: { type: 'string' },
   },
 });
-const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'mcp'];
+const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'mcp', 'operations'];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
@@ -86,10 +89,12 @@ try {
     ...(isWanted('task') ? await measureTask(environment, size.startUps) : []),
   ];
   const scaled = isWanted('inbox') ? await measureInbox(environment, size.inbox, progress) : [];
-  if (options.json) console.log(toJson(machine, figures, scaled));
+  const grown = isWanted('operations') ? await measureOperations(size.operations) : [];
+  if (options.json) console.log(toJson(machine, figures, [...scaled, ...grown]));
   else {
     console.log(formatReport(machine, figures));
     if (scaled.length > 0) console.log(formatScaled(scaled, size.inbox.few, size.inbox.many));
+    if (grown.length > 0) console.log(formatScaled(grown, size.operations, size.operations * 10, 'runs'));
   }
 } finally {
   await environment.close();

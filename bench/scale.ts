@@ -13,9 +13,9 @@ export function growthOf({ few, many }: Scaled): number {
 }
 
 /** The figures under each other, with how much each grows. */
-export function formatScaled(figures: readonly Scaled[], few: number, many: number): string {
+export function formatScaled(figures: readonly Scaled[], few: number, many: number, things = 'open'): string {
   return tableOf(
-    ['figure', `${few} open`, `${many} open`, 'ratio'],
+    ['figure', `${few} ${things}`, `${many} ${things}`, 'ratio'],
     figures.map((figure) => [
       `${figure.name} (${figure.unit})`,
       figure.few.toFixed(1),
