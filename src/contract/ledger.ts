@@ -85,6 +85,11 @@ export const LedgerEntryType = z.enum([
   'mail.refused',
   'message.refused',
   'data.pruned',
+  'data.exported',
+  'rules.changed',
+  'limit.near',
+  'limit.eased',
+  'pause.lasting',
 ]);
 export type LedgerEntryType = z.infer<typeof LedgerEntryType>;
 

@@ -19,6 +19,8 @@ export const NotificationClass = z.enum([
   'everything_stopped',
   'executor_missing',
   'executor_returned',
+  'limit_near',
+  'pause_lasting',
   'violation_detected',
   'agent_revoked',
   'run_paused',

@@ -40,6 +40,7 @@ import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
 import { readStatus } from './operations/status.ts';
 import { createPruning } from './operations/retention.ts';
+import { readPeriodReport } from './operations/period-report.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
 export type StoreLocation = { readonly url: string } | { readonly file: string };
@@ -114,6 +115,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     identities: createIdentities(database),
     trust: createTrust(database),
     pruning: createPruning(database),
+    readPeriodReport: (since: string, until: string) => readPeriodReport(database, since, until),
     readStatus: (nowMs: number) => readStatus(database, nowMs),
     migrate: () => migrate(database),
     requireCompatibleSchema: () => requireCompatibleSchema(database),

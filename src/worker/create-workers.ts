@@ -59,6 +59,8 @@ import type { Extensions } from '../temporal/extensions.ts';
 import { requirePayloadKeys } from './require-keys.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { pruneHourly } from './retention/hourly.ts';
+import { recordRules } from './record-rules.ts';
+import { watchWarnings } from './warning-watch.ts';
 
 /** Roles with activities and a task queue. */
 type WorkingRole = Exclude<Role, 'mail'>;
@@ -94,6 +96,7 @@ const WORKFLOW_STEP = { isolateExecutionTimeout: '60 seconds' };
 const TELL_EVERY_MS = 1_000;
 const ATTEND_CALLS_EVERY_MS = 5_000;
 const CHECK_EXECUTORS_EVERY_MS = 15_000;
+const CHECK_WARNINGS_EVERY_MS = 15_000;
 
 // An effect whose provider does not answer occupies a slot for up to an hour. The other effects need free slots.
 const MAX_EFFECTS = 1_000;
@@ -197,6 +200,8 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
       const channels = await createConfiguredChannels(config, store);
       const deps = { ...shared, handlers, channels };
       await store.accessSettings.save(deps);
+      await recordRules(store.ledger, config);
+      const checkWarnings = watchWarnings(store, shared.limits);
       const worker: Worker = await Worker.create({
         ...common,
         workflowBundle: options.bundle ?? (await loadExtendedBundle(extensions)),
@@ -224,6 +229,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         worker,
         () => [
           stopAllOnLedgerLoss(),
+          runInBackground(() => checkWarnings(Date.now()), createWarningLogger('cannot check limits and pauses; retrying'), CHECK_WARNINGS_EVERY_MS),
           pruneHourly('rows', store, config, createWarningLogger('cannot prune the database; retrying in an hour')),
           followGithubRuns(client, deps, createWarningLogger('cannot follow the runs of GitHub events; retrying')),
           listenForAnswers({

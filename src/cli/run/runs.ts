@@ -10,6 +10,7 @@ import { activityText } from './activity-text.ts';
 import { sessionsTable, sessionText } from './sessions.ts';
 import { formatDuration, formatLocalTime, formatAge } from '../times.ts';
 import { reportMarkdown, reportText } from './report-text.ts';
+import { usageError } from '../errors.ts';
 
 interface RunsOptions {
   readonly limit: number;
@@ -121,20 +122,34 @@ const FORMATS = {
 } as const;
 
 interface ReportOptions {
-  readonly format: keyof typeof FORMATS;
+  readonly format: keyof typeof FORMATS | 'csv';
+  readonly since?: string;
+  readonly until?: string;
   readonly json?: boolean;
 }
 
 export function addReportCommand(program: Command): void {
   program
     .command('report')
-    .description('print the report of a finished run')
-    .argument('<run>', 'id of the run, from: mandate runs')
-    .addOption(new Option('--format <format>', 'output format').choices(Object.keys(FORMATS)).default('text'))
+    .description('report on a finished run, or on the decisions of a period')
+    .argument('[run]', 'id of the run, from: mandate runs')
+    .option('--since <time>', 'report the decisions since this time, such as 30d or 2026-01-01, and all that is open')
+    .option('--until <time>', 'end the period before this time (default: now)')
+    .addOption(new Option('--format <format>', 'output format; markdown is for a run, csv for a period').choices([...Object.keys(FORMATS), 'csv']).default('text'))
     .option('--json', 'print JSON, like --format json')
-    .addHelpText('after', '\nExample:\n  mandate report 5062745219882361 --format markdown > report.md')
-    .action(async (runId: string, { format, json = format === 'json' }: ReportOptions) => {
-      const report = await withReader((mandate) => mandate.report(runId));
-      printAnswer(json, report, () => FORMATS[format](report));
+    .addHelpText('after', '\nExamples:\n  mandate report 5062745219882361 --format markdown > report.md\n  mandate report --since 30d --format csv > decisions.csv')
+    .action(printReport);
+}
+
+async function printReport(runId: string | undefined, options: ReportOptions): Promise<void> {
+  const { since, until, format, json = format === 'json' } = options;
+  if (runId === undefined && since !== undefined && format !== 'markdown')
+    return (await import('../operations/period-report.ts')).printPeriodReport({ since, until, format, json });
+  if (runId === undefined || (since ?? until) !== undefined || format === 'csv') {
+    throw usageError('Name either a run (as text, markdown or json), or a period with --since (as text, csv or json).', {
+      hint: 'For example: mandate report RUN, or: mandate report --since 30d',
     });
+  }
+  const report = await withReader((mandate) => mandate.report(runId));
+  printAnswer(json, report, () => FORMATS[format](report));
 }

@@ -76,6 +76,10 @@ export function createNotificationForFact({ type, run, agent, body }: LedgerFact
         'medium',
         'An executor is running again and executes approved actions.',
       );
+    case 'limit.near':
+      return createNotification('limit_near', 'medium', readFactField('message'));
+    case 'pause.lasting':
+      return createNotification('pause_lasting', 'medium', readFactField('message'));
     case 'everything.started':
       return createNotification(
         'everything_stopped',

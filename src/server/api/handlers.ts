@@ -23,6 +23,7 @@ import { giveOrder, ordersOf } from '../orders.ts';
 import type { ServerOptions } from '../routes.ts';
 import { requirePermission } from './caller.ts';
 import type { Caller } from './caller.ts';
+import { recordExport } from '../record/record-export.ts';
 
 /** The input of an operation. Queries are parsed; JSON stays unchanged, because it may be signed. */
 type GivenTo<Name extends OperationName> = (typeof OPERATIONS)[Name] extends {
@@ -187,7 +188,10 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
       const rows = await store.ledger.listEntries({ ...filters, afterPosition: after, limit: limit + 1 });
       return toPage(rows, limit, ({ position }) => String(position));
     },
-    exportLedger: ({ input }) => store.ledger.streamEntries(input.run),
+    async *exportLedger({ caller, input: { run } }) {
+      await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'ledger', run: run ?? null });
+      yield* store.ledger.streamEntries(run);
+    },
 
     standstill: () => mandate.standstill(),
   };

@@ -1,7 +1,10 @@
 import { Readable } from 'node:stream';
 import type { Context } from 'hono';
 
-/** Responds with rows as CSV (RFC 4180). Spreadsheets need the byte order mark for letters beyond ASCII. */
+/** Spreadsheets need the byte order mark for letters beyond ASCII. */
+export const CSV_START = '\uFEFF';
+
+/** Responds with rows as CSV (RFC 4180). */
 export function streamCsvFile(
   context: Context,
   head: readonly string[],
@@ -13,12 +16,14 @@ export function streamCsvFile(
 }
 
 async function* toCsv(head: readonly string[], rows: AsyncIterable<readonly string[]>): AsyncGenerator<Buffer, void> {
-  yield Buffer.from(`\uFEFF${toSpreadsheetSafeCsvLine(head)}`);
-  for await (const row of rows) yield Buffer.from(toSpreadsheetSafeCsvLine(row));
+  yield Buffer.from(CSV_START + toCsvLine(head));
+  for await (const row of rows) yield Buffer.from(toCsvLine(row));
 }
 
-function toSpreadsheetSafeCsvLine(cells: readonly string[]): string {
-  return `${cells.map((cell) => `"${preventSpreadsheetConversion(cell).replaceAll('"', '""')}"`).join(',')}\r\n`;
+/** Returns a row in which spreadsheets read texts as texts. */
+export function toCsvLine(cells: readonly (string | number)[]): string {
+  const quote = (text: string): string => `"${preventSpreadsheetConversion(text).replaceAll('"', '""')}"`;
+  return `${cells.map((cell) => (typeof cell === 'number' ? cell : quote(cell))).join(',')}\r\n`;
 }
 
 // Spreadsheets accept full-width signs too, and ignore white space before a formula.

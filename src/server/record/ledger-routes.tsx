@@ -8,6 +8,7 @@ import { EntryPage } from './ledger-entry.tsx';
 import { LedgerPage, VerificationNotice } from './ledger.tsx';
 import { parsePeriodQuery } from './period.tsx';
 import { createLedgerVerifier } from './verification.ts';
+import { recordExport } from './record-export.ts';
 
 const PAGE = 50;
 
@@ -90,8 +91,10 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
   });
 
   // The same lines as those of `mandate ledger export`.
-  app.get('/ledger.jsonl', (context) => {
+  app.get('/ledger.jsonl', async (context) => {
+    const run = context.req.query('run');
+    await recordExport(ledger, { by: context.get('viewer').person, via: 'page', what: 'ledger', run: run ?? null });
     context.header('Content-Disposition', 'attachment; filename="ledger.jsonl"');
-    return streamJsonLines(context, ledger.streamEntries(context.req.query('run')));
+    return streamJsonLines(context, ledger.streamEntries(run));
   });
 }

@@ -11,6 +11,7 @@ import type { Env, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.tsx';
 import { streamCsvFile } from './csv.ts';
 import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
+import { recordExport } from './record-export.ts';
 
 const PAGE = 50;
 
@@ -19,12 +20,13 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
   const { store, limits } = options;
   app.get('/agents', (context) => showAgents(context));
   app.get('/agents/:id', (context) => showAgent(context));
-  app.get('/agents/:id/actions.csv', (context) => {
+  app.get('/agents/:id/actions.csv', async (context) => {
     const agent = context.req.param('id');
     const shown = parsePeriodQuery(context.req.query(), context.get('viewer').clock, '7d');
     if (shown.problem !== undefined) return context.text(shown.problem, 400);
     const period = toPeriodWithBounds(shown);
     const origin = options.page?.url ?? new URL(context.req.url).origin;
+    await recordExport(store.ledger, { by: context.get('viewer').person, via: 'page', what: 'actions', agent });
     return streamCsvFile(context, CSV_HEAD, listActionCsvRows(store, { agent, period, origin }));
   });
   app.post('/agents/:id', async (context) => {

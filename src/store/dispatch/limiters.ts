@@ -20,6 +20,7 @@ import {
   readLimiterStates,
   saveLimiterState,
 } from './permits.ts';
+import type { LimiterState } from '../../policy/dispatch/limiter-state.ts';
 
 /** Selects calls by tool and agent. A missing field selects all. */
 export interface LimiterChoice {
@@ -39,6 +40,17 @@ export type Limiters = ReturnType<typeof createLimitControls>;
 
 export function createLimitControls(database: Database) {
   return {
+    /** Returns the layers that count uses, of all calls together and of each agent. */
+    async listUsage({ limits, perAgent }: LimitTerms, nowMs: number): Promise<LimitView[]> {
+      if (limits === undefined && perAgent === undefined) return [];
+      const rows = await database.read((db) => db.selectFrom('limiters').selectAll().execute());
+      return rows.flatMap(({ scope, state }) =>
+        describeLimiter({ limits: scope === ALL ? limits : perAgent, state: JSON.parse(state) as LimiterState }, [], nowMs)
+          .filter(({ used }) => used !== undefined)
+          .map((view) => ({ scope, ...view })),
+      );
+    },
+
     /**
      * Returns the shared layers, followed by the layers of agents that delay calls, or by all layers of a selected agent.
      * Layers of single tools are included for `tools`.

@@ -1,0 +1,25 @@
+import type { Config } from '../config/config.ts';
+import { digestOf } from '../contract/canonical.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { Ledger } from '../store/ledger.ts';
+
+type Rules = Partial<Pick<Config, 'approvalRules' | 'standingApprovers' | 'operators' | 'auditors'>>;
+
+/** Records the rules of a starting worker if they differ from the last recorded ones, or at first from the defaults. */
+export async function recordRules(ledger: Ledger, given: Rules): Promise<void> {
+  const rules = toJson(given);
+  const digest = digestOf(rules);
+  const [last] = await ledger.listEntries({ type: 'rules.changed', beforePosition: Number.MAX_SAFE_INTEGER, limit: 1 });
+  const before = last?.body['digest'] ?? digestOf(toJson({}));
+  if (digest === before) return;
+  // Workers that start together add one entry.
+  const entryId = `rules/${last?.position ?? 0}/${digest}`;
+  const time = new Date().toISOString();
+  await ledger.append([{ entryId, run: 'rules', agent: null, type: 'rules.changed', time, body: { ...rules, digest } }]);
+}
+
+/** Null stands for the default. */
+function toJson({ approvalRules = {}, standingApprovers, operators, auditors }: Rules): JsonObject {
+  const rules = { approvalRules, standingApprovers: standingApprovers ?? null, operators: operators ?? null, auditors: auditors ?? null };
+  return JSON.parse(JSON.stringify(rules)) as JsonObject;
+}
