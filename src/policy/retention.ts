@@ -6,6 +6,7 @@ import type { RunInput } from '../contract/run/run.ts';
 import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
 import type { Vote } from './approval/state.ts';
+import type { CallState } from './call/call-state.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
 import type { StageRecord } from './run/record.ts';
 
@@ -74,15 +75,21 @@ function emptyQuestion({ subject, approval, lastRefusal: _refusal, ...question }
   };
 }
 
-function emptyDraft({ request, edited, ...draft }: DraftState): DraftState {
+function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState {
   const { reason: _reason, concern: _concern, found: _found, ...kept } = request;
   return {
     ...draft,
     // The error of a rejection quotes the approver's reason.
     ...(draft.status === 'rejected' && { error: REMOVED }),
     ...(edited && { edited: emptyAction(edited) }),
+    ...(call && { call: emptyCall(call) }),
     request: { ...kept, title: REMOVED, action: emptyAction(request.action) },
   };
+}
+
+/** The identity stays, so that a repeated call is still answered and not executed. */
+function emptyCall({ concern: _concern, rules: _rules, question, ...call }: CallState): CallState {
+  return { ...call, because: REMOVED, question: { title: REMOVED, requester: question.requester } };
 }
 
 function emptyAction(action: Action): Action {

@@ -1,3 +1,5 @@
+import { sha256Hex } from '../contract/canonical.ts';
+import type { LedgerFact } from '../contract/ledger.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
@@ -11,11 +13,14 @@ export interface Warning {
   readonly message: string;
 }
 
+/** The run of warnings in the ledger. */
+export const WARNINGS_RUN = 'warnings';
+
 // Below five uses, 80 % is the whole limit.
 const MIN_LIMIT = 5;
 const LASTING_MS = 3_600_000;
 
-export function isNear(used: number, limit: number): boolean {
+function isNear(used: number, limit: number): boolean {
   return limit >= MIN_LIMIT && used * 5 >= limit * 4;
 }
 
@@ -41,6 +46,20 @@ export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRe
   if (!isNear(uses, maxUses)) return [];
   const message = `Standing approval ${id} is at ${uses} of ${maxUses} uses. After that, approvers are asked again. See: mandate mandates`;
   return [{ type: 'limit.near', key: `standing/${id}`, message }];
+}
+
+/** Returns an entry if a call takes a budget across 80 %. Its id allows one in each period of the budget. */
+export function warnOfBudget(
+  { agent, time }: { readonly agent: string; readonly time: string },
+  { name, amount, max, seconds, text }: Record<'amount' | 'max' | 'seconds', number> & Record<'name' | 'text', string>,
+  spentBefore: number,
+): LedgerFact[] {
+  const spent = spentBefore + amount;
+  if (isNear(spentBefore, max) || !isNear(spent, max)) return [];
+  const key = `budget/${sha256Hex(JSON.stringify([agent, name]))}`;
+  const entryId = `${WARNINGS_RUN}/${key}/${Math.floor(Date.parse(time) / 1_000 / seconds)}`;
+  const message = `Agent ${agent} has used ${Math.floor((spent / max) * 100)} % of its budget of ${text}. Beyond it, approvers are asked.`;
+  return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body: { key, message } }];
 }
 
 export function warnOfPause({ by, reason, since, resume }: PauseView, nowMs: number): Warning[] {

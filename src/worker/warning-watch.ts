@@ -1,10 +1,8 @@
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
-import { hasEased, keyOfLimit, warnOfLimit, warnOfPause, warnOfStandingApproval } from '../policy/warnings.ts';
+import { hasEased, keyOfLimit, warnOfLimit, warnOfPause, warnOfStandingApproval, WARNINGS_RUN } from '../policy/warnings.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import type { Store } from '../store/open.ts';
-
-const RUN = 'warnings';
 
 /**
  * Returns a check that records when a limit is nearly reached or a pause lasts. Each entry notifies operators. Several
@@ -19,7 +17,7 @@ export function watchWarnings(
   const isWarned = (key: string): boolean => (latest.get(key)?.type ?? 'limit.eased') !== 'limit.eased';
   return async (nowMs) => {
     const time = new Date(nowMs).toISOString();
-    for (const { type, position, body } of await store.ledger.listEntries({ run: RUN, afterPosition })) {
+    for (const { type, position, body } of await store.ledger.listEntries({ run: WARNINGS_RUN, afterPosition })) {
       latest.set(body['key'], { type, position });
       afterPosition = position;
     }
@@ -31,8 +29,8 @@ export function watchWarnings(
     ].filter(({ key }) => !isWarned(key));
     const eased = limits.filter(hasEased).map(keyOfLimit).filter(isWarned);
     const facts = [...warnings, ...eased.map((key) => ({ type: 'limit.eased' as const, key }))].map(({ type, ...body }) => {
-      const entryId = `${RUN}/${type}/${sha256Hex(body.key)}/${latest.get(body.key)?.position ?? 0}`;
-      return { entryId, run: RUN, agent: null, type, time, body };
+      const entryId = `${WARNINGS_RUN}/${type}/${sha256Hex(body.key)}/${latest.get(body.key)?.position ?? 0}`;
+      return { entryId, run: WARNINGS_RUN, agent: null, type, time, body };
     });
     if (facts.length > 0) await store.ledger.append(facts);
   };

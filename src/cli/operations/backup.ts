@@ -18,7 +18,7 @@ const EXIT_CODES = 'Exit codes: 0 done, 1 failed, or done with a broken ledger';
 export function addBackupCommand(program: Command): void {
   program
     .command('backup')
-    .description('copy the database and the data folder')
+    .description('create a backup of the database and the data folder')
     .argument('<folder>', 'new or empty folder for the backup')
     .option('--json', 'print the manifest as one JSON document')
     .addHelpText('after', `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can go on running. The backup contains keys, so keep it private.\n\n${EXIT_CODES}`)

@@ -61,6 +61,10 @@ async function prepareFolder(folder: string, dataFolder: string): Promise<string
   });
   if ((await readdir(folder)).some((name) => name !== 'lost+found'))
     throw usageError(`${folder} is not empty, and a backup replaces nothing. Choose a new folder.`);
+  // Fails for the second of two simultaneous backups, before it could remove anything.
+  await mkdir(path.join(folder, DATA), { mode: 0o700 }).catch((cause: unknown) => {
+    throw backupFailed(folder, cause);
+  });
   return created;
 }
 
@@ -75,7 +79,6 @@ function backupFailed(folder: string, cause: unknown): CommandError {
 
 async function writeBackup(source: Database, dataFolder: string, folder: string): Promise<Manifest> {
   const data = path.join(folder, DATA);
-  await mkdir(data, { mode: 0o700 });
   const createdAt = new Date().toISOString();
   // Temporal comes first: workflows continue from a newer database, while an older one would lack their results.
   const temporal = existsSync(path.join(dataFolder, TEMPORAL_DATABASE));

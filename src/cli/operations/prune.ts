@@ -29,7 +29,7 @@ const NAMES: Readonly<Record<keyof Pruned['counts'], string>> = {
 export function addPruneCommand(program: Command): void {
   program
     .command('prune')
-    .description('remove data that is past its retention')
+    .description('delete data that is past its retention')
     .option('--dry-run', 'show what would be removed, and change nothing')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document: {dryRun, counts, bytes, kept, errors}')

@@ -131,9 +131,9 @@ interface ReportOptions {
 export function addReportCommand(program: Command): void {
   program
     .command('report')
-    .description('report on a finished run, or on the decisions of a period')
+    .description('print the report of a run or of a period')
     .argument('[run]', 'id of the run, from: mandate runs')
-    .option('--since <time>', 'report the decisions since this time, such as 30d or 2026-01-01, and all that is open')
+    .option('--since <time>', 'report the decisions since this time, such as 30d or 2026-01-01, and all that is open (required without a run)')
     .option('--until <time>', 'end the period before this time (default: now)')
     .addOption(new Option('--format <format>', 'output format; markdown is for a run, csv for a period').choices([...Object.keys(FORMATS), 'csv']).default('text'))
     .option('--json', 'print JSON, like --format json')

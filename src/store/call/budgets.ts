@@ -6,9 +6,18 @@ import type { ClaimRequest } from '../dispatch/claim.ts';
 /** Returns whether an agent's budget has room for a use at a time. */
 export async function fitsBudget(
   db: Kysely<Tables>,
-  { agent, time }: Pick<ClaimRequest, 'agent' | 'time'>,
-  { name, amount, max, seconds }: BudgetUse,
+  claim: Pick<ClaimRequest, 'agent' | 'time'>,
+  use: BudgetUse,
 ): Promise<boolean> {
+  return (await sumSpent(db, claim, use)) + use.amount <= use.max;
+}
+
+/** Returns the amount that an agent has used of a budget in the period before a time. */
+export async function sumSpent(
+  db: Kysely<Tables>,
+  { agent, time }: Pick<ClaimRequest, 'agent' | 'time'>,
+  { name, seconds }: BudgetUse,
+): Promise<number> {
   const { spent } = await db
     .selectFrom('budget_uses')
     .select((eb) => eb.fn.sum('amount').as('spent'))
@@ -16,7 +25,7 @@ export async function fitsBudget(
     .where('budget', '=', name)
     .where('usedAt', '>', new Date(Date.parse(time) - seconds * 1_000).toISOString())
     .executeTakeFirstOrThrow();
-  return Number(spent) + amount <= max;
+  return Number(spent);
 }
 
 export async function useBudget(

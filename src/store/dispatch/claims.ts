@@ -4,7 +4,7 @@ import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
-import { fitsBudget, useBudget } from '../call/budgets.ts';
+import { sumSpent, useBudget } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns } from './claim.ts';
 import type { Claim, ClaimRequest, Settlement } from './claim.ts';
@@ -16,6 +16,8 @@ import { requestRateLimitPermit, pauseProvider, settleRateLimitPermit } from './
 import type { ProviderPause, LimitTerms, PermitRequest } from './permits.ts';
 import { findEffectStop } from '../run/stops.ts';
 import type { Stop } from '../run/stops.ts';
+import { warnOfBudget } from '../../policy/warnings.ts';
+import { appendFacts } from '../ledger.ts';
 
 /** The requirements of a claim. Either all of them are used up, or none. */
 export interface ClaimTerms extends LimitTerms {
@@ -88,8 +90,10 @@ export async function claimEffect(
   if (database.kind === 'postgresql') await requireUnstopped(database, tx, aimed);
   if (budget !== undefined) {
     // No other claim can add to the sum: this one has the ledger's lock, or is SQLite's only writer.
-    if (!(await fitsBudget(tx, request, budget))) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
+    const spent = await sumSpent(tx, request, budget);
+    if (spent + budget.amount > budget.max) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
     await useBudget(tx, request, budget);
+    await appendFacts(database, tx, warnOfBudget(request, budget, spent));
   }
   return { claimed: true, alerts: permit.alerts, ...(use === undefined ? {} : { use }) };
 }

@@ -79,6 +79,7 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     const columns = { ...NO_ANSWER, prunedAt, state: JSON.stringify(state), summary: summary ?? null };
     await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
   }
+  await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
   await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
   for (const table of ['mails', 'mail_decisions'] as const)
