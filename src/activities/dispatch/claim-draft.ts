@@ -13,7 +13,7 @@ import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { signDraft } from '../../policy/dispatch/draft.ts';
 import type { ClaimRequest } from '../../store/dispatch/claim.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
-import type { ClaimCopy, StoredRequest } from '../../store/approval/requests.ts';
+import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { StandingApprovalUse } from '../../store/standing-approvals.ts';
 import type { Stop } from '../../store/run/stops.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
@@ -24,6 +24,7 @@ import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeDraft, explainRevocation } from './judge-draft.ts';
 import type { ExecutableDraft, Refusal } from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';
+import type { WrittenClaim } from './settle-outcome.ts';
 
 // Limits checks that call other services, such as a registry, so that enough time is left for the effect.
 const JUDGE_MS = 10_000;
@@ -36,11 +37,6 @@ export interface ClaimedDraft extends Claimed {
   readonly draft: Draft;
   readonly action: ReadyAction;
   readonly written: WrittenClaim;
-}
-
-/** The rows of the claim and the start of the execution, in case a restored database loses them. */
-export interface WrittenClaim extends ClaimCopy {
-  readonly recordStart: (changing: DraftLifecycle, use: StandingApprovalUse | undefined) => void;
 }
 
 interface Claimed {

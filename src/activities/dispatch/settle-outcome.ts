@@ -2,12 +2,19 @@ import type { RequestProgress } from '../../contract/approval/request-progress.t
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { Outcome } from '../../policy/dispatch/draft-state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import type { ClaimCopy } from '../../store/approval/requests.ts';
+import type { StandingApprovalUse } from '../../store/standing-approvals.ts';
 import type { ProviderPause } from '../../store/dispatch/permits.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import type { WrittenClaim } from './claim-draft.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+
+/** The rows of the claim and the start of the execution, in case a restored database loses them. */
+export interface WrittenClaim extends ClaimCopy {
+  readonly recordStart: (changing: DraftLifecycle, use: StandingApprovalUse | undefined) => void;
+}
 
 /** The reporter of an outcome: the attempt itself, the kind's witness, or a person. */
 export type Source =

@@ -1,7 +1,6 @@
 import { existsSync } from 'node:fs';
 import { chmod, mkdir, open, opendir, readdir, realpath, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
-import Sqlite from 'libsql';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import { digestFile } from '../../activities/artifact-store.ts';
 import { getStoreLocation } from '../../config/config.ts';
@@ -16,6 +15,7 @@ import { openDatabase } from '../../store/open.ts';
 import { listMigrations, saveSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
 import { HOOK_FOLDER, SERVER_FILE, STARTING_FILE } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
+import { copySqlite } from './copy-sqlite.ts';
 import { copyDurably, describeCopyError, syncFile } from './files.ts';
 import { DATA, DATABASE, FILE_LIST, FORMAT, MANIFEST, TEMPORAL_DATABASE } from './manifest.ts';
 import type { BackupFile, Manifest } from './manifest.ts';
@@ -82,7 +82,7 @@ async function writeBackup(source: Database, dataFolder: string, folder: string)
   const createdAt = new Date().toISOString();
   // Temporal comes first: workflows continue from a newer database, while an older one would lack their results.
   const temporal = existsSync(path.join(dataFolder, TEMPORAL_DATABASE));
-  if (temporal) copySqlite(path.join(dataFolder, TEMPORAL_DATABASE), path.join(data, TEMPORAL_DATABASE));
+  if (temporal) await copySqlite(path.join(dataFolder, TEMPORAL_DATABASE), path.join(data, TEMPORAL_DATABASE));
   const migrations = await saveSnapshot(source, path.join(data, DATABASE));
   const ledger = await withSnapshot(path.join(data, DATABASE), checkLedger);
   const list = await open(path.join(folder, FILE_LIST), 'wx', 0o600);
@@ -109,15 +109,6 @@ async function writeBackup(source: Database, dataFolder: string, folder: string)
   const manifest: Manifest = { format: FORMAT, createdAt, database: source.kind, migrations, temporal, ledger, files: { ...files, digest } };
   await writeDurably(path.join(folder, MANIFEST), `${JSON.stringify(manifest, undefined, 2)}\n`, 0o600);
   return manifest;
-}
-
-function copySqlite(from: string, to: string): void {
-  const database = new Sqlite(from, { timeout: 10_000 });
-  try {
-    database.exec(`vacuum into '${to.replaceAll("'", "''")}'`);
-  } finally {
-    database.close();
-  }
 }
 
 /** Yields the name of each copied file. Follows links, because large folders may be on another disk. */

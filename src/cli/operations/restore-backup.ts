@@ -61,7 +61,7 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
   if (server !== undefined || obstacle === 'used') {
     const where = server === undefined ? 'on the database in DATABASE_URL' : `on ${dataFolder} (process ${server.pid})`;
     throw new CommandError('AlreadyRunning', `Mandate is running ${where}. Nothing was changed.`, {
-      hint: 'Stop all of its processes first; on a developer\'s machine with: mandate dev --stop',
+      hint: 'Stop all of its processes first; if they run on this machine, with: mandate dev --stop',
     });
   }
   if (obstacle === 'filled') {
