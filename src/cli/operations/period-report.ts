@@ -3,7 +3,7 @@ import type { DecisionCounts } from '../../policy/period-report.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
 import type { PeriodReport } from '../../store/operations/period-report.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
 import { formatAge, formatDuration, formatLocalTime, parsePositiveDurationToMs } from '../times.ts';
@@ -26,7 +26,7 @@ export async function printPeriodReport({ format, json, ...period }: PeriodOptio
   const until = period.until === undefined ? new Date(nowMs).toISOString() : parseTime('until', period.until, nowMs);
   if (since >= until)
     throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, { field: 'since' });
-  const report = await withExistingStore((store) => store.readPeriodReport(since, until));
+  const report = await withStore((store) => store.readPeriodReport(since, until));
   if (format === 'csv' && !json) process.stdout.write(toCsv(report));
   else printAnswer(json, report, () => toText(report));
 }

@@ -4,7 +4,7 @@ import { escapeControls } from '../../policy/plain-text.ts';
 import { prune } from '../../worker/retention/prune.ts';
 import type { Pruned } from '../../worker/retention/prune.ts';
 import { requireOperator } from '../access/operator.ts';
-import { withExistingStore } from '../access/store.ts';
+import { withStore } from '../access/store.ts';
 import { EXIT } from '../errors.ts';
 import { formatTable, printAnswer, printToStderr } from '../output.ts';
 import { formatBytes } from './bytes.ts';
@@ -42,7 +42,7 @@ export function addPruneCommand(program: Command): void {
 
 async function runPrune({ dryRun = false, as, json = false }: Options): Promise<void> {
   const config = readConfig(process.env);
-  await withExistingStore(async (store) => {
+  await withStore(async (store) => {
     const by = dryRun ? '' : await requireOperator(as, 'prune', store);
     const pruned = await prune(store, config, { parts: ['rows', 'files'], isDryRun: dryRun, nowMs: Date.now(), by });
     printAnswer(json, { dryRun, ...pruned }, () => describePruned(pruned, dryRun));
