@@ -47,7 +47,7 @@ const MUST_WAIT = 202;
 type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
 
 interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
-  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
+  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 export interface AgentCallHandler {

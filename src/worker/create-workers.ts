@@ -1,9 +1,9 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { Context } from '@temporalio/activity';
 import { Client } from '@temporalio/client';
 import { Runtime, Worker } from '@temporalio/worker';
 import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
+import { createCalls } from '../activities/call/calls.ts';
 import { attendCalls } from '../activities/call/unattended-calls.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
@@ -27,7 +27,6 @@ import {
   createRunActivities,
   createEndAgentActivities,
 } from '../activities/index.ts';
-import { startApprovalRequest } from '../client/approval/request.ts';
 import { loadCodingAgentRules } from '../config/agent-rules.ts';
 import { listChannelNames } from '../activities/notification/channels.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
@@ -297,8 +296,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
               loadRules: loadCodingAgentRules,
-              // The activity's own client stops waiting when the activity is cancelled.
-              ask: (request, { requestId }) => startApprovalRequest(Context.current().client, request, requestId),
+              calls: createCalls({ ...shared, client: new Client({ connection, namespace }) }),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },
             }),

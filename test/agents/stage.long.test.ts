@@ -153,7 +153,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
   it('withdraws the request about a call when the run is cancelled', async () => {
     const task = await create({ 'mandate.rules.yaml': 'ask:\n  - run: touch\n' });
     const runId = await task.start(['touch late.txt']);
-    await task.request('agent_call');
+    await task.request('tool_call');
     await task.client.operate(runId, { order: 'cancel', by: 'gus' });
     await task.result();
     await until('an empty inbox', async () => (await task.client.inbox({ run: runId })).length === 0);

@@ -1,5 +1,5 @@
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import { approvalWorkflowId } from '../../src/contract/ids.ts';
+import { actionWorkflowId } from '../../src/contract/ids.ts';
 import { HookWorld } from '../support/hook-world.ts';
 import { until } from '../support/until.ts';
 
@@ -149,7 +149,7 @@ it('tells the agent that its request was withdrawn, and asks again at the next c
   world.waitFor('5m');
   const call = world.call(publish);
   const { requestId } = await world.requestAbout(publish);
-  await world.mandate.client.workflow.getHandle(approvalWorkflowId(requestId)).cancel();
+  await world.mandate.client.workflow.getHandle(actionWorkflowId(requestId)).cancel();
 
   expect(await call).toContain(`Request ${requestId} was withdrawn without a decision. Continue with other work.`);
   world.waitFor('1s');

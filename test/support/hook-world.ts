@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
 import type { InboxRow } from '../../src/contract/approval/inbox-row.ts';
-import { approvalWorkflowId } from '../../src/contract/ids.ts';
+import { actionWorkflowId } from '../../src/contract/ids.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageServer } from '../../src/server/server.ts';
+import { createCallsOn } from './call-world.ts';
 import { startMandate } from './mandate.ts';
 import type { Mandate } from './mandate.ts';
 import { until } from './until.ts';
@@ -108,7 +109,9 @@ export class HookWorld {
 
   /** Deletes the ended workflow of a request, as Temporal does after the retention. */
   async deleteWorkflow(requestId: string): Promise<void> {
-    const workflow = this.mandate.client.workflow.getHandle(approvalWorkflowId(requestId));
+    const workflow = this.mandate.client.workflow.getHandle(actionWorkflowId(requestId));
+    // An approved call would wait for its claim.
+    await workflow.cancel().catch(() => undefined);
     await workflow.result();
     const { workflowService, options } = this.mandate.client;
     const { workflowId } = workflow;
@@ -132,6 +135,7 @@ function startPage(mandate: Mandate): Promise<PageServer> {
       mandate: createMandate(mandate.client),
       cancelStandingApproval: () => Promise.resolve(undefined),
       operators: undefined,
+      calls: createCallsOn(mandate),
       agentCalls: { hookSecret: SECRET, user: 'ana' },
     },
     '127.0.0.1',

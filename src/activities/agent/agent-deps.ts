@@ -1,8 +1,8 @@
 import type { RuleSet } from '../../judge/rule-set.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
+import type { Calls } from '../call/calls.ts';
 import type { EnforcementDeps } from '../enforcement/enforce.ts';
-import type { AskingDeps } from './calls/ask-people.ts';
 
 /** Dependencies of the role `agents`. They include neither the draft key nor a provider's credentials. */
 export interface AgentDeps extends EnforcementDeps {
@@ -15,6 +15,6 @@ export interface AgentDeps extends EnforcementDeps {
   readonly dataFolder: string;
   /** Returns the rules for coding agents of a checkout, and the mistakes in their file. */
   readonly loadRules: (project: string) => { readonly rules: RuleSet; readonly faults?: string | undefined };
-  /** Asks people about a call of a coding agent. */
-  readonly ask: AskingDeps['ask'];
+  /** Governs the calls of coding agents that need a person. */
+  readonly calls: Calls;
 }

@@ -7,6 +7,7 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { cancelWorkflow } from '../cancel-workflow.ts';
+import { listCallWorkflows } from '../../policy/agent/call-workflows.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
 import { withdrawAgentDrafts } from './turn/drafts.ts';
 import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
@@ -62,8 +63,8 @@ export async function endAgent(
       changing.applyViolation('HEARTBEAT_TIMEOUT', error, { phase: changing.agent.phase });
     changing.markAsFailing(error);
   });
-  for (const open of [...(asking === undefined ? [] : [requestId]), ...(coding?.callRequests ?? [])])
-    await cancelWorkflow(approvalWorkflowId(open), workflows);
+  for (const open of [...(asking === undefined ? [] : [approvalWorkflowId(requestId)]), ...listCallWorkflows(coding)])
+    await cancelWorkflow(open, workflows);
   await withdrawAgentDrafts(id, agents, withinMs, workflows);
   return agents.update(id, (changing) => changing.endUnsuccessfully(error));
 }

@@ -4,12 +4,11 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import { callActivityId, CALLS_QUEUE } from '../../contract/ids.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
-import type { Outcome } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
 import type { OutcomeDeps } from './call-deps.ts';
 import { withinTime } from './call-workflow.ts';
 
-// Temporal keeps a copy of each claim as a standalone activity, which no worker executes and the report completes. Its
+// Temporal keeps a copy of each claim as a standalone activity, which no worker executes and the report ends. Its
 // id can be used once, so a claim that a restored database has lost cannot be made again.
 
 /** The input of the activity. */
@@ -21,6 +20,10 @@ export interface ClaimCopy {
 
 // Reports that are this late still reach the copy.
 const LATE_SECONDS = 600;
+
+const OUTCOMES = ['happened', 'failed'] as const;
+type KnownOutcome = (typeof OUTCOMES)[number];
+const REASONS = { happened: 'The call took effect.', failed: 'The call did not take effect.' } as const;
 
 const ORIGINS = new WeakMap<Store, string>();
 
@@ -48,21 +51,22 @@ export async function storeCopy(copy: ClaimCopy, { client, store }: OutcomeDeps)
   }
 }
 
-/** Adds the outcome of a call to its copy. */
-export async function completeCopy(id: string, outcome: Outcome, { client, store }: OutcomeDeps): Promise<void> {
-  const activityId = await getCopyId(id, store);
-  await withinTime(client, () => client.activity.complete({ activityId }, outcome));
+/** Ends a copy with the outcome as the reason. Temporal cannot complete an activity that no worker has started. */
+export async function endCopy(id: string, outcome: KnownOutcome, { client, store }: OutcomeDeps): Promise<void> {
+  const handle = client.activity.getHandle(await getCopyId(id, store));
+  await withinTime(client, () => handle.terminate(REASONS[outcome]));
 }
 
 export async function readCopy(
   client: Client,
   activityId: string,
-): Promise<{ readonly copy: ClaimCopy | undefined; readonly outcome: Outcome | undefined }> {
+): Promise<{ readonly copy: ClaimCopy | undefined; readonly outcome: KnownOutcome | undefined }> {
   const description = await withinTime(client, () =>
     client.activity.getHandle(activityId).describe({ includeInput: true, includeOutcome: true }),
   );
   const [copy] = (await description.getInput<[ClaimCopy]>()) ?? [];
-  return { copy, outcome: await description.getResult<Outcome>() };
+  const reason = (await description.getOutcomeFailure())?.message;
+  return { copy, outcome: OUTCOMES.find((each) => REASONS[each] === reason) };
 }
 
 /** The id names the database, because several may share a namespace. A claim is in the ledger, so that is not empty. */

@@ -13,6 +13,7 @@ import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
+import { identifyCall } from '../../policy/call/call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../../policy/call/call-state.ts';
 import type { RecordedCall } from '../../store/agent/agent-sessions.ts';
@@ -68,7 +69,7 @@ export class GovernedCall {
   private readonly deps: CallDeps;
 
   constructor(agent: string, given: ToolCall, options: GovernOptions, deps: CallDeps) {
-    const { session, tool, input, key, attempt } = given;
+    const { session, tool, input, attempt } = given;
     this.agent = agent;
     this.given = given;
     this.options = options;
@@ -76,7 +77,7 @@ export class GovernedCall {
     this.sessionId = options.sessionId ?? `${agent}/${session}`;
     this.holder = attempt === undefined ? undefined : digestOf(attempt);
     this.callId = given.callId || (this.holder ?? '');
-    this.identity = digestOf({ agent, tool, subject: key ?? [session, input] });
+    this.identity = identifyCall(agent, given);
     this.action = { kind: TOOL_CALL, target: { ...options.target, tool }, payload: input };
   }
 

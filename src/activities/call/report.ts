@@ -13,7 +13,7 @@ import { markOutcomeUnknown } from '../dispatch/look-up-outcome.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
 import type { OutcomeDeps } from './call-deps.ts';
 import { endWorkflow, wakeWorkflow } from './call-workflow.ts';
-import { completeCopy } from './claim-copy.ts';
+import { endCopy } from './claim-copy.ts';
 
 // A receipt is also in the ledger and in Temporal.
 const MAX_RECEIPT_BYTES = 60_000;
@@ -48,8 +48,7 @@ export async function reportOutcome(
   await recordOutcome(draftIdentity(state.draft), acted, source, `report/${source.kind}/${outcome}`, deps);
   if (isFinalStatus(status)) return { status: 'recorded', id };
   // The caller does not wait for Temporal. Without the outcome, a copy restores the call as unknown.
-  const copied = acted.happened === undefined ? { error: acted.failed } : { receipt: acted.happened };
-  void completeCopy(id, copied, deps).catch(() => undefined);
+  void endCopy(id, outcome, deps).catch(() => undefined);
   if (stored.execution !== NO_WORKFLOW || status !== 'executing')
     void endWorkflow(deps.client, state).catch(() => undefined);
   return { status: 'recorded', id };

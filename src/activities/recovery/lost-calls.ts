@@ -16,6 +16,9 @@ import { NOT_STARTED } from '../call/grant-claim.ts';
 
 const PAGE = 500;
 
+// Temporal has neither results nor errors.
+const RESTORED = { happened: { receipt: {} }, failed: { error: 'The agent reported that nothing happened.' } } as const;
+
 const UNKNOWN = 'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
 
 /**
@@ -67,7 +70,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
   if (known !== undefined && isAsGood(known, draft, outcome !== undefined)) return true;
   const caller = createCaller(draftId);
   // A copy that was made after the end of its call belongs to a claim that no caller received.
-  const ended = draft.status === 'executing' ? outcome : { error: NOT_STARTED };
+  const ended = draft.status === 'executing' ? outcome && RESTORED[outcome] : { error: NOT_STARTED };
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
     if (existing === undefined) changing.recordCreation();

@@ -1,8 +1,8 @@
-/** The kind of a request about one call of a coding agent. */
+/** The kind that earlier releases gave a request about one call of a coding agent. It is a `tool_call` now. */
 export const AGENT_CALL_KIND = 'agent_call';
 
 /**
- * The editable member of its payload that says how long an approval lasts: {@link ONE_CALL}, or the id of the session
+ * The editable member of a hook call's payload that says how long an approval lasts: {@link ONE_CALL}, or the id of the session
  * that may repeat the call until it ends. The context of the request has the session's id as `session`.
  */
 export const ALLOWED_FOR = 'allowed_for';

@@ -1,3 +1,4 @@
+import type { ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { RequestState } from '../approval/request-state.ts';
@@ -12,6 +13,11 @@ export type CallRequest = RequestState & { readonly draft: CallDraft };
 
 export function isCall(state: RequestState): state is CallRequest {
   return state.draft?.call !== undefined;
+}
+
+/** Returns the digest that equal calls share. */
+export function identifyCall(agent: string, { session, tool, input, key }: ToolCall): string {
+  return digestOf({ agent, tool, subject: key ?? [session, input] });
 }
 
 /** Returns the id of an action. It is derived, so that a restored database gives a lost call the same id again. */

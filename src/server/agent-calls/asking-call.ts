@@ -2,7 +2,6 @@ import { basename } from 'node:path';
 import { askAboutCall } from '../../activities/agent/calls/ask-people.ts';
 import type { AskingDeps } from '../../activities/agent/calls/ask-people.ts';
 import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
-import type { Mandate } from '../../client.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
 import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
@@ -14,7 +13,7 @@ import { requestPath } from '../approval/request-summary.ts';
 import type { Hook } from './hook.ts';
 
 export interface AskingOptions {
-  readonly mandate: Pick<Mandate, 'ask'>;
+  readonly calls?: AskingDeps['calls'] | undefined;
   readonly store: AskingDeps['store'];
   /** The person who runs the agents. */
   readonly user?: string | undefined;
@@ -28,11 +27,12 @@ export async function answerAskingCall(
   call: HookCall,
   decision: Decision,
   rules: RuleSet,
-  { mandate, store, user }: AskingOptions,
+  { calls, store, user }: AskingOptions,
   hook: Hook,
 ): Promise<string> {
-  const approvers = (rules.approvers ?? (user === undefined ? [] : [user])).map((id) => ({ id }));
-  if (approvers.length === 0) {
+  if (calls === undefined) throw new Error('This server does not govern the calls of tools.');
+  const approvers = decision.terms?.approvers ?? (user === undefined ? [] : [{ id: user }]);
+  if (approvers.length === 0 && decision.budget === undefined) {
     return formatRefusalAnswer(
       hook.client,
       `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,
@@ -40,7 +40,7 @@ export async function answerAskingCall(
   }
   const linkTo = (requestId: string): string => `${hook.pageUrl}${requestPath(requestId)}`;
   const onWaiting = (requestId: string): void => {
-    const heading = `${displayNameOfCodingAgent(call.client)} waits for approval in ${basename(findProjectFolder(call.folder))}`;
+    const heading = `${displayNameOfCodingAgent(call.client)} waits for approval in ${call.repository ?? basename(findProjectFolder(call.folder))}`;
     hook.notify({
       heading: escapeControls(heading),
       call: escapeControls(createCallTitle(call)),
@@ -48,9 +48,9 @@ export async function answerAskingCall(
     });
   };
   const terms = { approvers, waitSeconds: Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), onWaiting };
-  const ask: AskingDeps['ask'] = (request, options) => mandate.ask(request, options);
-  const answer = await askAboutCall(call, decision, terms, { ask, store }, hook.signal);
+  const answer = await askAboutCall(call, decision, terms, { calls, store }, hook.signal);
   if (answer.verdict === 'allow') return NO_OBJECTION;
+  if (answer.verdict === 'waiting') hook.onStillWaiting?.();
   const link =
     answer.verdict === 'waiting' ? ` Tell the person who runs you to decide at ${linkTo(answer.requestId)}` : '';
   return formatRefusalAnswer(hook.client, `${answer.reason}${link}`);

@@ -18,6 +18,8 @@ export interface Hook {
   readonly signal: AbortSignal;
   /** Tells the hook that its call waits for a person. */
   readonly notify: (notice: WaitingNotice) => void;
+  /** Called if the wait ends before a decision. */
+  readonly onStillWaiting?: () => void;
 }
 
 /** Reads the headers of a hook. Returns undefined for an unknown client. */

@@ -10,6 +10,7 @@ import {
 } from '../../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
+import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { ApprovalResult } from '../../contract/approval/request.ts';
 import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
 import type { Store } from '../../store/open.ts';
@@ -69,7 +70,9 @@ async function takeNewDecisions(sessionId: string, decided: readonly string[], s
   const news = states.map(async (state) => {
     if (state.question === undefined) return '';
     const result = toApprovalResult(state, state.question);
-    return describeDecision(result, sessionId, await store.usedApprovals.isUsed(result.requestId));
+    const { draft } = state;
+    const isClaimed = draft?.begunAtMs !== undefined && result.action.payload[ALLOWED_FOR] === ONE_CALL;
+    return describeDecision(result, sessionId, draft ? isClaimed : await store.usedApprovals.isUsed(result.requestId));
   });
   return (await Promise.all(news)).join('\n');
 }

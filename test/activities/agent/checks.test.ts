@@ -31,7 +31,7 @@ async function check(script: string, timeoutSeconds = 60, signal?: AbortSignal):
     hostEnv: process.env,
     dataFolder: '',
     loadRules: undefined as never,
-    ask: undefined as never,
+    calls: undefined as never,
   };
   const [result] = await runPhaseChecks(input, 'PREFLIGHT', deps, signal ?? new AbortController().signal);
   return result;

@@ -52,8 +52,8 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       const task = await create();
       task.commit({ 'mandate.rules.yaml': 'ask:\n  - run: touch\n' });
       await task.start(['touch rejected.txt', 'touch approved.txt', { say: 'Add a file' }]);
-      await (await task.request('agent_call')).reject('NOT-THIS-ONE');
-      const second = await task.request('agent_call');
+      await (await task.request('tool_call')).reject('NOT-THIS-ONE');
+      const second = await task.request('tool_call');
       expect(task.has('approved.txt')).toBe(false);
       await second.approve();
       await task.request('git_push');

@@ -1,5 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { askAboutCall } from '../../../src/activities/agent/calls/ask-people.ts';
+import { createCallsOn } from '../../support/call-world.ts';
 import { HookWorld } from '../../support/hook-world.ts';
 import { until } from '../../support/until.ts';
 
@@ -67,7 +68,7 @@ it('uses the approval of a run in no other run', async () => {
     input: { command: 'make release' },
   } as const;
   const decision = { verdict: 'ask', rule: 'publish', because: 'it publishes' } as const;
-  const deps = { ask: world.client.ask.bind(world.client), store: world.mandate.store };
+  const deps = { calls: createCallsOn(world.mandate), store: world.mandate.store };
   const askIn = (run: string, waitSeconds: number): ReturnType<typeof askAboutCall> =>
     askAboutCall(
       call,

@@ -51,8 +51,9 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     const attempt = randomUUID();
     const { id = '', status } = await world.call({ ...call, attempt });
     expect(status).toBe('run');
-    await world.report(id, { attempt, outcome: 'happened', result: 'paid' });
-    await world.mandate.client.activity.getHandle(await getCopyId(id, world.mandate.store)).result();
+    await world.report(id, { attempt, outcome: 'happened' });
+    const copy = world.mandate.client.activity.getHandle(await getCopyId(id, world.mandate.store));
+    await until('the end of the copy', async () => (await copy.describe()).status === 'TERMINATED');
     return id;
   }
 
@@ -73,7 +74,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     await world.mandate.rest();
   }
 
-  it('finds lost calls, and restores their results, their budget and their unknown outcomes', async () => {
+  it('finds lost calls, and restores their outcomes and their budget', async () => {
     const [done, running] = [aCall('mail'), aCall()];
     const backup = await copyDatabase();
     const ids = [await execute(done), (await world.call(running)).id ?? ''];
@@ -81,7 +82,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     const { store } = await restart();
     await recover(store, ids);
 
-    expect(await world.call(done)).toMatchObject({ status: 'done', id: ids[0], result: 'paid' });
+    expect(await world.call(done)).toMatchObject({ status: 'done', id: ids[0] });
     expect(await world.call(running)).toMatchObject({ status: 'unknown', id: ids[1] });
     const budget = { name: 'tool mail: calls', amount: 1e6, max: 1e6, seconds: 3_600, text: '' };
     expect(await store.toolCalls.fitsBudget('support', budget)).toBe(false);
@@ -98,7 +99,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await calls.govern('support', toAttempt(call))).toMatchObject({ status: 'unknown', id });
     expect(await calls.govern('support', toAttempt(aCall()))).toMatchObject({ status: 'stopped' });
     await recover(store, [id]);
-    expect(await world.call(call)).toMatchObject({ status: 'done', result: 'paid' });
+    expect(await world.call(call)).toMatchObject({ status: 'done' });
   });
 
   it('does not use a restored approval again', async () => {
@@ -113,7 +114,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
 
     expect(await calls.govern('support', toAttempt(call))).toMatchObject({ status: 'unknown', id });
     await recover(store, [id]);
-    expect(await world.call(call)).toMatchObject({ status: 'done', result: 'paid' });
+    expect(await world.call(call)).toMatchObject({ status: 'done' });
   });
 
   it('starts no call while Temporal is away, and still notices afterwards that one had run', async () => {
@@ -130,6 +131,6 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await calls.govern('support', toAttempt(fresh))).toMatchObject({ status: 'run' });
     expect(await calls.govern('support', toAttempt(lost))).toMatchObject({ status: 'stopped' });
     await recover(store, [id]);
-    expect(await world.call(lost)).toMatchObject({ status: 'done', result: 'paid' });
+    expect(await world.call(lost)).toMatchObject({ status: 'done' });
   });
 });

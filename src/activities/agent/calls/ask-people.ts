@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { basename } from 'node:path';
-import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
-import type { ApprovalRequestInput, ApprovalResult } from '../../../contract/approval/request.ts';
+import { ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
+import type { ApprovalRequestInput } from '../../../contract/approval/request.ts';
+import type { CallAnswer, ToolCall } from '../../../contract/call/call.ts';
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
@@ -10,14 +11,16 @@ import type { Decision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
 import { isShellTool } from '../../../judge/tools.ts';
-import { toApprovalResult } from '../../../policy/approval/inbox-item.ts';
+import { identifyCall } from '../../../policy/call/call-request.ts';
 import { listTexts } from '../../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
-import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 import type { Store } from '../../../store/open.ts';
-import { isApprovalUsableInSession, hasUnexpiredDecision } from './decision-validity.ts';
-import { toRecordedCall, toSessionId, createCallTitle } from './describe-call.ts';
-import { explainRejection, explainStop } from './explain.ts';
+import type { Calls } from '../../call/calls.ts';
+import type { GovernOptions } from '../../call/governed-call.ts';
+import { appliesToSession, readDecision } from './decision-validity.ts';
+import { createCallTitle, toRecordedCall, toSessionId } from './describe-call.ts';
+import { findEarlierRequest } from './earlier-requests.ts';
+import { explainEnd, explainStop } from './explain.ts';
 
 export interface AskingTerms {
   readonly approvers: ApprovalRequestInput['approvers'];
@@ -30,24 +33,18 @@ export interface AskingTerms {
 }
 
 export interface AskingDeps {
-  /** Starts a request, or finds the open one with this id. */
-  readonly ask: (
-    request: ApprovalRequestInput,
-    options: { readonly requestId: string },
-  ) => Promise<{ result(): Promise<ApprovalResult> }>;
-  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'usedApprovals'>;
+  readonly calls: Calls;
+  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 /** The model reads `reason`. After `waiting`, the same call finds its request again. */
-export type CallAnswer =
+export type HookAnswer =
   | { readonly verdict: 'allow' }
   | { readonly verdict: 'deny'; readonly reason: string }
   | { readonly verdict: 'waiting'; readonly requestId: string; readonly reason: string };
 
-// Enough for one approval of the same call per hour for a year. Each earlier approval costs a look-up.
-const MAX_REPETITIONS = 10_000;
-// Longer timers of Node end immediately.
-const MAX_TIMER_MS = 2 ** 31 - 1;
+// How many decisions about the same call are searched for one that lasts for the session.
+const MAX_DECISIONS = 200;
 
 /** Asks people about a call. Returns `waiting` if they take too long, or if `signal` ends the wait. */
 export async function askAboutCall(
@@ -56,139 +53,121 @@ export async function askAboutCall(
   terms: AskingTerms,
   deps: AskingDeps,
   signal: AbortSignal,
-): Promise<CallAnswer> {
-  const { store } = deps;
-  const sessionId = toSessionId(call);
+): Promise<HookAnswer> {
+  const { calls, store } = deps;
   const input = selectInputCoveredByApproval(call);
   if (isShellTool(call.tool) && listTexts(input).some(({ text }) => hidesCommands(text))) {
     return deny(
       'This call needs an approval, but approvers cannot see it whole: a part looks like a credential and may contain further commands. Put the credential into a file or a variable, and make the call again.',
     );
   }
-  const question = createQuestion(call, input, decision, terms);
-  const actionDigest = digestOf(question.action);
-  // The id is derived from the exact call, so that a repeated call finds its request, even in a new session.
-  const callDigest = digestOf({ ...question.action.target, input, allowedFor: ONE_CALL });
-  for (let repetition = 0; repetition < MAX_REPETITIONS; repetition += 1) {
-    const requestId = deriveRequestId(callDigest, repetition);
-    if (await store.usedApprovals.isUsed(requestId)) continue;
-    const ended = await findEndedRequest(requestId, store);
-    // Other clients can choose the id of a request, so its action is compared.
-    if (ended !== undefined && (ended.digests[0] !== actionDigest || !isDecisionValidForSession(sessionId, ended)))
-      continue;
-    const record = { ...toRecordedCall(call, decision), requestId, result: 'asked', id: requestId } as const;
-    if (ended !== undefined) await store.agentSessions.recordCall(record);
-    const result = ended ?? (await awaitDecision(question, record, terms, deps, signal));
-    // A call that its client has given up must not use an approval.
-    if (result === undefined || signal.aborted) {
-      await store.agentSessions.saveRequestToReportLater(sessionId, requestId);
-      const reason = `Waiting for approval: request ${requestId} (rule ${decision.rule}). Continue with other work, and make exactly the same call again later.`;
-      return { verdict: 'waiting', requestId, reason };
-    }
-    await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
-    if (result.digests[0] !== actionDigest) continue;
-    const answer = await applyResult(call, decision, result, store);
-    if (answer !== undefined) return answer;
-  }
-  return deny(
-    `This exact call was approved ${MAX_REPETITIONS} times, which is the limit. Ask the person who runs you to make the call instead.`,
-  );
+  const sessionId = toSessionId(call);
+  const agent = terms.request?.actingAgent ?? call.agent ?? call.client;
+  const place = { folder: call.folder, ...omitUndefined({ run: terms.request?.run }) };
+  const governed = {
+    ...{ session: call.session, tool: call.tool, attempt: randomUUID(), waitSeconds: terms.waitSeconds },
+    input: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
+    // A repeated call finds its request, even in a new session.
+    key: digestOf({ ...place, input }),
+    ...{ repeatable: true, store: false, timeoutSeconds: 60 },
+  } satisfies ToolCall;
+  const earlier =
+    (await findEarlierRequest({ sessionId, target: { tool: call.tool, ...place }, input }, terms, store, signal)) ??
+    (await findSessionApproval(identifyCall(agent, governed), sessionId, store));
+  const answer = earlier ?? (await calls.govern(agent, governed, createOptions(call, decision, terms, place, signal)));
+  const { id: requestId = '', status } = answer;
+  if (status === 'waiting' || status === 'ready') return leaveWaiting(answer, call, decision, deps);
+  await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
+  if (status === 'covered') return allowCovered(requestId, call, decision, deps);
+  if (status !== 'run') return deny(await explainRefusal(answer, deps));
+  // A hook never learns the outcome, so the action ends when the client gets its permission.
+  await calls.report(agent, requestId, { attempt: governed.attempt, outcome: 'happened' });
+  return { verdict: 'allow' };
 }
 
-/** Opens a request, which the inbox lists first during the wait. Returns undefined if the wait ends first. */
-async function awaitDecision(
-  question: ApprovalRequestInput,
-  record: RecordedCall & { readonly requestId: string },
-  { waitSeconds, onWaiting }: AskingTerms,
-  { ask, store: { agentSessions } }: AskingDeps,
-  signal: AbortSignal,
-): Promise<ApprovalResult | undefined> {
-  const { sessionId, requestId } = record;
-  const waitMs = Math.min(waitSeconds * 1_000, MAX_TIMER_MS);
-  await agentSessions.beginWait(sessionId, requestId, new Date(Date.now() + waitMs).toISOString());
-  try {
-    const request = await ask(question, { requestId });
-    await agentSessions.recordCall(record);
-    await onWaiting?.(requestId);
-    return await awaitWithTimeout(request.result(), waitMs, signal);
-  } finally {
-    await agentSessions.endWait(sessionId, requestId);
-  }
-}
-
-function deny(reason: string): CallAnswer {
+function deny(reason: string): HookAnswer {
   return { verdict: 'deny', reason };
 }
 
-/**
- * Uses up an approval of one call. Returns undefined if the approval is for another session or was used in the
- * meantime, so that people are asked again.
- */
-async function applyResult(
+function createOptions(
   call: HookCall,
-  decision: Decision,
-  result: ApprovalResult,
-  { agentSessions, usedApprovals }: AskingDeps['store'],
-): Promise<CallAnswer | undefined> {
-  const { requestId, status } = result;
-  if (status === 'rejected') return deny(explainRejection(result));
-  if (status !== 'approved') {
-    return deny(
-      `Request ${requestId} ${status === 'expired' ? 'has expired' : 'was withdrawn'} without a decision. Continue with other work. If you still need this call, make it again later, and people are asked again.`,
-    );
-  }
+  { rule, because, reason, isIrreversible, budget, terms: { quorum, timeoutSeconds } = {} }: Decision,
+  { approvers, request, onWaiting }: AskingTerms,
+  place: JsonObject,
+  signal: AbortSignal,
+): GovernOptions {
   const sessionId = toSessionId(call);
-  // Operators may have stopped the session while it waited.
-  const { stop } = await agentSessions.getStatus(sessionId);
-  if (stop !== undefined) return deny(explainStop(stop));
-  const approved = { ...toRecordedCall(call, decision), requestId, result: 'approved', id: randomUUID() } as const;
-  const allowedFor = result.action.payload[ALLOWED_FOR];
-  if (allowedFor === sessionId) {
-    await agentSessions.recordCall(approved);
-    return { verdict: 'allow' };
-  }
-  return allowedFor === ONE_CALL && (await usedApprovals.markUsed(requestId, approved))
-    ? { verdict: 'allow' }
-    : undefined;
-}
-
-function isDecisionValidForSession(sessionId: string, ended: ApprovalResult): boolean {
-  return hasUnexpiredDecision(ended) && (ended.status !== 'approved' || isApprovalUsableInSession(ended, sessionId));
-}
-
-function createQuestion(
-  call: HookCall,
-  input: HookCall['input'],
-  { rule, because, reason, isIrreversible }: Decision,
-  { approvers, request }: AskingTerms,
-): ApprovalRequestInput {
   return {
-    requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
-    irreversible: isIrreversible === true,
-    ...request,
-    approvers,
-    title: toValidTitle(createCallTitle(call)),
-    action: {
-      kind: AGENT_CALL_KIND,
-      target: { tool: call.tool, folder: call.folder, ...omitUndefined({ run: request?.run }) },
-      payload: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
+    ...{ signal, sessionId, onWaiting, folder: call.folder },
+    target: { ...place, client: call.client },
+    // Only the server can tell whether a budget has room.
+    judgement: { verdict: budget ? 'allow' : 'ask', rule, because: redactSecrets(because), terms: {}, ...omitUndefined({ budget }) },
+    isDecidedFor: (state) => {
+      const result = readDecision(state);
+      return result === undefined || appliesToSession(result, sessionId);
     },
-    editable: [ALLOWED_FOR],
-    context: {
-      repository: basename(findProjectFolder(call.folder)),
-      ...request?.context,
-      session: toSessionId(call),
-      rule,
-      because: redactSecrets(because),
-      ...(reason !== undefined && { reason: redactSecrets(reason) }),
+    request: {
+      requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
+      irreversible: isIrreversible === true,
+      // With the session as its run, a rejection would last longer than a day.
+      run: undefined,
+      ...request,
+      ...omitUndefined({ timeoutSeconds }),
+      rule: { ...request?.rule, ...omitUndefined({ quorum }) },
+      ...(approvers.length > 0 && { approvers }),
+      title: toValidTitle(createCallTitle(call)),
+      editable: [ALLOWED_FOR],
+      context: {
+        repository: call.repository ?? basename(findProjectFolder(call.folder)),
+        ...request?.context,
+        ...(reason !== undefined && { reason: redactSecrets(reason) }),
+      },
     },
   };
 }
 
-function deriveRequestId(callDigest: string, repetition: number): string {
-  const id = Buffer.from(digestOf({ digest: callDigest, repetition }).slice(7, 43), 'hex').toString('base64url');
-  // A hyphen at the start would look like an option on the command line.
-  return id.replace(/^-/, '_');
+/** Returns the approval with which people have allowed a call for the rest of a session, unless it waits for its claim. */
+async function findSessionApproval(
+  identity: string,
+  sessionId: string,
+  { toolCalls }: AskingDeps['store'],
+): Promise<{ readonly status: 'covered'; readonly id: string } | undefined> {
+  const found = (await toolCalls.listAsked(identity, MAX_DECISIONS)).find(({ state }) => {
+    const result = readDecision(state);
+    return result?.status === 'approved' && result.action.payload[ALLOWED_FOR] === sessionId;
+  });
+  return found === undefined || found.state.draft.status === 'approved'
+    ? undefined
+    : { status: 'covered', id: found.state.requestId };
+}
+
+async function allowCovered(requestId: string, call: HookCall, decision: Decision, { store }: AskingDeps): Promise<HookAnswer> {
+  // Operators may have stopped the session while it waited.
+  const { stop } = await store.agentSessions.getStatus(toSessionId(call));
+  if (stop !== undefined) return deny(explainStop(stop));
+  await store.agentSessions.recordCall({ ...toRecordedCall(call, decision), requestId, result: 'approved', id: randomUUID() });
+  return { verdict: 'allow' };
+}
+
+async function leaveWaiting(
+  answer: CallAnswer & { readonly id: string },
+  call: HookCall,
+  { rule }: Decision,
+  { store }: AskingDeps,
+): Promise<HookAnswer> {
+  const requestId = answer.id;
+  const isHeld = (await store.requests.get(requestId))?.state.draft?.deferred !== undefined;
+  if (isHeld && 'message' in answer) return deny(answer.message ?? '');
+  await store.agentSessions.saveRequestToReportLater(toSessionId(call), requestId);
+  const reason = `Waiting for approval: request ${requestId} (rule ${rule}). Continue with other work, and make exactly the same call again later.`;
+  return { verdict: 'waiting', requestId, reason };
+}
+
+async function explainRefusal(answer: CallAnswer, { store }: AskingDeps): Promise<string> {
+  const stored = answer.id === undefined ? undefined : await store.requests.get(answer.id);
+  const result = stored && readDecision(stored.state);
+  if (result !== undefined && result.status !== 'approved') return explainEnd(result);
+  return ('message' in answer ? answer.message : undefined) ?? '';
 }
 
 /** Returns the arguments that an approval covers. Models describe the same command differently each time. */
@@ -196,34 +175,4 @@ function selectInputCoveredByApproval({ tool, input }: HookCall): HookCall['inpu
   if (!isShellTool(tool)) return input;
   const { description: _, timeout: _timeout, run_in_background: _background, ...others } = input;
   return others;
-}
-
-/** Returns the result from the database, because Temporal deletes ended workflows after the retention. */
-async function findEndedRequest(
-  requestId: string,
-  { requests }: Pick<Store, 'requests'>,
-): Promise<ApprovalResult | undefined> {
-  const state = (await requests.get(requestId))?.state;
-  return state?.question?.approval.endedAtMs === undefined ? undefined : toApprovalResult(state, state.question);
-}
-
-/** Returns undefined if the promise takes too long, or if `signal` is aborted first. */
-async function awaitWithTimeout<Value>(
-  promise: Promise<Value>,
-  ms: number,
-  signal: AbortSignal,
-): Promise<Value | undefined> {
-  if (signal.aborted) return undefined;
-  let resolveWithUndefined = (): void => undefined;
-  const late = new Promise<undefined>((resolve) => {
-    resolveWithUndefined = () => resolve(undefined);
-  });
-  const timer = setTimeout(resolveWithUndefined, ms);
-  signal.addEventListener('abort', resolveWithUndefined);
-  try {
-    return await Promise.race([promise, late]);
-  } finally {
-    clearTimeout(timer);
-    signal.removeEventListener('abort', resolveWithUndefined);
-  }
 }

@@ -1,7 +1,6 @@
 import path from 'node:path';
 import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import type { Change } from '../../../contract/agent/change.ts';
-import { approvalWorkflowId } from '../../../contract/ids.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
@@ -18,6 +17,7 @@ import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
 import { isSandboxed } from '../sandbox.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
+import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
 import type { Client, Problem } from './client.ts';
 import { CLIENTS } from './clients.ts';
 import { foldersOf } from './clone.ts';
@@ -71,7 +71,7 @@ export async function runCodingTurn(
   });
   if (isCurable) return CANCELLED;
   if (outcome.status !== 'done') return outcome;
-  for (const id of after.coding?.callRequests ?? []) await cancelWorkflow(approvalWorkflowId(id));
+  for (const id of listCallWorkflows(after.coding)) await cancelWorkflow(id);
   if (!isAgentWorking(after)) return CANCELLED;
   const text = truncate(redactSecrets(transcript.lastMessage), MAX_TEXT);
   const fault = await (phase === 'PLAN' ? submitPlan(text, turn) : storeChange(text, turn)).catch((error: unknown) => {
