@@ -26,6 +26,8 @@ export interface BenchEnvironment {
   readonly folder: string;
   /** The name of Mandate's database system. Temporal's server always uses SQLite. */
   readonly database: string;
+  /** The environment with which a command uses the same Temporal server and database. */
+  readonly settings: Readonly<Record<string, string>>;
   readonly receiver: Receiver;
   readonly variants: readonly [bare: Variant, mandate: Variant];
   /** Starts the workers of a variant; on the default cache when no size is given, and with no agents' programs. */
@@ -73,6 +75,7 @@ export async function openBenchEnvironment(
     binaryPath: binary.path,
     folder,
     database: database?.name ?? 'SQLite',
+    settings: { ...env, TEMPORAL_ADDRESS: server.address },
     receiver,
     variants: [bareVariant(client, receiver.url), mandateVariant(client, receiver.url)],
     startWorker: ({ name }, maxCachedWorkflows, withAgents = false) =>

@@ -14,6 +14,7 @@ import { measurePage } from './measure-page.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
 import { measureTask } from './measure-task.ts';
+import { measureTools } from './measure-tools.ts';
 import { formatReport, toJson } from './print.ts';
 import { formatScaled } from './scale.ts';
 
@@ -60,12 +61,12 @@ const { values: options } = parseArgs({
     postgresql: { type: 'string' },
   },
 });
-const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'mcp', 'operations'];
+const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'tools', 'mcp', 'operations'];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
 // The other parts start Mandate as a user would, with a database of its own.
-const ON_POSTGRESQL = ['action', 'inbox', 'revocation'];
+const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools'];
 if (
   options.postgresql !== undefined &&
   !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))
@@ -80,6 +81,7 @@ try {
   const size = options.quick ? QUICK : FULL;
   const figures = [
     ...(isWanted('action') ? await measureAction(environment, size, progress) : []),
+    ...(isWanted('tools') ? await measureTools(environment, size) : []),
     ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),

@@ -8,10 +8,11 @@ import type { Browser, BrowserContextOptions } from 'playwright-core';
 import { createArtifactStore } from '../src/activities/artifact-store.ts';
 import { createMandate } from '../src/client.ts';
 import { cancelStandingRequest } from '../src/client/standing-approval.ts';
-import { AGENT_CALL_KIND } from '../src/contract/agent/agent-call.ts';
+import { TOOL_CALL } from '../src/contract/call/call.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
+import { createCallsOn } from './support/call-deps.ts';
 import { startFakeGitHub } from './support/fake-github.ts';
 import { startTemporalServer } from './support/temporal-server.ts';
 import { startPageServer } from '../src/server/server.ts';
@@ -74,6 +75,7 @@ const server = await startPageServer(
     operators,
     auditors: undefined,
     artifacts,
+    calls: createCallsOn(world),
     agentCalls: { hookSecret: HOOK_SECRET, user: 'ana' },
   },
   '127.0.0.1',
@@ -123,7 +125,7 @@ async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
   }
   const [request] = await store.requests
     .listInbox({ who: 'ana', limit: 100 })
-    .then((rows) => rows.filter(({ kind }) => kind === AGENT_CALL_KIND));
+    .then((rows) => rows.filter(({ kind }) => kind === TOOL_CALL));
   const session = '/sessions/claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10';
   return { call: `/requests/${request?.requestId ?? ''}`, sessions: '/sessions', session };
 }

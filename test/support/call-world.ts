@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { createCalls } from '../../src/activities/call/calls.ts';
 import type { Calls } from '../../src/activities/call/calls.ts';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
@@ -12,25 +11,17 @@ import type { ServerOptions } from '../../src/server/routes.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageServer } from '../../src/server/server.ts';
 import { issueAgentKey } from './agent-key.ts';
+import { createCallsOn } from './call-deps.ts';
 import { startMandate } from './mandate.ts';
 import type { Mandate } from './mandate.ts';
+
+export { createCallsOn };
 
 type StartOptions = NonNullable<Parameters<typeof startMandate>[0]> & {
   /** The text of the rules file. Default: every call asks ana. */
   readonly rules?: string;
   readonly server?: Partial<ServerOptions>;
 };
-
-/** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
-export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
-  const { client, config, store } = mandate;
-  return createCalls({
-    ...config,
-    ...{ client, store, user: 'ana', trustNamespace: config.trustNamespace ?? false },
-    limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
-    loadRules: rulesFile === undefined ? undefined : () => loadToolRules({ ...config, rulesFile }),
-  });
-}
 
 /** A running Mandate with its API and a key of the agent `support`. */
 export class CallWorld {

@@ -22,6 +22,7 @@ import type { Mandate } from '../support/mandate.ts';
 import { startNtfy } from '../support/ntfy.ts';
 import type { Ntfy, PhoneMessage } from '../support/ntfy.ts';
 import { until } from '../support/until.ts';
+import { createCallsOn } from '../support/call-deps.ts';
 
 const CHANGER = { by: 'gus', time: '2026-01-01T00:00:00.000Z' };
 
@@ -225,6 +226,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
         mandate: createMandate(client),
         cancelStandingApproval: () => Promise.resolve(undefined),
         operators: undefined,
+        calls: createCallsOn(mandate),
         agentCalls: { hookSecret: 'secret-of-the-hooks', user: 'ana' },
       },
       '127.0.0.1',

@@ -1,8 +1,6 @@
-import { recordCodingAgentCallOnce } from '../agent/agent-sessions.ts';
-import type { RecordedCall } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
 
-/** Used approvals of coding agents' calls. */
+/** Used approvals of the calls that earlier releases asked about. Newer calls have a claim instead. */
 export function createUsedApprovals(database: Database) {
   return {
     async isUsed(requestId: string): Promise<boolean> {
@@ -12,8 +10,8 @@ export function createUsedApprovals(database: Database) {
       return row !== undefined;
     },
 
-    /** Marks an approval as used, and records the call that it allows. Returns false if the approval was already used. */
-    markUsed(requestId: string, call?: RecordedCall): Promise<boolean> {
+    /** Marks an approval as used. Returns false if the approval was already used. */
+    markUsed(requestId: string): Promise<boolean> {
       let isMarked = false;
       return database.write(async (tx) => {
         const rows = await tx
@@ -24,7 +22,6 @@ export function createUsedApprovals(database: Database) {
           .execute();
         // If the response to a commit was lost, the repeated transaction finds the row that it added.
         if (rows.length === 0) return isMarked;
-        if (call !== undefined) await recordCodingAgentCallOnce(database, tx, call);
         isMarked = true;
         return true;
       });

@@ -10,8 +10,7 @@ describeOnPostgresql('calls of coding agents', (fresh) => {
     const database = await fresh();
     const proxy = await startProxy(database.location);
     const store = await openStore(proxy.location);
-    const ask = (): never => expect.fail('No person is asked about "ls".');
-    const calls = createAgentCallHandler({ store, mandate: { ask }, hookSecret: 'secret-of-the-hooks' });
+    const calls = createAgentCallHandler({ store, hookSecret: 'secret-of-the-hooks' });
     const app = new Hono().post('/', (context) => calls.answerHookRequest(context));
     const headers = { Authorization: 'Bearer secret-of-the-hooks', 'X-Agent-Client': 'claude' };
     const body = JSON.stringify({ session_id: '', cwd: '/', tool_name: 'Bash', tool_input: { command: 'ls' } });

@@ -1,4 +1,5 @@
 import { APPROVALS } from './approvals.ts';
+import { CALLS } from './calls.ts';
 import { DISPATCHES } from './dispatches.ts';
 import { MANDATES } from './mandates.ts';
 import type { Path } from './path.ts';
@@ -8,6 +9,7 @@ import { RUNS } from './runs.ts';
 /** All recorded paths through the workflows, by name. */
 export const PATHS: Readonly<Record<string, Path>> = {
   ...APPROVALS,
+  ...CALLS,
   ...DISPATCHES,
   ...MANDATES,
   ...REPLIES,

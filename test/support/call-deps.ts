@@ -1,0 +1,15 @@
+import { createCalls } from '../../src/activities/call/calls.ts';
+import type { Calls } from '../../src/activities/call/calls.ts';
+import { loadToolRules } from '../../src/config/agent-rules.ts';
+import type { Mandate } from './open-mandate.ts';
+
+/** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
+export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
+  const { client, config, store } = mandate;
+  return createCalls({
+    ...config,
+    ...{ client, store, user: 'ana', trustNamespace: config.trustNamespace ?? false },
+    limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
+    loadRules: rulesFile === undefined ? undefined : () => loadToolRules({ ...config, rulesFile }),
+  });
+}
