@@ -90,7 +90,7 @@ describe('a pipeline that cannot run', () => {
     [
       'an unknown kind of action',
       `name: x\nstages:\n  - kind: agent\n    name: tell\n    agent: { id: a, adapter: command, command: [x], objective: x }\n    actions: [{ kind: webhok, approval: none }]\n`,
-      '6:17: stages[0].actions[0].kind: the kind of action must be one of deploy_publish_prevalidated_artifact, git_push, github_comment, github_pull_request, ledger_done, notify_routing_update, social_post, webhook, given "webhok"; did you mean webhook?',
+      '6:17: stages[0].actions[0].kind: the kind of action must be one of deploy_publish_prevalidated_artifact, git_push, github_comment, github_pull_request, ledger_done, notify_routing_update, social_post, tool_call, webhook, given "webhok"; did you mean webhook?',
     ],
     [
       'an action that cannot be executed here',

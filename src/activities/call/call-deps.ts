@@ -17,6 +17,8 @@ export interface CallDeps extends OutcomeDeps, Omit<ApprovalRulesDeps, 'store'> 
   readonly tierRules: TierRules;
   /** Returns the current rules file. Default: none, so that every call asks. */
   readonly loadRules?: (() => LoadedRules) | undefined;
+  /** Compares the database with Temporal before the first call. Workers do this when they start. */
+  readonly checkRestore?: () => Promise<void>;
   /** The person who decides if no rule names approvers. */
   readonly user?: string | undefined;
 }

@@ -31,8 +31,15 @@ const LOOK_EVERY_MS = 500;
 const OPEN_WITHIN_MS = 15_000;
 
 export function createCalls(deps: CallDeps): Calls {
+  let checked: Promise<void> | undefined;
   return {
-    govern: (agent, call, options = {}) => governCall(new GovernedCall(agent, call, options, deps), deps),
+    async govern(agent, call, options = {}) {
+      await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
+        checked = undefined;
+        throw error;
+      }));
+      return governCall(new GovernedCall(agent, call, options, deps), deps);
+    },
 
     report: (agent, id, outcome) => reportOutcome(agent, id, outcome, deps),
 

@@ -114,12 +114,14 @@ export async function startApproverPage(
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
     cleanUps.push(() => metrics?.stop());
     const { createCalls } = await import('../../activities/call/calls.ts');
+    const { stopEverythingIfRecordsLost } = await import('../../activities/recovery/compare.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const loadRules = (): LoadedRules => loadToolRules(config);
     const calls = createCalls({
       ...config,
       ...{ client, store, loadRules, user, trustNamespace: isTrusted },
       limits: { limits, perAgent: limits?.perAgent },
+      checkRestore: () => stopEverythingIfRecordsLost({ workflows: client.workflow, store }),
     });
     const log = createPageLog(config.log);
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');

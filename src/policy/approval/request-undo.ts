@@ -1,6 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { parseReversibility, getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Reversibility } from '../../contract/dispatch/kinds.ts';
+import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 
 type Asked = Pick<InboxItem, 'action' | 'context' | 'irreversible' | 'requestId' | 'workflowId'>;
@@ -16,7 +17,8 @@ export function findActionReversibility({
   requestId,
   workflowId,
 }: Asked): Reversibility | undefined {
-  const known = getReversibility(action.kind);
+  // The rule that asks about the call of a hook says whether it can be undone.
+  const known = isHookCall(action) ? undefined : getReversibility(action.kind);
   if (known !== undefined) return known;
   const { undo } = context;
   // Other programs write the context of their requests themselves, so it is not trusted.

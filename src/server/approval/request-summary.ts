@@ -1,6 +1,7 @@
 import { ownValue } from '../../contract/own-value.ts';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { AGENT_CALL_KIND } from '../../contract/agent/agent-call.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Reversibility } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
@@ -62,6 +63,8 @@ function findReversibilityForSummary(item: InboxItem): Reversibility | undefined
 
 /** Returns whether the action cannot be undone. The kind takes precedence over the requester's declaration. */
 export function isIrreversible({ kind, irreversible }: Pick<InboxItem, 'kind' | 'irreversible'>): boolean {
+  // A tool can do anything, so its call has the declaration of Mandate's server.
+  if (kind === TOOL_CALL) return irreversible;
   return (getReversibility(kind)?.possible ?? (irreversible ? 'no' : 'yes')) === 'no';
 }
 

@@ -38,7 +38,7 @@ describe('mandate rules', () => {
       '-',
     ];
     expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
-    expect(rows.slice(1, 10)).toEqual([
+    expect(rows.slice(1, 11)).toEqual([
       ['deploy_publish_prevalidated_artifact', ...undone],
       ['git_push', ...undone],
       ['github_comment', ...undone],
@@ -57,6 +57,7 @@ describe('mandate rules', () => {
       ],
       ['notify_routing_update', 'yes', 'as requested', '-', '-', '-', '-', 'allowed', 'allowed', 'yes'],
       ['social_post', ...undone],
+      ['tool_call', ...undone],
       ['webhook', ...undone],
       ['other irreversible actions', ...undone],
     ]);
@@ -65,7 +66,7 @@ describe('mandate rules', () => {
   it('prints them as JSON', async () => {
     const lines = await cli.json<object[]>(['rules'], env);
 
-    expect(lines).toHaveLength(9);
+    expect(lines).toHaveLength(10);
     expect(lines.at(-1)).toMatchObject({ kind: '*', quorum: 2, where: ['approvals.rules.irreversible'] });
   });
 
