@@ -69,9 +69,9 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     // The first store notices the restore too, and must not stop everything again later.
     await world.mandate.store.recovery.guardLedger();
     await acceptLostWorkflows({ workflows, store, limits: NO_LIMITS });
-    await world.mandate.work(['worker']);
-    for (let step = 0; step < 3; step += 1) await world.client.orderAll({ by: 'ana', order: 'start', reason: 'checked' });
-    await world.mandate.rest();
+    const order = { by: 'ana', reason: 'checked' };
+    while ((await store.globalStops.getGlobalStop()) !== undefined)
+      await store.globalStops.resumeNextStep({ ...order, orderId: randomUUID(), time: new Date().toISOString() });
   }
 
   it('finds lost calls, and restores their outcomes and their budget', async () => {
