@@ -296,7 +296,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
               loadRules: loadCodingAgentRules,
-              calls: createCalls({ ...shared, client: new Client({ connection, namespace }) }),
+              calls: createCalls({ ...shared, client }),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },
             }),
