@@ -35,7 +35,11 @@ export async function measureTools(
   const timeBoth = async (): Promise<Times> => {
     const input: BareInput = { id: randomUUID(), url: receiver.url, body: BODY };
     const bare = await time(() =>
-      client.workflow.execute('bareAllowed', { taskQueue: BARE_TASK_QUEUE, workflowId: `bare/${input.id}`, args: [input] }),
+      client.workflow.execute('bareAllowed', {
+        taskQueue: BARE_TASK_QUEUE,
+        workflowId: `bare/${input.id}`,
+        args: [input],
+      }),
     );
     const mandate = await time(async () => {
       const attempt = randomUUID();

@@ -228,7 +228,11 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         worker,
         () => [
           stopAllOnLedgerLoss(),
-          runInBackground(() => checkWarnings(Date.now()), createWarningLogger('cannot check limits and pauses; retrying'), CHECK_WARNINGS_EVERY_MS),
+          runInBackground(
+            () => checkWarnings(Date.now()),
+            createWarningLogger('cannot check limits and pauses; retrying'),
+            CHECK_WARNINGS_EVERY_MS,
+          ),
           pruneHourly('rows', store, config, createWarningLogger('cannot prune the database; retrying in an hour')),
           followGithubRuns(client, deps, createWarningLogger('cannot follow the runs of GitHub events; retrying')),
           listenForAnswers({

@@ -24,7 +24,10 @@ import { restartStageCommand } from '../policy/run/stage-end.ts';
 
 export interface SweepOptions {
   readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'agents' | 'ledger' | 'recovery' | 'requests' | 'runs' | 'globalStops' | 'toolCalls' | 'trust'>;
+  readonly store: Pick<
+    Store,
+    'agents' | 'ledger' | 'recovery' | 'requests' | 'runs' | 'globalStops' | 'toolCalls' | 'trust'
+  >;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;
   /** Default: 15 seconds. */

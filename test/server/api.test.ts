@@ -222,7 +222,9 @@ describe('the API for the owner of a token', () => {
     expect([...first.rows, ...second.rows].map(({ position }) => position)).toEqual([1, 2, 3, 4]);
     expect(await call('me', {})).toEqual({ id: 'gus', groups: [], role: 'operator' });
 
-    const streams = Object.entries(OPERATIONS).flatMap(([name, each]) => ('streams' in each || 'agents' in each ? [name] : []));
+    const streams = Object.entries(OPERATIONS).flatMap(([name, each]) =>
+      'streams' in each || 'agents' in each ? [name] : [],
+    );
     expect([...asked, ...streams].sort()).toEqual(Object.keys(OPERATIONS).sort());
   });
 

@@ -87,7 +87,11 @@ export class CallWorld {
   }
 
   /** Sends a text or JSON to a path below `/api`. */
-  post(path: string, body: unknown, { key = this.key, signal }: { key?: string; signal?: AbortSignal } = {}): Promise<Response> {
+  post(
+    path: string,
+    body: unknown,
+    { key = this.key, signal }: { key?: string; signal?: AbortSignal } = {},
+  ): Promise<Response> {
     return fetch(`${this.url}/api${path}`, {
       method: 'POST',
       headers: { Authorization: `Bearer ${key}` },

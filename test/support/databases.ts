@@ -145,7 +145,10 @@ export async function makeTemplate(): Promise<{ readonly name: string; readonly 
 }
 
 /** Defines tests that share one database of each kind. `use` returns the settings that select it. */
-export function describeOnSharedDatabases(title: string, define: (use: () => Promise<Record<string, string>>) => void): void {
+export function describeOnSharedDatabases(
+  title: string,
+  define: (use: () => Promise<Record<string, string>>) => void,
+): void {
   for (const { name, missing } of DATABASES) {
     describe.skipIf(missing)(`${title} (${name})`, () => {
       let drop: (() => Promise<void>) | undefined;

@@ -29,7 +29,9 @@ export async function viewCodingAgentSession(
   const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: MAX_CALLS });
   const statuses = new Map(states.map(({ requestId, question, draft }) => [requestId, describeState(question, draft)]));
   const calls = entries.flatMap((entry) => toSessionCall(entry, statuses));
-  const used = new Set(calls.flatMap(({ result, requestId }) => (result === 'approved' || result === 'allowed' ? [requestId] : [])));
+  const used = new Set(
+    calls.flatMap(({ result, requestId }) => (result === 'approved' || result === 'allowed' ? [requestId] : [])),
+  );
   // An approved call replaces the earlier entry of its request.
   return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
 }

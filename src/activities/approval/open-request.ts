@@ -144,7 +144,8 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
   }
   // A run that was open in a restored backup repeats its later steps, and proposes their actions again.
   const backupAt = proposed && (await deps.store.runs.get(request.run))?.restoredFrom;
-  const created = backupAt === undefined ? createDraft(request, nowMs) : holdDraft(createDraft(request, nowMs), backupAt);
+  const created =
+    backupAt === undefined ? createDraft(request, nowMs) : holdDraft(createDraft(request, nowMs), backupAt);
   const made: RequestState = { requestId, workflowId, createdAtMs: nowMs, draft: created };
   // Any client of the namespace can name an agent, so a standing approval covers only the agent's own proposals.
   const mayUseStandingApproval = proposed !== undefined || deps.trustNamespace;
@@ -171,17 +172,20 @@ export async function openCallRequest(
   deps: RequestDeps,
 ): Promise<RequestProgress> {
   const approvalPath = await findPathForUncoveredDraft(read.state, nowMs, deps);
-  return deps.store.requests.updateRequest<RequestProgress>({ id: read.state.requestId, call, nowMs }, (current = read) => {
-    if (current.execution !== NO_WORKFLOW) return takeOverRequest(current, execution, nowMs);
-    const { state } = current;
-    const changes = createEmptyChanges();
-    const isUnchanged = current.version === read.version;
-    const opened =
-      approvalPath !== undefined && state.draft !== undefined && isUnchanged
-        ? applyApprovalPath(state, new DraftLifecycle(state.draft, changes), approvalPath, changes)
-        : state;
-    return { ...buildRequestUpdate(opened, changes, nowMs), execution };
-  });
+  return deps.store.requests.updateRequest<RequestProgress>(
+    { id: read.state.requestId, call, nowMs },
+    (current = read) => {
+      if (current.execution !== NO_WORKFLOW) return takeOverRequest(current, execution, nowMs);
+      const { state } = current;
+      const changes = createEmptyChanges();
+      const isUnchanged = current.version === read.version;
+      const opened =
+        approvalPath !== undefined && state.draft !== undefined && isUnchanged
+          ? applyApprovalPath(state, new DraftLifecycle(state.draft, changes), approvalPath, changes)
+          : state;
+      return { ...buildRequestUpdate(opened, changes, nowMs), execution };
+    },
+  );
 }
 
 /**

@@ -35,7 +35,7 @@ const UNIQUE_VIOLATION = '23505';
 export async function advanceCall(governed: GovernedCall, joinedId: string | undefined, deps: CallDeps): Promise<Step> {
   const { identity, callId, sessionId } = governed;
   const { store } = deps;
-  for (let seenId = joinedId; ; ) {
+  for (let seenId = joinedId; ;) {
     const { stop } = await store.agentSessions.getStatus(sessionId);
     const equal = await store.toolCalls.listEqual({ identity, callId, joinedId: seenId });
     const found = await findAction(equal, governed, seenId, deps);

@@ -79,11 +79,16 @@ async function findRefusal(request: CallRequest, ruling: Ruling, deps: CallDeps)
   const { requestId: draftId, draft, question } = request;
   const { agent, run } = draft.request;
   const action = currentAction(draft);
-  const end = (reason: string): Change => (changing) => changing.endWithoutExecution('verify_failed', reason);
-  const ask = (reason: string): Change => (changing) => {
-    changing.reopenUncoveredDraft(reason);
-    return ruling.call;
-  };
+  const end =
+    (reason: string): Change =>
+    (changing) =>
+      changing.endWithoutExecution('verify_failed', reason);
+  const ask =
+    (reason: string): Change =>
+    (changing) => {
+      changing.reopenUncoveredDraft(reason);
+      return ruling.call;
+    };
   if (Date.now() >= draft.expiresAtMs) return (changing) => changing.expireDraft();
   // Trust tiers apply to the actions that coding agents propose, not to their commands.
   const tier = isHookCall(action) ? undefined : (await deps.store.trust.get(agent)).tier;

@@ -88,7 +88,8 @@ export class GovernedCall {
     const loaded = options.rules ?? (options.judgement ? undefined : deps.loadRules?.()) ?? { rules: DEFAULT_RULES };
     const { verdict, rule, terms, budget, ...judgement } = options.judgement ?? judgeTool({ tool, input }, loaded);
     const { allowNone, where } = minimumRuleForCall(deps.approvalRules, this.action);
-    const required = verdict === 'allow' && !allowNone ? `an approval is required by ${where.join(' and ')}` : undefined;
+    const required =
+      verdict === 'allow' && !allowNone ? `an approval is required by ${where.join(' and ')}` : undefined;
     const because = required ?? judgement.because;
     const question: CallQuestion = {
       title: summarizeCall(tool, input),

@@ -28,7 +28,8 @@ export async function acceptLostWorkflows(
 }
 
 async function tryRecordEnd({ id, runId, type }: LostWorkflow, deps: RecoveryDeps): Promise<string | undefined> {
-  if (type === 'toolCall') return (await restoreCall(id, deps)) ? undefined : 'Temporal has deleted its copy of this call';
+  if (type === 'toolCall')
+    return (await restoreCall(id, deps)) ? undefined : 'Temporal has deleted its copy of this call';
   try {
     return (await tryRecordingWorkflowEnd(id, deps, runId))
       ? undefined

@@ -19,7 +19,8 @@ const PAGE = 500;
 // Temporal has neither results nor errors.
 const RESTORED = { happened: { receipt: {} }, failed: { error: 'The agent reported that nothing happened.' } } as const;
 
-const UNKNOWN = 'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
+const UNKNOWN =
+  'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
 
 /**
  * Returns the claims of tool calls that Temporal has copied since a time and that the database lacks, and the time of
@@ -40,7 +41,9 @@ export async function findLostCalls(
     }
     page.clear();
   };
-  for await (const copy of toClient(workflows).activity.list(`ActivityType = "${TOOL_CALL}" AND StartTime > "${since}"`)) {
+  for await (const copy of toClient(workflows).activity.list(
+    `ActivityType = "${TOOL_CALL}" AND StartTime > "${since}"`,
+  )) {
     lastMs = Math.max(lastMs, copy.scheduleTime?.getTime() ?? 0);
     if (copy.activityId.startsWith(prefix)) page.set(copy.activityId.slice(prefix.length), copy);
     if (page.size === PAGE) await checkPage();

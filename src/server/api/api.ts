@@ -40,7 +40,9 @@ export function createApiRoutes(options: ServerOptions): Page {
     return sendErrorResponse(context, error);
   });
   const operations = Object.entries<Operation>(OPERATIONS);
-  const agentAnswers = createAgentHandlers(options) as Readonly<Record<string, (request: AgentRequest<never>) => unknown>>;
+  const agentAnswers = createAgentHandlers(options) as Readonly<
+    Record<string, (request: AgentRequest<never>) => unknown>
+  >;
   for (const [name, operation] of operations) {
     if (operation.agents === undefined) continue;
     api.post(toRoute(operation), ...guardAgentBody(operation.agents.maxBytes), async (context) => {
@@ -114,7 +116,8 @@ function guardAgentBody(maxSize: number): [MiddlewareHandler<Env>, MiddlewareHan
 async function discardBody(body: ReadableStream<Uint8Array> | null): Promise<void> {
   if (body === null || body.locked) return;
   let bytes = 0;
-  for await (const chunk of body.values({ preventCancel: true })) if ((bytes += chunk.length) > MAX_DISCARDED_BYTES) return;
+  for await (const chunk of body.values({ preventCancel: true }))
+    if ((bytes += chunk.length) > MAX_DISCARDED_BYTES) return;
 }
 
 async function readInput({ req }: Context, { method, input, agents }: Operation): Promise<unknown> {

@@ -53,7 +53,9 @@ type Answer<Name extends OperationName> = (typeof OPERATIONS)[Name] extends { re
   : AnswerOf<Name>;
 
 export type ApiHandlers = {
-  readonly [Name in Exclude<OperationName, AgentOperationName>]: (asking: ApiRequest<Name>) => Answer<Name> | Promise<Answer<Name>>;
+  readonly [Name in Exclude<OperationName, AgentOperationName>]: (
+    asking: ApiRequest<Name>,
+  ) => Answer<Name> | Promise<Answer<Name>>;
 };
 
 /** Creates the handlers. They read from the database, and change state through the library. */

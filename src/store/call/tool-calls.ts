@@ -71,7 +71,9 @@ export function createToolCalls(database: Database): ToolCalls {
       ),
 
     listForSession: (sessionId, limit) =>
-      list((db) => selectCalls(db).where('session', '=', sessionId).orderBy('createdAt', 'desc').limit(limit).execute()),
+      list((db) =>
+        selectCalls(db).where('session', '=', sessionId).orderBy('createdAt', 'desc').limit(limit).execute(),
+      ),
 
     listUnattended: ({ now, before, limit }) =>
       list((db) =>
@@ -96,7 +98,8 @@ export function createToolCalls(database: Database): ToolCalls {
       return ids.filter((id) => !claimed.has(id));
     },
 
-    fitsBudget: (agent, budget) => database.read((db) => fitsBudget(db, { agent, time: new Date().toISOString() }, budget)),
+    fitsBudget: (agent, budget) =>
+      database.read((db) => fitsBudget(db, { agent, time: new Date().toISOString() }, budget)),
 
     async saveResult(id, result) {
       await database.write((tx) =>

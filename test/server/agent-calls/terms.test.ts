@@ -56,5 +56,8 @@ it('keeps a rejection and an approval for a session from the last release', asyn
   await world.decide('npm publish --tag c', 'approve', { allowed_for: 'claude/s1' });
 
   expect(await world.call('npm publish --tag b')).toContain('because I say so');
-  expect([await world.call('npm publish --tag c'), await world.call('npm publish --tag c')]).toEqual(['mandate ', 'mandate ']);
+  expect([await world.call('npm publish --tag c'), await world.call('npm publish --tag c')]).toEqual([
+    'mandate ',
+    'mandate ',
+  ]);
 });

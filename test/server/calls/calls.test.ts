@@ -35,8 +35,12 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
   const approve = (id: string, more: object = {}): ReturnType<CallWorld['client']['decide']> =>
     world.client.decide(id, { by: 'ana', verdict: 'approve', ...more });
   const settle = (id: string, outcome: 'happened' | 'did_not_happen'): Promise<unknown> =>
-    until('the settlement', async () => (await world.client.reconcile(id, { by: 'ana', outcome })).outcome === 'accepted');
-  const recorded = ({ session }: ToolCallInput): Promise<string[]> => world.mandate.recorded(`session/support/${session}`);
+    until(
+      'the settlement',
+      async () => (await world.client.reconcile(id, { by: 'ana', outcome })).outcome === 'accepted',
+    );
+  const recorded = ({ session }: ToolCallInput): Promise<string[]> =>
+    world.mandate.recorded(`session/support/${session}`);
   const workflowOf = (id: string) => world.mandate.client.workflow.getHandle(actionWorkflowId(id));
 
   /** Acts like a client: executes the tool if it may, and reports. Returns the first answer. */
@@ -95,10 +99,14 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
 
     expect(answers.filter(({ status }) => status === 'run')).toHaveLength(5);
     expect(asked).toHaveLength(5);
-    const { context } = await until('the request', () => world.client.request(asked[0]?.id ?? '').catch(() => undefined));
+    const { context } = await until('the request', () =>
+      world.client.request(asked[0]?.id ?? '').catch(() => undefined),
+    );
     expect(context['because']).toBe('the call exceeds the budget of 500 of input.amount per 24h');
     expect(await execute(aCall('refund', { amount: 50 }))).toMatchObject({ status: 'run' });
-    expect(await world.call({ ...aCall('refund', { amount: 1 }), attempt: undefined })).toMatchObject({ status: 'waiting' });
+    expect(await world.call({ ...aCall('refund', { amount: 1 }), attempt: undefined })).toMatchObject({
+      status: 'waiting',
+    });
   });
 
   it('returns the amount of a failed call to its budget, and starts anew only for a new call id', async () => {
@@ -106,7 +114,10 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     const id = idOf(await world.call({ ...call, attempt }));
     await world.report(id, { attempt, outcome: 'failed', error: 'no such address' });
 
-    expect(await execute(call)).toMatchObject({ status: 'failed', message: expect.stringContaining('no such address') });
+    expect(await execute(call)).toMatchObject({
+      status: 'failed',
+      message: expect.stringContaining('no such address'),
+    });
     expect(await execute({ ...call, callId: 'b' })).toMatchObject({ status: 'run' });
     expect(await execute(aCall('mail'))).toMatchObject({ status: 'waiting' });
   });
@@ -123,7 +134,8 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     const call = aCall('refund', { order: 'A', amount: 200 });
     const id = idOf(await execute(call));
 
-    for (const amount of [2000, 9000]) expect(await approve(id, { edits: { amount } })).toMatchObject({ outcome: 'Invalid' });
+    for (const amount of [2000, 9000])
+      expect(await approve(id, { edits: { amount } })).toMatchObject({ outcome: 'Invalid' });
     expect(await execute(call)).toMatchObject({ status: 'waiting', id });
     await approve(id, { edits: { amount: 150 } });
     expect(await world.call({ ...call, attempt: undefined })).toEqual({ status: 'ready', id, edits: { amount: 150 } });
@@ -148,7 +160,10 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     const id = idOf(await execute(call));
     await world.client.decide(id, { by: 'ana', verdict: 'reject', reason: 'wrong customer' });
 
-    expect(await execute(call)).toMatchObject({ status: 'rejected', message: expect.stringContaining('wrong customer') });
+    expect(await execute(call)).toMatchObject({
+      status: 'rejected',
+      message: expect.stringContaining('wrong customer'),
+    });
     await world.client.askAgain(id, { by: 'ana' });
     expect(await execute(call)).toMatchObject({ status: 'waiting', id: expect.not.stringContaining(id) });
   });
@@ -185,7 +200,9 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
   it('marks a call without a report as unknown, and records a report after its settlement', async () => {
     const call = { ...aCall('ping'), timeoutSeconds: 1, attempt: randomUUID() };
     const id = idOf(await world.call(call));
-    await until('the unknown outcome', async () => (await world.client.unknowns()).some(({ draftId }) => draftId === id));
+    await until('the unknown outcome', async () =>
+      (await world.client.unknowns()).some(({ draftId }) => draftId === id),
+    );
     expect(await execute(call)).toMatchObject({ status: 'unknown', id });
 
     await settle(id, 'did_not_happen');
@@ -195,7 +212,11 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
   });
 
   it.each([
-    ['a late report', (id: string, attempt: string) => world.report(id, { attempt, outcome: 'happened', result: 7 }), 7],
+    [
+      'a late report',
+      (id: string, attempt: string) => world.report(id, { attempt, outcome: 'happened', result: 7 }),
+      7,
+    ],
     ['a look-up', (id: string) => world.report(id, { outcome: 'happened', result: 8 }), 8],
     ['a person', (id: string) => settle(id, 'happened'), undefined],
   ])('lets %s settle an unknown outcome', async (_who, report, result) => {
@@ -205,7 +226,9 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     expect(await execute({ ...call, callId: 'b' })).toMatchObject({ status: 'unknown', id });
 
     await report(id, call.attempt);
-    expect(await execute(call)).toMatchObject(result === undefined ? { message: expect.stringContaining('ana') } : { result });
+    expect(await execute(call)).toMatchObject(
+      result === undefined ? { message: expect.stringContaining('ana') } : { result },
+    );
     expect(await workflowOf(id).result()).toMatchObject({ status: 'completed' });
   });
 
@@ -270,14 +293,23 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     const again = await execute(call);
 
     expect(again.status === 'done' && again.result === result).toBe(true);
-    expect((await world.client.draft(id)).receipt).toEqual({ resultDigest: expect.any(String), size: result.length + 2 });
+    expect((await world.client.draft(id)).receipt).toEqual({
+      resultDigest: expect.any(String),
+      size: result.length + 2,
+    });
   });
 
   it('stores no result with store: false', async () => {
     const call = { ...aCall('ping'), store: false };
     const id = idOf(await execute(call, 'private'));
 
-    expect(await execute(call)).toEqual({ status: 'done', id, at: expect.any(String), isReplay: false, message: expect.any(String) });
+    expect(await execute(call)).toEqual({
+      status: 'done',
+      id,
+      at: expect.any(String),
+      isReplay: false,
+      message: expect.any(String),
+    });
     expect((await world.client.draft(id)).receipt).toEqual({});
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   });

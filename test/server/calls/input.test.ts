@@ -11,7 +11,9 @@ import { tokenFor } from '../../support/tokens.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
-  const approvalRules = MinimumApprovalRules.parse({ 'tool:wire': { approvers: [{ id: 'cfo' }, { id: 'ceo' }], quorum: 2 } });
+  const approvalRules = MinimumApprovalRules.parse({
+    'tool:wire': { approvers: [{ id: 'cfo' }, { id: 'ceo' }], quorum: 2 },
+  });
   world = await CallWorld.start({ approvalRules, roles: ['worker', 'executor'] });
 });
 beforeEach(() => world.writeRules('allow: [{ tool: ping }, { tool: wire }]'));
@@ -32,7 +34,10 @@ it('refuses a missing, wrong or revoked key, and the proof of a person', async (
 
   for (const key of ['', wrong, revoked, createApiAccessProof(await tokenFor(store, 'ben'))]) {
     expect(await refusalOf(world.post('/calls', aCall(), { key }))).toEqual([401, 'NotSignedIn']);
-    expect(await refusalOf(world.post('/calls/x/outcome', { outcome: 'happened' }, { key }))).toEqual([401, 'NotSignedIn']);
+    expect(await refusalOf(world.post('/calls/x/outcome', { outcome: 'happened' }, { key }))).toEqual([
+      401,
+      'NotSignedIn',
+    ]);
   }
 });
 
@@ -49,7 +54,9 @@ it('lets an agent key neither decide, sign in nor read the inbox', async () => {
   expect(await refusalOf(world.post(`/requests/${id}/approve`, { proof: world.key }))).toEqual([401, 'NotSignedIn']);
   expect(await refusalOf(fetch(`${world.url}/api/requests`, { headers }))).toEqual([401, 'NotSignedIn']);
   expect([signIn.ok, signIn.headers.get('set-cookie')]).toEqual([false, null]);
-  expect(await world.client.decide(id, { by: 'support', verdict: 'approve' })).not.toMatchObject({ outcome: 'accepted' });
+  expect(await world.client.decide(id, { by: 'support', verdict: 'approve' })).not.toMatchObject({
+    outcome: 'accepted',
+  });
 });
 
 it.each([
@@ -119,7 +126,13 @@ it("asks the approvers of the operator's rule about a call that a line allows", 
 it('lets a standing approval cover a call as often as it was granted', async () => {
   const id = randomUUID();
   const scope = { kinds: ['tool_call'], targets: [{ tool: 'covered' }], agents: ['support'] };
-  const mandate = { id, scope, maxUses: 1, expiresAt: new Date(Date.now() + 3_600_000).toISOString(), reason: 'a trial' };
+  const mandate = {
+    id,
+    scope,
+    maxUses: 1,
+    expiresAt: new Date(Date.now() + 3_600_000).toISOString(),
+    reason: 'a trial',
+  };
   await world.client.grant({ requester: 'ana', mandate, approval: { approvers: [{ id: 'ben' }] } });
   await world.client.decide(id, { by: 'ben', verdict: 'approve' });
 
@@ -131,5 +144,8 @@ it('executes no tool_call that a program dispatches', async () => {
   const action = { kind: 'tool_call', target: { tool: 'ping' }, payload: {} };
   const dispatched = await world.client.dispatch(aDispatch('', { action, approval: 'none' }));
 
-  expect(await dispatched.result()).toMatchObject({ status: 'verify_failed', error: expect.stringContaining('/api/calls') });
+  expect(await dispatched.result()).toMatchObject({
+    status: 'verify_failed',
+    error: expect.stringContaining('/api/calls'),
+  });
 });

@@ -44,7 +44,10 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
   async function restart(client = world.mandate.client): Promise<{ store: Store; calls: Calls }> {
     const store = await openStore(locate());
     stores.push(store);
-    return { store, calls: createCallsOn({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml')) };
+    return {
+      store,
+      calls: createCallsOn({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml')),
+    };
   }
 
   async function execute(call: ToolCallInput): Promise<string> {

@@ -101,7 +101,13 @@ function createOptions(
     ...{ signal, sessionId, onWaiting, folder: call.folder },
     target: { ...place, client: call.client },
     // Only the server can tell whether a budget has room.
-    judgement: { verdict: budget ? 'allow' : 'ask', rule, because: redactSecrets(because), terms: {}, ...omitUndefined({ budget }) },
+    judgement: {
+      verdict: budget ? 'allow' : 'ask',
+      rule,
+      because: redactSecrets(because),
+      terms: {},
+      ...omitUndefined({ budget }),
+    },
     isDecidedFor: (state) => {
       const result = readDecision(state);
       return result === undefined || appliesToSession(result, sessionId);
@@ -141,11 +147,21 @@ async function findSessionApproval(
     : { status: 'covered', id: found.state.requestId };
 }
 
-async function allowCovered(requestId: string, call: HookCall, decision: Decision, { store }: AskingDeps): Promise<HookAnswer> {
+async function allowCovered(
+  requestId: string,
+  call: HookCall,
+  decision: Decision,
+  { store }: AskingDeps,
+): Promise<HookAnswer> {
   // Operators may have stopped the session while it waited.
   const { stop } = await store.agentSessions.getStatus(toSessionId(call));
   if (stop !== undefined) return deny(explainStop(stop));
-  await store.agentSessions.recordCall({ ...toRecordedCall(call, decision), requestId, result: 'approved', id: randomUUID() });
+  await store.agentSessions.recordCall({
+    ...toRecordedCall(call, decision),
+    requestId,
+    result: 'approved',
+    id: randomUUID(),
+  });
   return { verdict: 'allow' };
 }
 

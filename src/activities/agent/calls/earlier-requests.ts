@@ -31,7 +31,7 @@ export async function findEarlierRequest(
   const digest = digestOf({ kind: AGENT_CALL_KIND, target, payload });
   const identity = digestOf({ ...target, input, allowedFor: ONE_CALL });
   const endMs = performance.now() + waitSeconds * 1_000;
-  for (let repetition = 0; ; ) {
+  for (let repetition = 0; ;) {
     const id = deriveCallId(identity, repetition);
     const state = (await requests.get(id))?.state;
     if (state === undefined) return undefined;
