@@ -22,11 +22,12 @@ export function createDataConverter(keys: string): DataConverter {
   return { payloadCodecs: [createCodec(parsed)], ...(parsed.current !== undefined && { failureConverterPath }) };
 }
 
-export function createCodec({ current, all }: PayloadKeys): PayloadCodec {
+export function createCodec(keys: PayloadKeys): PayloadCodec {
+  const { current } = keys;
   return {
     encode: async (payloads) =>
       payloads.map((payload) => (current === undefined ? payload : encrypt(payload, current))),
-    decode: async (payloads) => payloads.map((payload) => decrypt(payload, all)),
+    decode: async (payloads) => payloads.map((payload) => decrypt(payload, keys)),
   };
 }
 
@@ -43,11 +44,11 @@ function encrypt(payload: Payload, { id, bytes }: PayloadKey): Payload {
 }
 
 /** Tries each key of the payload's id, so that operators can add a key that a client has used by mistake. */
-function decrypt(payload: Payload, keys: readonly PayloadKey[]): Payload {
+function decrypt(payload: Payload, { all, lost }: PayloadKeys): Payload {
   const id = readKeyId(payload);
   if (id === undefined) return payload;
   const data = payload.data ?? new Uint8Array();
-  const named = keys.filter((key) => key.id === id);
+  const named = all.filter((key) => key.id === id);
   for (const { bytes } of named) {
     try {
       const decipher = createDecipheriv(CIPHER, bytes, data.subarray(0, NONCE_BYTES), { authTagLength: TAG_BYTES });
@@ -57,5 +58,7 @@ function decrypt(payload: Payload, keys: readonly PayloadKey[]): Payload {
       // Another key of this id may fit.
     }
   }
+  // Temporal's client decodes the memos of all workflows that it lists.
+  if (lost.includes(id)) return { metadata: { encoding: Buffer.from('binary/null') } };
   throw new MissingKey(id, named.length > 0);
 }

@@ -13,9 +13,10 @@ import { startReceiver } from '../support/receiver.ts';
 import { until } from '../support/until.ts';
 
 const SECRET = 'confidential';
+const LOST = 'of-a-key-that-was-lost-1';
 const key = (id: string) => `${id}:${randomBytes(32).toString('hex')}`;
 
-it("keeps content out of Temporal's database, from the first key to the second", async () => {
+it("keeps content out of Temporal's database, while keys are replaced and lost", async () => {
   const receiver = await startReceiver();
   const cli = await openCli(receiver.env);
   onTestFinished(async () => void (await Promise.all([receiver.close(), cli.remove()])));
@@ -90,6 +91,14 @@ it("keeps content out of Temporal's database, from the first key to the second",
   await withDev(cli, { MANDATE_PAYLOAD_KEYS: `${second},${first}` }, async ({ client }) => {
     await client(first).workflow.getHandle(waiting).signal('approve', { by: 'ben', reason: SECRET });
     expect(await client(second).workflow.getHandle(waiting).result()).toMatchObject({ status: 'approved' });
+    await createMandate(client(second)).ask(aRequest({ title }), { requestId: LOST });
+    await until('the request', async () => (await createMandate(client(second)).inbox()).length === 1);
+    await client().workflow.getHandle(`approval/${LOST}`).terminate();
+  });
+
+  const third = `${key('third')},second:lost,first:lost`;
+  await withDev(cli, { MANDATE_PAYLOAD_KEYS: third }, async ({ client }) => {
+    await until('its cancellation', async () => (await createMandate(client(third)).inbox()).length === 0);
   });
 
   const files = readdirSync(cli.folder).filter((name) => name.startsWith('temporal.db'));

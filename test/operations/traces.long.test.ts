@@ -17,6 +17,8 @@ const { ExportTraceServiceRequest } = createRequire(import.meta.url)(
   '@opentelemetry/otlp-transformer/build/src/generated/root.js',
 ).opentelemetry.proto.collector.trace.v1;
 
+const TRACE = 'ab'.repeat(16);
+
 /** A collector that speaks OTLP over HTTP. */
 async function startCollector() {
   const spans: { name: string; traceId: Buffer }[] = [];
@@ -37,7 +39,7 @@ async function startCollector() {
   };
 }
 
-it('follows a run to its effect in one trace', async () => {
+it('follows a run and a tool call to their effects', async () => {
   const [collector, receiver] = [await startCollector(), await startReceiver()];
   const env = { ...receiver.env, OTEL_EXPORTER_OTLP_ENDPOINT: collector.url };
   const cli = await openCli(env);
@@ -55,6 +57,18 @@ it('follows a run to its effect in one trace', async () => {
     const { requestId: id } = await until('the request', async () => (await mandate.inbox())[0]);
     await mandate.decide(id, { verdict: 'approve', by: 'ana' });
     expect(await running).toMatchObject({ exitCode: 0 });
+
+    const { key, url } = await cli.json<{ key: string; url: string }>(['keys', 'create', 'support']);
+    const headers = { authorization: `Bearer ${key}`, traceparent: `00-${TRACE}-${'1'.repeat(16)}-01` };
+    const post = async (path: string, body: object) =>
+      (
+        await fetch(`${url}/api/calls${path}`, { method: 'POST', headers, body: JSON.stringify(body) })
+      ).json() as Promise<{ id: string; status: string }>;
+    const call = { session: 'one', tool: 'refund', input: {}, attempt: 'a'.repeat(22) };
+    const asked = await post('', { ...call, waitSeconds: 0 });
+    await until('its request', async () => (await cli.run(['approve', asked.id])).exitCode === 0);
+    await until('the claim', async () => (await post('', call)).status === 'run');
+    await post(`/${asked.id}/outcome`, { attempt: call.attempt, outcome: 'happened' });
   });
 
   expect(collector.traceOf('StartWorkflow:governedRun')).toEqual(
@@ -64,5 +78,8 @@ it('follows a run to its effect in one trace', async () => {
       'RunWorkflow:action',
       'RunActivity:carryOut',
     ]),
+  );
+  expect(collector.traceOf('POST /api/calls')).toEqual(
+    expect.arrayContaining(['RunWorkflow:action', expect.stringMatching(/^POST .*\/outcome$/)]),
   );
 });
