@@ -23,7 +23,9 @@ export async function fillHistory(store: Store, dataFolder: string, runs: number
     const output = { run, stage: 'work', agent: 'packer', phase: 'EXECUTE', class: 'beta', name: 'result' } as const;
     await store.outputs.saveOutputAsLatest({ ...output, content: { digest }, artifactDigest: digest, time });
     const entry = { run, agent: 'packer', type: 'agent.event', time, body: { text: 'word '.repeat(40) } } as const;
-    await store.ledger.append(Array.from({ length: ENTRIES_PER_RUN }, (_, each) => ({ ...entry, entryId: `${run}/${each}` })));
+    await store.ledger.append(
+      Array.from({ length: ENTRIES_PER_RUN }, (_, each) => ({ ...entry, entryId: `${run}/${each}` })),
+    );
     await onStore.end({ 'stages[0]': { status: 'completed' } });
   }
 }

@@ -45,7 +45,10 @@ export class DecisionCounter {
     if (question === undefined) return;
     const { accepted, status, endedAtMs = 0, default: applied } = question.approval;
     for (const { decision, atMs } of accepted.filter((each) => this.includes(each.atMs))) {
-      for (const tally of [ensureTally(this.byKind, kind), ensureTally(this.byPerson, JSON.stringify([decision.by, kind]))]) {
+      for (const tally of [
+        ensureTally(this.byKind, kind),
+        ensureTally(this.byPerson, JSON.stringify([decision.by, kind])),
+      ]) {
         tally[decision.verdict === 'approve' ? 'approved' : 'rejected'] += 1;
         tally.seconds.push(Math.max(atMs - createdAtMs, 0) / 1_000);
       }

@@ -14,7 +14,13 @@ const DAY = 86_400;
 
 // A unit is required, because "30" would mean seconds, and delete nearly everything.
 const Keep = z.union(
-  [z.literal('never'), z.string().regex(/[a-z]$/).pipe(createSecondsSchema(1, 36_500 * DAY) as z.ZodType<number, string>)],
+  [
+    z.literal('never'),
+    z
+      .string()
+      .regex(/[a-z]$/)
+      .pipe(createSecondsSchema(1, 36_500 * DAY) as z.ZodType<number, string>),
+  ],
   'the retention must be a duration such as 7d, or never',
 );
 
@@ -26,7 +32,11 @@ export const Retention = z.strictObject({
 });
 export type Retention = z.infer<typeof Retention>;
 
-const DEFAULT_SECONDS: Record<keyof Retention, number> = { workspaces: 7 * DAY, sessions: 30 * DAY, content: 400 * DAY };
+const DEFAULT_SECONDS: Record<keyof Retention, number> = {
+  workspaces: 7 * DAY,
+  sessions: 30 * DAY,
+  content: 400 * DAY,
+};
 
 /** Selects what began at or after `from`, and ended before `before`. */
 export interface Period {
@@ -52,7 +62,10 @@ export const REMOVED = 'Removed by retention';
 
 /** Removes titles, payloads and reasons. Ids, people, kind, target, digests, outcome and times stay. */
 export function emptyRequest({ question, draft, ...identity }: RequestState): RequestState {
-  return { ...identity, ...omitUndefined({ question: question && emptyQuestion(question), draft: draft && emptyDraft(draft) }) };
+  return {
+    ...identity,
+    ...omitUndefined({ question: question && emptyQuestion(question), draft: draft && emptyDraft(draft) }),
+  };
 }
 
 function emptyQuestion({ subject, approval, lastRefusal: _refusal, ...question }: ApprovalQuestion): ApprovalQuestion {

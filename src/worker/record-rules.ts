@@ -15,11 +15,18 @@ export async function recordRules(ledger: Ledger, given: Rules): Promise<void> {
   // Workers that start together add one entry.
   const entryId = `rules/${last?.position ?? 0}/${digest}`;
   const time = new Date().toISOString();
-  await ledger.append([{ entryId, run: 'rules', agent: null, type: 'rules.changed', time, body: { ...rules, digest } }]);
+  await ledger.append([
+    { entryId, run: 'rules', agent: null, type: 'rules.changed', time, body: { ...rules, digest } },
+  ]);
 }
 
 /** Null stands for the default. */
 function toJson({ approvalRules = {}, standingApprovers, operators, auditors }: Rules): JsonObject {
-  const rules = { approvalRules, standingApprovers: standingApprovers ?? null, operators: operators ?? null, auditors: auditors ?? null };
+  const rules = {
+    approvalRules,
+    standingApprovers: standingApprovers ?? null,
+    operators: operators ?? null,
+    auditors: auditors ?? null,
+  };
   return JSON.parse(JSON.stringify(rules)) as JsonObject;
 }

@@ -1,6 +1,13 @@
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
-import { hasEased, keyOfLimit, warnOfLimit, warnOfPause, warnOfStandingApproval, WARNINGS_RUN } from '../policy/warnings.ts';
+import {
+  hasEased,
+  keyOfLimit,
+  warnOfLimit,
+  warnOfPause,
+  warnOfStandingApproval,
+  WARNINGS_RUN,
+} from '../policy/warnings.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import type { Store } from '../store/open.ts';
 
@@ -28,10 +35,12 @@ export function watchWarnings(
       ...(await store.pauses.list()).flatMap((pause) => warnOfPause(pause, nowMs)),
     ].filter(({ key }) => !isWarned(key));
     const eased = limits.filter(hasEased).map(keyOfLimit).filter(isWarned);
-    const facts = [...warnings, ...eased.map((key) => ({ type: 'limit.eased' as const, key }))].map(({ type, ...body }) => {
-      const entryId = `${WARNINGS_RUN}/${type}/${sha256Hex(body.key)}/${latest.get(body.key)?.position ?? 0}`;
-      return { entryId, run: WARNINGS_RUN, agent: null, type, time, body };
-    });
+    const facts = [...warnings, ...eased.map((key) => ({ type: 'limit.eased' as const, key }))].map(
+      ({ type, ...body }) => {
+        const entryId = `${WARNINGS_RUN}/${type}/${sha256Hex(body.key)}/${latest.get(body.key)?.position ?? 0}`;
+        return { entryId, run: WARNINGS_RUN, agent: null, type, time, body };
+      },
+    );
     if (facts.length > 0) await store.ledger.append(facts);
   };
 }

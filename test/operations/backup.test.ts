@@ -29,7 +29,8 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true }));
 
-const configOf = (name: string, url?: string): Config => readConfig({ MANDATE_DATA: join(root, name), DATABASE_URL: url });
+const configOf = (name: string, url?: string): Config =>
+  readConfig({ MANDATE_DATA: join(root, name), DATABASE_URL: url });
 const urlOf = (location: StoreLocation): string | undefined => ('url' in location ? location.url : undefined);
 const locationOf = ({ databaseUrl: url, dataFolder }: Config): StoreLocation =>
   url === undefined ? { file: join(dataFolder, 'mandate.db') } : { url };
@@ -47,12 +48,18 @@ async function fill(config: Config): Promise<void> {
   await withStore(config, async (store) => {
     await store.migrate();
     await new RunOnStore(store, 'waiting').open(aRunRequest([aGate()]));
-    await executeAction(store, { draftId: 'd'.repeat(22) }, { proposed: THEN, executed: THEN, outcome: { receipt: { id: 7 } } });
+    await executeAction(
+      store,
+      { draftId: 'd'.repeat(22) },
+      { proposed: THEN, executed: THEN, outcome: { receipt: { id: 7 } } },
+    );
     await executeAction(store, { draftId: 'o'.repeat(22) }, { proposed: THEN });
     // More than one page, with text that databases dislike.
     const body = { reason: "'\u0000 ü 😀" };
     const entry = { run: 'many', agent: null, type: 'violation', time: THEN, body } as const;
-    await store.ledger.append(Array.from({ length: 450 }, (_, index) => ({ ...entry, type: 'check.ran', entryId: `many/${index}` })));
+    await store.ledger.append(
+      Array.from({ length: 450 }, (_, index) => ({ ...entry, type: 'check.ran', entryId: `many/${index}` })),
+    );
   });
 }
 
@@ -60,9 +67,13 @@ async function expectRestored(source: Config, target: Config): Promise<void> {
   const { ledger, createdAt } = await createBackup(source, folder);
   const since = await withStore(source, (store) => store.pruning.getDefaultsSince());
 
-  expect(await restoreBackup(target, folder, 'olga')).toMatchObject({ ledger: { intact: true }, held: { runs: 1, actions: 1 } });
+  expect(await restoreBackup(target, folder, 'olga')).toMatchObject({
+    ledger: { intact: true },
+    held: { runs: 1, actions: 1 },
+  });
 
-  for (const [name, content] of Object.entries(FILES)) expect(await readFile(join(target.dataFolder, name), 'utf8')).toBe(content);
+  for (const [name, content] of Object.entries(FILES))
+    expect(await readFile(join(target.dataFolder, name), 'utf8')).toBe(content);
   expect((await stat(join(target.dataFolder, 'draft-key.json'))).mode & 0o777).toBe(0o600);
   expect((await readdir(target.dataFolder)).filter((name) => /workspaces|dev\.json|^\./.test(name))).toEqual([]);
   await withStore(target, async (store) => {
@@ -72,10 +83,16 @@ async function expectRestored(source: Config, target: Config): Promise<void> {
       createCallerAnswer: () => result,
     }));
     expect(claimed).toEqual({ claimed: false, why: 'unconfirmed' });
-    expect(await verifyLedger(store.ledger.streamEntries(), { expectHead: ledger.head })).toMatchObject({ ok: true, entries: ledger.entries + 1 });
+    expect(await verifyLedger(store.ledger.streamEntries(), { expectHead: ledger.head })).toMatchObject({
+      ok: true,
+      entries: ledger.entries + 1,
+    });
     expect(await store.claims.get('d'.repeat(22))).toMatchObject({ settlement: { receipt: { id: 7 } } });
     expect(await store.runs.get('waiting')).toMatchObject({ restoredFrom: createdAt });
-    expect(await store.readStatus(Date.now())).toMatchObject({ unknown: { count: 1 }, stopped: ['decisions', 'effects', 'runs'] });
+    expect(await store.readStatus(Date.now())).toMatchObject({
+      unknown: { count: 1 },
+      stopped: ['decisions', 'effects', 'runs'],
+    });
     expect(await store.pruning.getDefaultsSince()).toBe(since);
   });
 }
@@ -106,7 +123,9 @@ describeOnEachDatabase('a backup', (fresh) => {
     const { ledger } = await createBackup(source, folder);
 
     // PostgreSQL lists a closed connection for a moment.
-    await expect(restoreBackup(source, folder, 'olga')).rejects.toMatchObject({ type: expect.stringMatching(/NotEmpty|AlreadyRunning/) });
+    await expect(restoreBackup(source, folder, 'olga')).rejects.toMatchObject({
+      type: expect.stringMatching(/NotEmpty|AlreadyRunning/),
+    });
 
     expect((await withStore(source, (store) => store.ledger.getLastEntry()))?.hash).toBe(ledger.head);
   });
@@ -125,7 +144,9 @@ describeOnPostgresql('a restore', (fresh) => {
     const database = await fresh();
     await (await database.open()).requireCompatibleSchema();
 
-    await expect(restoreBackup(configOf('target', urlOf(database.location)), folder, 'olga')).rejects.toMatchObject({ type: 'AlreadyRunning' });
+    await expect(restoreBackup(configOf('target', urlOf(database.location)), folder, 'olga')).rejects.toMatchObject({
+      type: 'AlreadyRunning',
+    });
   });
 
   it('reports a broken ledger, which is still saved', async () => {
@@ -136,7 +157,9 @@ describeOnPostgresql('a restore', (fresh) => {
 
     await createBackup(source, folder);
 
-    expect(await restoreBackup(configOf('target'), folder, 'olga')).toMatchObject({ ledger: { intact: false, entries: 4 } });
+    expect(await restoreBackup(configOf('target'), folder, 'olga')).toMatchObject({
+      ledger: { intact: false, entries: 4 },
+    });
   });
 });
 
@@ -151,7 +174,11 @@ it('refuses a damaged or newer backup, and creates nothing', async () => {
     ['DamagedBackup', 'manifest.json', (file) => truncate(file, 10)],
     ['DamagedBackup', 'manifest.json', (file) => rm(file)],
     ['NewerBackup', 'manifest.json', (file) => writeFile(file, '{"format":2}')],
-    ['NewerBackup', 'manifest.json', (file) => writeFile(file, JSON.stringify({ ...manifest, migrations: ['9999_next'] }))],
+    [
+      'NewerBackup',
+      'manifest.json',
+      (file) => writeFile(file, JSON.stringify({ ...manifest, migrations: ['9999_next'] })),
+    ],
   ];
 
   for (const [type, name, change] of changes) {

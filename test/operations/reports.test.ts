@@ -17,8 +17,16 @@ const iso = (ms: number): string => new Date(ms).toISOString();
 describeOnEachDatabase('the report of a period', (fresh) => {
   it('counts decisions by person and kind, times and expiries, and lists what is open', async () => {
     const store = await openFresh(fresh);
-    const terms = { action: { kind: 'refund', target: {}, payload: {} }, approvers: [{ id: 'ana' }, { id: 'ben' }], timeoutSeconds: 36_000 };
-    const decisions = [['ana', 'approve', 1], ['ana', 'reject', 3], ['ben', 'approve', 8]] as const;
+    const terms = {
+      action: { kind: 'refund', target: {}, payload: {} },
+      approvers: [{ id: 'ana' }, { id: 'ben' }],
+      timeoutSeconds: 36_000,
+    };
+    const decisions = [
+      ['ana', 'approve', 1],
+      ['ana', 'reject', 3],
+      ['ben', 'approve', 8],
+    ] as const;
     for (const [by, verdict, hours] of decisions) {
       const request = await openOn(store, terms);
       const atMs = Date.parse((await request.item()).createdAt) + hours * HOUR;
@@ -40,8 +48,13 @@ describeOnEachDatabase('the report of a period', (fresh) => {
       { person: 'ana', kind: 'refund', approved: 1, rejected: 1, medianSeconds: 7_200, longestSeconds: 10_800 },
       { person: 'ben', kind: 'refund', approved: 2, rejected: 0, longestSeconds: 28_800 },
     ]);
-    expect(report.kinds).toMatchObject([{ kind: 'refund', approved: 3, rejected: 1, expired: 1, approvedByTimeout: 0 }]);
-    expect(report.open).toMatchObject([{ type: 'unknown outcome' }, { type: 'request', id: open.requestId, detail: 'waits for ana' }]);
+    expect(report.kinds).toMatchObject([
+      { kind: 'refund', approved: 3, rejected: 1, expired: 1, approvedByTimeout: 0 },
+    ]);
+    expect(report.open).toMatchObject([
+      { type: 'unknown outcome' },
+      { type: 'request', id: open.requestId, detail: 'waits for ana' },
+    ]);
     expect(later).toMatchObject({ kinds: [{ approved: 0, rejected: 1, expired: 0 }], open: report.open });
     expect(toCsv(report)).toContain('"person","ana","refund",1,1,"","",7200,10800,');
     expect(toCsv(report)).toContain(`"'=1+1"`);
@@ -51,9 +64,13 @@ describeOnEachDatabase('the report of a period', (fresh) => {
 describeOnSqlite('the ledger', (fresh) => {
   it('records each change of the rules once, also the way back', async () => {
     const { ledger } = await openFresh(fresh);
-    const strict = { approvalRules: MinimumApprovalRules.parse({ irreversible: { quorum: 2 } }), operators: [{ id: 'olga' }] };
+    const strict = {
+      approvalRules: MinimumApprovalRules.parse({ irreversible: { quorum: 2 } }),
+      operators: [{ id: 'olga' }],
+    };
 
-    for (const rules of [{}, strict, strict, {}, strict]) await Promise.all([recordRules(ledger, rules), recordRules(ledger, rules)]);
+    for (const rules of [{}, strict, strict, {}, strict])
+      await Promise.all([recordRules(ledger, rules), recordRules(ledger, rules)]);
 
     const recorded = { ...strict, approvalRules: { irreversible: { quorum: 2 } } };
     const bodies = (await ledger.listEntries({ run: 'rules' })).map(({ body }) => body);
@@ -77,20 +94,30 @@ describeOnSqlite('the ledger', (fresh) => {
 });
 
 describeOnEachDatabase('operators', (fresh) => {
-  const terms = { limits: undefined, perAgent: Limits.parse({ hourlyCap: 5, cooldown: null, breaker: null, thermal: null }) };
-  const told = async ({ notifications }: Store): Promise<string[]> => (await notifications.listAbout('warnings')).map((each) => each.class);
+  const terms = {
+    limits: undefined,
+    perAgent: Limits.parse({ hourlyCap: 5, cooldown: null, breaker: null, thermal: null }),
+  };
+  const told = async ({ notifications }: Store): Promise<string[]> =>
+    (await notifications.listAbout('warnings')).map((each) => each.class);
   const claim = async (store: Store, count: number, nowMs: number): Promise<void> => {
     for (let index = 0; index < count; index += 1) {
       const id = await executeAction(store, {}, { proposed: iso(nowMs) });
       const caller = { id, call: 'claim', nowMs, version: 1, byMs: Infinity };
-      await store.requests.claimRequestEffect(caller, aClaim({ draftId: id, time: iso(nowMs) }), { ...NO_TERMS, ...terms }, () => ({ createCallerAnswer: () => null }));
+      await store.requests.claimRequestEffect(
+        caller,
+        aClaim({ draftId: id, time: iso(nowMs) }),
+        { ...NO_TERMS, ...terms },
+        () => ({ createCallerAnswer: () => null }),
+      );
     }
   };
 
   it('are warned once at 80 % of a limit, and again after it has eased', async () => {
     const store = await openFresh(fresh);
     const nowMs = Date.now();
-    const check = async (atMs: number) => Promise.all([watchWarnings(store, terms)(atMs), watchWarnings(store, terms)(atMs)]);
+    const check = async (atMs: number) =>
+      Promise.all([watchWarnings(store, terms)(atMs), watchWarnings(store, terms)(atMs)]);
 
     await claim(store, 3, nowMs);
     await check(nowMs);

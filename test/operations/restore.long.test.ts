@@ -18,7 +18,9 @@ it('continues after a lost data folder, and repeats no effect that happened afte
   const cli = await openCli(receiver.env);
   const elsewhere = await mkdtemp(join(tmpdir(), 'mandate-backups-'));
   const backup = join(elsewhere, 'backup');
-  onTestFinished(async () => void (await Promise.all([receiver.close(), cli.remove(), rm(elsewhere, { recursive: true })])));
+  onTestFinished(
+    async () => void (await Promise.all([receiver.close(), cli.remove(), rm(elsewhere, { recursive: true })])),
+  );
   const withServer = async (work: (mandate: Mandate, client: Client) => Promise<void>): Promise<void> => {
     const dev = cli.start(['dev']);
     try {
@@ -37,21 +39,31 @@ it('continues after a lost data folder, and repeats no effect that happened afte
     expect(await cli.run(['approve', requestId, '--as', 'ana'])).toMatchObject({ exitCode: 0 });
   };
   const ends = (mandate: Mandate, runId: string) =>
-    until(`the end of ${runId}`, async () => (await mandate.runs()).find((run) => run.runId === runId && run.endedAt !== undefined));
-  const completes = (mandate: Mandate, id: string) => until('the effect', async () => (await mandate.draft(id)).status === 'completed');
+    until(`the end of ${runId}`, async () =>
+      (await mandate.runs()).find((run) => run.runId === runId && run.endedAt !== undefined),
+    );
+  const completes = (mandate: Mandate, id: string) =>
+    until('the effect', async () => (await mandate.draft(id)).status === 'completed');
   // The receiver answers look-ups only for the first.
   const [findable, silent] = [aDispatch(`${receiver.url}/kept/200`), aDispatch(`${receiver.url}/ok`)];
-  const agent = anAgentStage([aProposal({ action: silent.action }), 'answer', DONE], { actions: [{ kind: 'webhook', approval: { approvers: [{ id: 'ana' }] } }] });
+  const agent = anAgentStage([aProposal({ action: silent.action }), 'answer', DONE], {
+    actions: [{ kind: 'webhook', approval: { approvers: [{ id: 'ana' }] } }],
+  });
   const pipeline = join(elsewhere, 'pipeline.json');
   await writeFile(pipeline, JSON.stringify(aRunRequest([aGate(), agent]).pipeline));
 
   await withServer(async (mandate, client) => {
     for (const id of ['early', 'late'])
-      expect(await cli.run(['run', pipeline, '--as', 'gus', '--detach', '--run-id', id])).toMatchObject({ exitCode: 0 });
+      expect(await cli.run(['run', pipeline, '--as', 'gus', '--detach', '--run-id', id])).toMatchObject({
+        exitCode: 0,
+      });
     for (const each of [findable, silent]) await startDispatch(client, each);
     await until('four requests', async () => (await mandate.inbox()).length === 4);
     expect(await cli.json(['backup', backup])).toMatchObject({ temporal: true, ledger: { intact: true } });
-    expect(await cli.run(['restore', backup, '--json'])).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('AlreadyRunning') });
+    expect(await cli.run(['restore', backup, '--json'])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('AlreadyRunning'),
+    });
     for (const { draftId } of [findable, silent]) {
       await approve(mandate, ({ requestId }) => requestId === draftId);
       await completes(mandate, draftId);
@@ -76,7 +88,9 @@ it('continues after a lost data folder, and repeats no effect that happened afte
       return unknown.length === 3 && unknown.every(({ error }) => error !== undefined) && unknown;
     });
     for (const { draftId, run } of held)
-      expect(await cli.run(['reconcile', draftId, run === 'late' ? 'did-not-happen' : 'happened'])).toMatchObject({ exitCode: 0 });
+      expect(await cli.run(['reconcile', draftId, run === 'late' ? 'did-not-happen' : 'happened'])).toMatchObject({
+        exitCode: 0,
+      });
 
     for (const runId of ['early', 'late']) expect(await ends(mandate, runId)).toMatchObject({ status: 'completed' });
     const deliveries = Object.fromEntries(held.map(({ draftId, run }) => [run, receiver.count(draftId)]));

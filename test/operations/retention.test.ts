@@ -35,7 +35,11 @@ function pruneIn(days: number, store: Store, retention: Retention = {}, isDryRun
 }
 
 /** Adds a run with an agent, a workspace and an artifact. Returns the artifact's digest. */
-async function addRun(store: Store, run: string, { ends = true, content = run, agent = {} as Partial<AgentRecord>, atMs = Date.now() } = {}): Promise<string> {
+async function addRun(
+  store: Store,
+  run: string,
+  { ends = true, content = run, agent = {} as Partial<AgentRecord>, atMs = Date.now() } = {},
+): Promise<string> {
   const onStore = new RunOnStore(store, run);
   await onStore.open(aRunRequest([aGate({ title: SECRET })], { description: SECRET }), atMs);
   const spec = { ...anAgentInput(), runId: run, inputs: { task: SECRET } };
@@ -45,14 +49,27 @@ async function addRun(store: Store, run: string, { ends = true, content = run, a
   await mkdir(workspace, { recursive: true });
   await writeFile(join(workspace, 'file'), content);
   const { digest } = await createArtifactStore(join(dataFolder, 'artifacts')).storeFile(join(workspace, 'file'));
-  const output = { run, stage: 'work', agent: 'worker-1', phase: 'EXECUTE', class: 'beta', name: 'change.bundle' } as const;
-  await store.outputs.saveOutputAsLatest({ ...output, content: { SECRET }, artifactDigest: digest, time: new Date(atMs).toISOString() });
+  const output = {
+    run,
+    stage: 'work',
+    agent: 'worker-1',
+    phase: 'EXECUTE',
+    class: 'beta',
+    name: 'change.bundle',
+  } as const;
+  await store.outputs.saveOutputAsLatest({
+    ...output,
+    content: { SECRET },
+    artifactDigest: digest,
+    time: new Date(atMs).toISOString(),
+  });
   if (ends) await onStore.end({ 'stages[0]': { status: 'completed', outputs: { SECRET }, note: SECRET } }, atMs);
   return digest;
 }
 
 const workspaces = async (): Promise<string[]> => (await readdir(join(dataFolder, 'workspaces'))).sort();
-const exists = (digest: string): boolean => existsSync(createArtifactStore(join(dataFolder, 'artifacts')).getArtifactPath(digest));
+const exists = (digest: string): boolean =>
+  existsSync(createArtifactStore(join(dataFolder, 'artifacts')).getArtifactPath(digest));
 
 describeOnEachDatabase('retention', (fresh) => {
   it('removes each part at its default time, as the dry run says, and the pages still open', async () => {
@@ -66,9 +83,15 @@ describeOnEachDatabase('retention', (fresh) => {
     const request = await openOn(store, { title: SECRET, context: { SECRET }, action });
     await request.decide({ by: 'ana', verdict: 'reject', reason: SECRET });
     const now = new Date().toISOString();
-    const done = await executeAction(store, { title: SECRET }, { proposed: now, executed: now, outcome: { receipt: { id: 7 } } });
+    const done = await executeAction(
+      store,
+      { title: SECRET },
+      { proposed: now, executed: now, outcome: { receipt: { id: 7 } } },
+    );
     const claim = await store.claims.get(done);
-    await store.agentSessions.addAllowedCallCounts([{ sessionId: 'claude/1', folder: '/', startedAt: now, lastCallAt: now, allowed: 1 }]);
+    await store.agentSessions.addAllowedCallCounts([
+      { sessionId: 'claude/1', folder: '/', startedAt: now, lastCallAt: now, allowed: 1 },
+    ]);
 
     expect(Object.values((await pruneIn(6, store)).counts)).toEqual([0, 0, 0, 0, 0, 0, 0]);
     expect((await pruneIn(8, store)).counts).toMatchObject({ workspaces: 1, sessions: 0 });
@@ -111,7 +134,11 @@ describeOnEachDatabase('retention', (fresh) => {
 
     expect(pruned).toMatchObject({ counts: { workspaces: 1, runs: 1, requests: 0, artifacts: 0 }, kept: { count: 2 } });
     expect(await workspaces()).toEqual(['foreign', 'open', 'undelivered', 'unknown']);
-    expect([exists(shared), exists(undelivered), existsSync(join(dataFolder, 'mcp', 'files.json'))]).toEqual([true, true, true]);
+    expect([exists(shared), exists(undelivered), existsSync(join(dataFolder, 'mcp', 'files.json'))]).toEqual([
+      true,
+      true,
+      true,
+    ]);
     expect(await waiting.item()).toMatchObject({ title: SECRET });
   });
 
@@ -128,6 +155,9 @@ describeOnEachDatabase('retention', (fresh) => {
   });
 });
 
-it.each([{ content: 'soon' }, { content: 30 }, { content: '30' }, { content: '-1d' }, { artifacts: '7d' }])('refuses the retention %j', (given) => {
-  expect(Retention.safeParse(given).success).toBe(false);
-});
+it.each([{ content: 'soon' }, { content: 30 }, { content: '30' }, { content: '-1d' }, { artifacts: '7d' }])(
+  'refuses the retention %j',
+  (given) => {
+    expect(Retention.safeParse(given).success).toBe(false);
+  },
+);

@@ -53,6 +53,8 @@ it('runs a call that was open in a restored backup only after a confirmation', a
 
   expect(await world.call(call)).toMatchObject({ id, status: 'waiting' });
   expect(await world.client.unknowns()).toMatchObject([{ draftId: id }]);
-  expect(await world.client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' })).toMatchObject({ outcome: 'accepted' });
+  expect(await world.client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' })).toMatchObject({
+    outcome: 'accepted',
+  });
   expect(await world.call(call)).toMatchObject({ id, status: 'run' });
 });

@@ -158,7 +158,9 @@ async function checkContinuation(input: unknown, { runs }: Store): Promise<Conti
     );
   }
   if (earlier.prunedAt !== undefined)
-    throw createInvalidInputError(`Run ${data.of} cannot be continued, because retention removed its content. Start a new run.`);
+    throw createInvalidInputError(
+      `Run ${data.of} cannot be continued, because retention removed its content. Start a new run.`,
+    );
   // Refuses an impossible stage before the workflow starts.
   continueFromStage({ ...data, earlier }, earlier);
   const { chaos: _chaos, enforcement: _enforcement, ...request } = earlier.request;

@@ -21,12 +21,17 @@ export function addBackupCommand(program: Command): void {
     .description('create a backup of the database and the data folder')
     .argument('<folder>', 'new or empty folder for the backup')
     .option('--json', 'print the manifest as one JSON document')
-    .addHelpText('after', `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can go on running. The backup contains keys, so keep it private.\n\n${EXIT_CODES}`)
+    .addHelpText(
+      'after',
+      `\nExample:\n  mandate backup /backups/$(date +%F)\n\nMandate can go on running. The backup contains keys, so keep it private.\n\n${EXIT_CODES}`,
+    )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const [config, folder] = [readLocalConfig(), resolveFolder(given)];
       const missing = findMissingStorePath(config);
       if (missing !== undefined)
-        throw new CommandError('NothingHere', `No database found at ${missing}.`, { hint: 'Set MANDATE_DATA or DATABASE_URL.' });
+        throw new CommandError('NothingHere', `No database found at ${missing}.`, {
+          hint: 'Set MANDATE_DATA or DATABASE_URL.',
+        });
       const manifest = await (await import('./create-backup.ts')).createBackup(config, folder);
       const { database, temporal, ledger, files } = manifest;
       printAnswer(json, manifest, () =>
@@ -48,7 +53,10 @@ export function addRestoreCommand(program: Command): void {
     .description('restore a backup into an empty installation')
     .argument('<folder>', 'folder from: mandate backup')
     .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held}')
-    .addHelpText('after', `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`)
+    .addHelpText(
+      'after',
+      `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`,
+    )
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const { restoreBackup } = await import('./restore-backup.ts');
       const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));

@@ -12,7 +12,10 @@ const LOCK_WITHIN_MS = 10_000;
 export async function copySqlite(from: string, to: string): Promise<void> {
   // Closed last, because closing any handle of a file releases all locks of this process on it.
   const file = await open(from, 'r');
-  const [reader, writer] = [new Sqlite(from, { timeout: LOCK_WITHIN_MS }), new Sqlite(from, { timeout: LOCK_WITHIN_MS })];
+  const [reader, writer] = [
+    new Sqlite(from, { timeout: LOCK_WITHIN_MS }),
+    new Sqlite(from, { timeout: LOCK_WITHIN_MS }),
+  ];
   try {
     // While a reader is active, each page that changes in the file also stays in the write-ahead log.
     reader.exec('begin; select count(*) from sqlite_master');

@@ -35,7 +35,8 @@ export async function createBackup(config: Config, folder: string): Promise<Mani
       });
     const created = await prepareFolder(folder, config.dataFolder);
     return await writeBackup(source, config.dataFolder, folder).catch(async (cause: unknown) => {
-      const written = created === undefined ? [MANIFEST, FILE_LIST, DATA].map((name) => path.join(folder, name)) : [folder];
+      const written =
+        created === undefined ? [MANIFEST, FILE_LIST, DATA].map((name) => path.join(folder, name)) : [folder];
       for (const each of written) await rm(each, { recursive: true, force: true });
       throw backupFailed(folder, cause);
     });
@@ -49,7 +50,11 @@ export async function checkLedger(snapshot: Database, expectHead?: string): Prom
   const proofs = new LedgerProofs();
   const entries = createLedger(snapshot).streamEntries();
   const found = await verifyLedger(entries, { expectHead, check: (entry) => proofs.checkEntry(entry) });
-  return { intact: found.ok, entries: found.entries, ...omitUndefined({ head: (found.ok && found.head) || undefined }) };
+  return {
+    intact: found.ok,
+    entries: found.entries,
+    ...omitUndefined({ head: (found.ok && found.head) || undefined }),
+  };
 }
 
 /** Returns the first folder that it has created. */
@@ -106,7 +111,15 @@ async function writeBackup(source: Database, dataFolder: string, folder: string)
     await list.close();
   }
   const digest = await digestFile(path.join(folder, FILE_LIST));
-  const manifest: Manifest = { format: FORMAT, createdAt, database: source.kind, migrations, temporal, ledger, files: { ...files, digest } };
+  const manifest: Manifest = {
+    format: FORMAT,
+    createdAt,
+    database: source.kind,
+    migrations,
+    temporal,
+    ledger,
+    files: { ...files, digest },
+  };
   await writeDurably(path.join(folder, MANIFEST), `${JSON.stringify(manifest, undefined, 2)}\n`, 0o600);
   return manifest;
 }

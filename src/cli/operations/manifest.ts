@@ -64,16 +64,23 @@ export function damagedBackup(folder: string, cause: string): CommandError {
 async function readManifest(folder: string): Promise<Manifest> {
   const file = path.join(folder, MANIFEST);
   if (!existsSync(file)) {
-    if (existsSync(path.join(folder, DATA))) throw damagedBackup(folder, `it was cut off before ${MANIFEST} was written`);
-    throw new CommandError('NothingHere', `No backup found in ${folder}.`, { hint: `Name the folder that contains ${MANIFEST}.` });
+    if (existsSync(path.join(folder, DATA)))
+      throw damagedBackup(folder, `it was cut off before ${MANIFEST} was written`);
+    throw new CommandError('NothingHere', `No backup found in ${folder}.`, {
+      hint: `Name the folder that contains ${MANIFEST}.`,
+    });
   }
   const given = tryParseJson(await readFile(file, 'utf8'));
   const { data } = Manifest.safeParse(given);
   const isNewerFormat = z.object({ format: z.number().gt(FORMAT) }).safeParse(given).success;
   if (isNewerFormat || data?.migrations.some((name) => !Object.hasOwn(MIGRATIONS, name))) {
-    throw new CommandError('NewerBackup', `The backup ${folder} is from a newer version of Mandate. Nothing was changed.`, {
-      hint: 'Install the version that made the backup, or a newer one.',
-    });
+    throw new CommandError(
+      'NewerBackup',
+      `The backup ${folder} is from a newer version of Mandate. Nothing was changed.`,
+      {
+        hint: 'Install the version that made the backup, or a newer one.',
+      },
+    );
   }
   if (data === undefined) throw damagedBackup(folder, `${MANIFEST} is cut off or invalid`);
   return data;

@@ -25,7 +25,9 @@ export async function printPeriodReport({ format, json, ...period }: PeriodOptio
   const since = parseTime('since', period.since, nowMs);
   const until = period.until === undefined ? new Date(nowMs).toISOString() : parseTime('until', period.until, nowMs);
   if (since >= until)
-    throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, { field: 'since' });
+    throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, {
+      field: 'since',
+    });
   const report = await withStore((store) => store.readPeriodReport(since, until));
   if (format === 'csv' && !json) process.stdout.write(toCsv(report));
   else printAnswer(json, report, () => toText(report));
@@ -36,7 +38,10 @@ function parseTime(field: string, text: string, nowMs: number): string {
   if (isCalendarDay(text)) return new Date(`${text}T00:00:00`).toISOString();
   const agoMs = parsePositiveDurationToMs(text);
   if (agoMs !== undefined) return new Date(Math.max(nowMs - agoMs, 0)).toISOString();
-  throw usageError(`--${field} ${quoteInvalidValue(text)} is invalid: use a duration such as 30d, or a day such as 2026-01-31.`, { field, given: text });
+  throw usageError(
+    `--${field} ${quoteInvalidValue(text)} is invalid: use a duration such as 30d, or a day such as 2026-01-31.`,
+    { field, given: text },
+  );
 }
 
 /** One table, so that a spreadsheet can filter it by its first column. */
@@ -58,7 +63,14 @@ function toText({ since, until, people, kinds, open }: PeriodReport): string {
   ];
   const byPerson = people.map((row) => [row.person, row.kind, ...cells(row)]);
   const byKind = kinds.map((row) => [row.kind, ...cells(row), String(row.expired), String(row.approvedByTimeout)]);
-  const items = open.map(({ type, id, kind, title, since: began, detail }) => [type, id, kind, formatAge(began), title, detail]);
+  const items = open.map(({ type, id, kind, title, since: began, detail }) => [
+    type,
+    id,
+    kind,
+    formatAge(began),
+    title,
+    detail,
+  ]);
   return [
     `From ${formatLocalTime(since)} to ${formatLocalTime(until)}`,
     `Decisions by person\n${formatTable(['person', 'kind', ...head], byPerson, 'None.')}`,

@@ -60,6 +60,9 @@ function describePruned({ counts, bytes, kept, errors }: Pruned, isDryRun: boole
   });
   const table = formatTable([isDryRun ? 'would remove' : 'removed', 'count', 'size'], rows, 'Nothing to remove.');
   const why = `Workspaces with undelivered work or an open action stay (${kept.count}). Delete those that you do not need:`;
-  const notes = [...(kept.count === 0 ? [] : [why, ...kept.folders]), ...errors.map((error) => `Not removed: ${error}`)];
+  const notes = [
+    ...(kept.count === 0 ? [] : [why, ...kept.folders]),
+    ...errors.map((error) => `Not removed: ${error}`),
+  ];
   return [table, ...notes.map(escapeControls)].join('\n');
 }

@@ -44,7 +44,10 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       } catch (cause) {
         if (cause instanceof CommandError) throw cause;
         const message = `The restore of ${folder} failed: ${describeCopyError(cause)}. Existing data is unchanged.`;
-        throw new CommandError('RestoreFailed', message, { cause, hint: 'Correct the cause, then repeat the command.' });
+        throw new CommandError('RestoreFailed', message, {
+          cause,
+          hint: 'Correct the cause, then repeat the command.',
+        });
       } finally {
         await rm(staging, { recursive: true, force: true });
       }
@@ -70,9 +73,13 @@ async function requireUnused(config: Config, target: Database | undefined): Prom
     });
   }
   if (target === undefined && existsSync(path.join(dataFolder, DATABASE))) {
-    throw new CommandError('NotEmpty', `The data folder ${dataFolder} has a database, and a restore replaces nothing.`, {
-      hint: 'Move the folder away, or set MANDATE_DATA to a new folder.',
-    });
+    throw new CommandError(
+      'NotEmpty',
+      `The data folder ${dataFolder} has a database, and a restore replaces nothing.`,
+      {
+        hint: 'Move the folder away, or set MANDATE_DATA to a new folder.',
+      },
+    );
   }
 }
 

@@ -133,11 +133,21 @@ export function addReportCommand(program: Command): void {
     .command('report')
     .description('print the report of a run or of a period')
     .argument('[run]', 'id of the run, from: mandate runs')
-    .option('--since <time>', 'report the decisions since this time, such as 30d or 2026-01-01, and all that is open (required without a run)')
+    .option(
+      '--since <time>',
+      'report the decisions since this time, such as 30d or 2026-01-01, and all that is open (required without a run)',
+    )
     .option('--until <time>', 'end the period before this time (default: now)')
-    .addOption(new Option('--format <format>', 'output format; markdown is for a run, csv for a period').choices([...Object.keys(FORMATS), 'csv']).default('text'))
+    .addOption(
+      new Option('--format <format>', 'output format; markdown is for a run, csv for a period')
+        .choices([...Object.keys(FORMATS), 'csv'])
+        .default('text'),
+    )
     .option('--json', 'print JSON, like --format json')
-    .addHelpText('after', '\nExamples:\n  mandate report 5062745219882361 --format markdown > report.md\n  mandate report --since 30d --format csv > decisions.csv')
+    .addHelpText(
+      'after',
+      '\nExamples:\n  mandate report 5062745219882361 --format markdown > report.md\n  mandate report --since 30d --format csv > decisions.csv',
+    )
     .action(printReport);
 }
 
@@ -146,9 +156,12 @@ async function printReport(runId: string | undefined, options: ReportOptions): P
   if (runId === undefined && since !== undefined && format !== 'markdown')
     return (await import('../operations/period-report.ts')).printPeriodReport({ since, until, format, json });
   if (runId === undefined || (since ?? until) !== undefined || format === 'csv') {
-    throw usageError('Name either a run (as text, markdown or json), or a period with --since (as text, csv or json).', {
-      hint: 'For example: mandate report RUN, or: mandate report --since 30d',
-    });
+    throw usageError(
+      'Name either a run (as text, markdown or json), or a period with --since (as text, csv or json).',
+      {
+        hint: 'For example: mandate report RUN, or: mandate report --since 30d',
+      },
+    );
   }
   const report = await withReader((mandate) => mandate.report(runId));
   printAnswer(json, report, () => FORMATS[format](report));

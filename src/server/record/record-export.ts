@@ -11,5 +11,7 @@ interface Export extends JsonObject {
 /** Records an export before it begins, so that no data leaves without an entry. */
 export async function recordExport(ledger: Pick<Ledger, 'append'>, body: Export): Promise<void> {
   const time = new Date().toISOString();
-  await ledger.append([{ entryId: `exports/${newId()}`, run: 'exports', agent: null, type: 'data.exported', time, body }]);
+  await ledger.append([
+    { entryId: `exports/${newId()}`, run: 'exports', agent: null, type: 'data.exported', time, body },
+  ]);
 }

@@ -155,7 +155,9 @@ export function createRequestListQueries(database: Database) {
           .$if(ids !== undefined, (query) => query.where('id', 'in', ids ?? []))
           .$if(run !== '', (query) => query.where('run', '=', run))
           .$if(agent !== '', (query) => query.where('agent', '=', agent))
-          .$if(status !== '', (query) => query.where(OPEN).where(status === 'needs_reconciliation' ? UNKNOWN : sql<boolean>`status = ${status}`))
+          .$if(status !== '', (query) =>
+            query.where(OPEN).where(status === 'needs_reconciliation' ? UNKNOWN : sql<boolean>`status = ${status}`),
+          )
           .$if(hasEnded === true, (query) => query.where(ENDED))
           .$if(after !== undefined, (query) =>
             query.where((eb) =>

@@ -45,7 +45,11 @@ export function createLimitControls(database: Database) {
       if (limits === undefined && perAgent === undefined) return [];
       const rows = await database.read((db) => db.selectFrom('limiters').selectAll().execute());
       return rows.flatMap(({ scope, state }) =>
-        describeLimiter({ limits: scope === ALL ? limits : perAgent, state: JSON.parse(state) as LimiterState }, [], nowMs)
+        describeLimiter(
+          { limits: scope === ALL ? limits : perAgent, state: JSON.parse(state) as LimiterState },
+          [],
+          nowMs,
+        )
           .filter(({ used }) => used !== undefined)
           .map((view) => ({ scope, ...view })),
       );

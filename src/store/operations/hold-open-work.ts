@@ -12,7 +12,11 @@ import { PAGE, readPages } from './pages.ts';
  * Prepares a backup for its restore: stops everything, and marks the open runs and the actions that had not started,
  * because they may have gone on after `backupAt`. Returns their numbers.
  */
-export async function holdOpenWork(database: Database, backupAt: string, by: string): Promise<{ runs: number; actions: number }> {
+export async function holdOpenWork(
+  database: Database,
+  backupAt: string,
+  by: string,
+): Promise<{ runs: number; actions: number }> {
   const held = await database.write(async (tx) => {
     await tx.deleteFrom('executors').execute();
     const runs = await tx
@@ -21,14 +25,25 @@ export async function holdOpenWork(database: Database, backupAt: string, by: str
       .where('endedAt', 'is', null)
       .executeTakeFirst();
     let actions = 0;
-    const open = tx.selectFrom('requests').select(['id', 'state']).where(sql<boolean>`ended = 0`).orderBy('id').limit(PAGE);
-    for await (const page of readPages<{ id: string; state: string }>((last) => open.where('id', '>', last?.id ?? '').execute())) {
+    const open = tx
+      .selectFrom('requests')
+      .select(['id', 'state'])
+      .where(sql<boolean>`ended = 0`)
+      .orderBy('id')
+      .limit(PAGE);
+    for await (const page of readPages<{ id: string; state: string }>((last) =>
+      open.where('id', '>', last?.id ?? '').execute(),
+    )) {
       for (const { id, state: text } of page) {
         const before = JSON.parse(text) as RequestState;
         if (before.draft?.status !== 'pending' && before.draft?.status !== 'approved') continue;
         // The version stays, because workflows recognize a database that is older than Temporal by it.
         const state = { ...before, draft: holdDraft(before.draft, backupAt) };
-        await tx.updateTable('requests').set({ state: JSON.stringify(state), ...toRequestColumns(state) }).where('id', '=', id).execute();
+        await tx
+          .updateTable('requests')
+          .set({ state: JSON.stringify(state), ...toRequestColumns(state) })
+          .where('id', '=', id)
+          .execute();
         actions += 1;
       }
     }

@@ -43,13 +43,25 @@ export async function readPeriodReport(database: Database, since: string, until:
   const counted = new Set<string>();
   const readOpen = (last?: Row): Promise<Row[]> =>
     database.read((db) =>
-      db.selectFrom('requests').select(['id', 'decidedAt', 'state']).where(sql<boolean>`ended = 0`).where('id', '>', last?.id ?? '').orderBy('id').limit(PAGE).execute(),
+      db
+        .selectFrom('requests')
+        .select(['id', 'decidedAt', 'state'])
+        .where(sql<boolean>`ended = 0`)
+        .where('id', '>', last?.id ?? '')
+        .orderBy('id')
+        .limit(PAGE)
+        .execute(),
     );
   const readDecided = (last?: Row): Promise<Row[]> =>
     database.read((db) =>
-      db.selectFrom('requests').select(['id', 'decidedAt', 'state'])
+      db
+        .selectFrom('requests')
+        .select(['id', 'decidedAt', 'state'])
         .where(sql<boolean>`(decided_at, id) > (${last?.decidedAt ?? since}, ${last?.id ?? ''})`)
-        .orderBy('decidedAt').orderBy('id').limit(PAGE).execute(),
+        .orderBy('decidedAt')
+        .orderBy('id')
+        .limit(PAGE)
+        .execute(),
     );
   // Open requests come first, so that one that ends in the meantime is not missed.
   for (const read of [readOpen, readDecided]) {
@@ -63,7 +75,9 @@ export async function readPeriodReport(database: Database, since: string, until:
       }
     }
   }
-  const all = [...open, ...(await listOtherOpen(database))].sort((one, other) => Date.parse(one.since) - Date.parse(other.since));
+  const all = [...open, ...(await listOtherOpen(database))].sort(
+    (one, other) => Date.parse(one.since) - Date.parse(other.since),
+  );
   return { since, until, people: counter.listPeople(), kinds: counter.listKinds(), open: all };
 }
 
@@ -81,7 +95,11 @@ function describeRequest(state: RequestState): OpenItem {
   if (question !== undefined && !isEnded(question.approval)) {
     const { approval } = question;
     const people = eligibleApproversWithoutVote(approval).join(', ');
-    return { type: 'request', ...item, detail: `${approval.status === 'suspended' ? 'overdue; ' : ''}waits for ${people}` };
+    return {
+      type: 'request',
+      ...item,
+      detail: `${approval.status === 'suspended' ? 'overdue; ' : ''}waits for ${people}`,
+    };
   }
   if (draft?.status === 'needs_reconciliation' || draft?.restoredFrom !== undefined)
     return { type: 'unknown outcome', ...item, detail: 'waits for an operator' };
@@ -89,16 +107,32 @@ function describeRequest(state: RequestState): OpenItem {
 }
 
 async function listOtherOpen(database: Database): Promise<OpenItem[]> {
-  const runs = await database.read((db) => db.selectFrom('runs').select(['id', 'pipeline', 'startedAt']).where('endedAt', 'is', null).execute());
+  const runs = await database.read((db) =>
+    db.selectFrom('runs').select(['id', 'pipeline', 'startedAt']).where('endedAt', 'is', null).execute(),
+  );
   const pauses = await createPauses(database).list();
   const approvals = await createStandingApprovals(database).list({ liveAt: new Date().toISOString() });
   return [
-    ...runs.map(({ id, pipeline, startedAt }): OpenItem => ({ type: 'run', id, kind: '', title: pipeline, since: startedAt, detail: '' })),
-    ...pauses.map(({ scope, run, agent, tool, reason, since, by }): OpenItem => ({ type: 'pause', id: run ?? agent ?? scope, kind: tool ?? '', title: reason, since, detail: `by ${by}` })),
+    ...runs.map(({ id, pipeline, startedAt }): OpenItem => ({
+      type: 'run',
+      id,
+      kind: '',
+      title: pipeline,
+      since: startedAt,
+      detail: '',
+    })),
+    ...pauses.map(({ scope, run, agent, tool, reason, since, by }): OpenItem => ({
+      type: 'pause',
+      id: run ?? agent ?? scope,
+      kind: tool ?? '',
+      title: reason,
+      since,
+      detail: `by ${by}`,
+    })),
     ...approvals.map(({ id, scope, reason, grantedAt, uses, maxUses, expiresAt }): OpenItem => ({
       type: 'standing approval',
       id,
-      kind: scope.kinds.join(" "),
+      kind: scope.kinds.join(' '),
       title: reason,
       since: grantedAt,
       detail: `${uses} of ${maxUses} uses, until ${expiresAt}`,

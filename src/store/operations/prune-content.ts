@@ -64,7 +64,11 @@ async function isDelivered(db: Kysely<Tables>, { spec: { runId, stage }, status 
     .executeTakeFirst();
   // An agent that did not complete may have left changes that Mandate never committed.
   if (bundle === undefined) return status === 'COMPLETED';
-  const claims = await db.selectFrom('effect_claims').select(['kind', 'outcome', 'draft']).where('run', '=', runId).execute();
+  const claims = await db
+    .selectFrom('effect_claims')
+    .select(['kind', 'outcome', 'draft'])
+    .where('run', '=', runId)
+    .execute();
   return claims.some(
     ({ kind, outcome, draft }) =>
       kind === 'git_push' && outcome === 'completed' && draft.includes(`"bundle":"${bundle.artifactDigest}"`),
@@ -92,7 +96,11 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
     const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages'>;
     const request = JSON.stringify(emptyRunInput(JSON.parse(row.request) as RunInput));
     const state = JSON.stringify({ ...kept, variables: {}, stages: kept.stages.map(emptyStage) });
-    await tx.updateTable('runs').set({ ...NO_ANSWER, prunedAt, request, state }).where('id', '=', row.id).execute();
+    await tx
+      .updateTable('runs')
+      .set({ ...NO_ANSWER, prunedAt, request, state })
+      .where('id', '=', row.id)
+      .execute();
   }
   for (const row of await tx.selectFrom('agents').select(['id', 'state']).where('run', 'in', ids).execute()) {
     const state = JSON.stringify(emptyAgent(JSON.parse(row.state) as AgentRecord));
@@ -114,6 +122,8 @@ export async function listOwnArtifacts(db: Kysely<Tables>, runs: readonly string
     where run in (${sql.join(runs)}) and coalesce(artifact_digest, '') <> '' and not exists (
       select 1 from outputs as other left join runs on runs.id = other.run
       where other.artifact_digest = own.artifact_digest and (other.run < own.run
-        or coalesce(runs.ended_at, ${period.before}) >= ${period.before} or runs.started_at < ${period.from}))`.execute(db);
+        or coalesce(runs.ended_at, ${period.before}) >= ${period.before} or runs.started_at < ${period.from}))`.execute(
+    db,
+  );
   return rows.map(({ digest }) => digest);
 }

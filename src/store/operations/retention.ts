@@ -3,7 +3,14 @@ import type { RawBuilder } from 'kysely';
 import type { Period } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
-import { emptyRequests, emptyRuns, findUnfinishedRuns, listDueRequests, listDueRuns, listOwnArtifacts } from './prune-content.ts';
+import {
+  emptyRequests,
+  emptyRuns,
+  findUnfinishedRuns,
+  listDueRequests,
+  listDueRuns,
+  listOwnArtifacts,
+} from './prune-content.ts';
 import type { Place } from './prune-content.ts';
 
 export interface PruneOptions {
@@ -26,9 +33,13 @@ export function createPruning(database: Database) {
   const deleteRows = async (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) => {
     const [from, column] = [sql.table(table), sql.ref(key)];
     const read = (last = { id: '' }) =>
-      sql<{ id: string }>`select ${column} as id from ${from} where ${column} > ${last.id} and ${due} order by 1 limit ${PAGE}`;
+      sql<{
+        id: string;
+      }>`select ${column} as id from ${from} where ${column} > ${last.id} and ${due} order by 1 limit ${PAGE}`;
     let count = 0;
-    for await (const page of readPages<{ id: string }>((last) => database.read(async (db) => (await read(last).execute(db)).rows))) {
+    for await (const page of readPages<{ id: string }>((last) =>
+      database.read(async (db) => (await read(last).execute(db)).rows),
+    )) {
       options.signal?.throwIfAborted();
       const ids = sql.join(page.map(({ id }) => id));
       if (!options.isDryRun)
@@ -47,7 +58,9 @@ export function createPruning(database: Database) {
     /** Counts what began before a time and still has its content. */
     async countBefore(time: string): Promise<Record<'runs' | 'requests' | 'sessions' | 'notifications', number>> {
       const count = async (rows: RawBuilder<unknown>): Promise<number> =>
-        Number((await database.read((db) => sql<{ n: number }>`select count(*) as n from ${rows}`.execute(db))).rows[0]?.n);
+        Number(
+          (await database.read((db) => sql<{ n: number }>`select count(*) as n from ${rows}`.execute(db))).rows[0]?.n,
+        );
       return {
         runs: await count(sql`runs where ended_at is not null and pruned_at is null and started_at < ${time}`),
         requests: await count(sql`requests where ended = 1 and pruned_at is null and created_at < ${time}`),
@@ -59,9 +72,16 @@ export function createPruning(database: Database) {
     /** Omits ids that are not runs. */
     classifyRuns(ids: readonly string[], { from, before }: Period): Promise<Map<string, RunRetention>> {
       return database.read(async (db) => {
-        const runs = await db.selectFrom('runs').select(['id', 'startedAt', 'endedAt']).where('id', 'in', ids).execute();
+        const runs = await db
+          .selectFrom('runs')
+          .select(['id', 'startedAt', 'endedAt'])
+          .where('id', 'in', ids)
+          .execute();
         const due = runs.filter(({ startedAt, endedAt }) => startedAt >= from && (endedAt ?? before) < before);
-        const kept = await findUnfinishedRuns(db, due.map(({ id }) => id));
+        const kept = await findUnfinishedRuns(
+          db,
+          due.map(({ id }) => id),
+        );
         return new Map(runs.map((run) => [run.id, kept.has(run.id) ? 'kept' : due.includes(run) ? 'due' : 'recent']));
       });
     },
@@ -75,7 +95,8 @@ export function createPruning(database: Database) {
         and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
       return {
         sessions:
-          (await deleteRows('agent_sessions', 'id', idle, options)) + (await deleteRows('sessions', 'token', used, options)),
+          (await deleteRows('agent_sessions', 'id', idle, options)) +
+          (await deleteRows('sessions', 'token', used, options)),
         notifications: await deleteRows('notices', 'id', sent, options),
         proofs: await deleteRows('used_proofs', 'proof', used, options),
       };
@@ -93,7 +114,11 @@ export function createPruning(database: Database) {
     },
 
     /** In a dry run, `onArtifacts` receives the artifacts that would be released. */
-    async pruneRuns(period: Period, { isDryRun, nowMs, signal }: PruneOptions, onArtifacts?: (digests: string[]) => Promise<void>): Promise<number> {
+    async pruneRuns(
+      period: Period,
+      { isDryRun, nowMs, signal }: PruneOptions,
+      onArtifacts?: (digests: string[]) => Promise<void>,
+    ): Promise<number> {
       let count = 0;
       for await (const page of readPages<Place>((last) => database.read((db) => listDueRuns(db, period, last)))) {
         signal?.throwIfAborted();

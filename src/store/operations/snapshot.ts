@@ -41,7 +41,9 @@ export async function saveSnapshot(source: Database, file: string): Promise<stri
   const applied = await source.read(listMigrations);
   const unknown = applied.filter((name) => !Object.hasOwn(MIGRATIONS, name));
   if (unknown.length > 0)
-    throw new SchemaMismatch(`A newer version of Mandate has migrated the database (${unknown.join(', ')}). Make the backup with that version.`);
+    throw new SchemaMismatch(
+      `A newer version of Mandate has migrated the database (${unknown.join(', ')}). Make the backup with that version.`,
+    );
   if (source.kind === 'sqlite') {
     await source.read((db) => sql`vacuum into ${file}`.execute(db));
     return applied;
@@ -63,7 +65,9 @@ export async function saveSnapshot(source: Database, file: string): Promise<stri
 export async function loadSnapshot(snapshot: Database, target: Database): Promise<void> {
   await migrate(target);
   const tables = await snapshot.read(listTables);
-  await target.runSlowSchemaChange((db) => db.transaction().execute((to) => snapshot.read((from) => copyTables(tables, from, to))));
+  await target.runSlowSchemaChange((db) =>
+    db.transaction().execute((to) => snapshot.read((from) => copyTables(tables, from, to))),
+  );
 }
 
 /** Returns why a backup cannot be loaded into a PostgreSQL database, or undefined if it is empty and unused. */
@@ -79,7 +83,9 @@ export function findLoadObstacle(target: Database): Promise<'used' | 'filled' | 
 
 export async function listMigrations(db: Kysely<Tables>): Promise<string[]> {
   if (!(await db.introspection.getTables()).some(({ name }) => name === MIGRATION_TABLE)) return [];
-  const { rows } = await sql<{ name: string }>`select name from ${sql.table(MIGRATION_TABLE)} order by name`.execute(db);
+  const { rows } = await sql<{ name: string }>`select name from ${sql.table(MIGRATION_TABLE)} order by name`.execute(
+    db,
+  );
   return rows.map(({ name }) => name);
 }
 
@@ -92,7 +98,11 @@ async function listTables(db: Kysely<Tables>): Promise<Table[]> {
   const names = new Set(rows.map(({ owner }) => owner).filter((name) => !name.startsWith(MIGRATION_TABLE)));
   return [...names].map((table) => {
     const own = rows.filter(({ owner }) => owner === table);
-    return { name: table, columns: own.map(({ name }) => name), key: own.flatMap(({ name, pk }) => (pk > 0 ? name : [])) };
+    return {
+      name: table,
+      columns: own.map(({ name }) => name),
+      key: own.flatMap(({ name, pk }) => (pk > 0 ? name : [])),
+    };
   });
 }
 

@@ -8,7 +8,12 @@ const LOOK_EVERY_MS = 60_000;
 const PRUNE_EVERY_MS = 3_600_000;
 
 /** Prunes a minute after the start, and then each hour. */
-export function pruneHourly(part: 'rows' | 'files', store: Store, config: Config, onTrouble: (trouble: unknown) => void): BackgroundTask {
+export function pruneHourly(
+  part: 'rows' | 'files',
+  store: Store,
+  config: Config,
+  onTrouble: (trouble: unknown) => void,
+): BackgroundTask {
   let prunedAtMs = -Infinity;
   const pruneDue = async (signal: AbortSignal): Promise<void> => {
     const nowMs = Date.now();

@@ -33,7 +33,11 @@ export interface PruneRequest extends PruneOptions {
 type Settings = Pick<Config, 'retention' | 'dataFolder'>;
 
 /** Removes what is past its retention, and records the counts in the ledger. */
-export async function prune(store: Pick<Store, 'pruning' | 'ledger'>, settings: Settings, request: PruneRequest): Promise<Pruned> {
+export async function prune(
+  store: Pick<Store, 'pruning' | 'ledger'>,
+  settings: Settings,
+  request: PruneRequest,
+): Promise<Pruned> {
   const { pruning } = store;
   const { parts, isDryRun, nowMs, by } = request;
   const since = await pruning.getDefaultsSince();
@@ -88,7 +92,8 @@ class FilePruner {
   async removeReleasedArtifacts(period: Period): Promise<void> {
     for await (const page of this.pruning.listReleasedArtifacts()) {
       const done: string[] = [];
-      for (const { digest, isUsed } of page) if (isUsed === 1 || (await this.removeArtifact(digest, period))) done.push(digest);
+      for (const { digest, isUsed } of page)
+        if (isUsed === 1 || (await this.removeArtifact(digest, period))) done.push(digest);
       if (!this.options.isDryRun) await this.pruning.forgetArtifacts(done);
     }
   }

@@ -12,7 +12,11 @@ export interface Workspace {
 }
 
 /** Yields the folders of the runs that are due. Folders that belong to no known run are never due. */
-export async function* listDueWorkspaces(root: string, period: Period, pruning: Pruning): AsyncGenerator<Workspace, void> {
+export async function* listDueWorkspaces(
+  root: string,
+  period: Period,
+  pruning: Pruning,
+): AsyncGenerator<Workspace, void> {
   for await (const names of listFolderPages(root)) {
     const runs = await pruning.classifyRuns(names.flatMap(guessRunIds), period);
     for (const name of names) {
@@ -51,7 +55,8 @@ export async function removeFolder(folder: string): Promise<void> {
 
 async function makeWritable(folder: string): Promise<void> {
   await chmod(folder, 0o700);
-  for await (const entry of await opendir(folder)) if (entry.isDirectory()) await makeWritable(path.join(folder, entry.name));
+  for await (const entry of await opendir(folder))
+    if (entry.isDirectory()) await makeWritable(path.join(folder, entry.name));
 }
 
 /** Returns the bytes of the files that this user can see in a folder. */
