@@ -11,22 +11,25 @@ const UNIT = [
   'test/*.test.ts',
 ];
 
-// Kills, resets, floods and the soak: what takes long or much of the machine has a run of its own.
+// What takes long or much of the machine, such as kills, floods and the soak, or needs Dovecot, ntfy or a browser.
 const LONG = 'test/**/*.long.test.ts';
 
 // Everything with the real coding agents. CI runs only those of them that are long tests.
 const AGENTS = 'test/agents/**/*.test.ts';
 const CLIENTS = 'test/**/*.clients.test.ts';
 
-const SERVER_SETUP = [
-  'test/support/temporal-setup.ts',
-  'test/support/postgres-notice.ts',
+const SERVER_SETUP = ['test/support/temporal-setup.ts', 'test/support/postgres-notice.ts'];
+// These may install system packages, which `npm test` never does.
+const PROGRAM_SETUP = [
   'test/support/dovecot-notice.ts',
   'test/support/chromium-notice.ts',
   'test/support/ntfy-notice.ts',
 ];
 
-const PATIENT = { globalSetup: SERVER_SETUP, testTimeout: 900_000, hookTimeout: 900_000 };
+// Reading extra certificates delays the start of each Node process, and these tests reach no registry.
+const OFFLINE = { NODE_EXTRA_CA_CERTS: '' };
+
+const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout: 900_000, hookTimeout: 900_000 };
 
 export default defineConfig({
   test: {
@@ -40,7 +43,7 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     projects: [
-      { extends: true, test: { name: 'unit', include: UNIT, exclude: [LONG] } },
+      { extends: true, test: { name: 'unit', include: UNIT, exclude: [LONG], env: OFFLINE } },
       {
         extends: true,
         test: {
@@ -48,6 +51,7 @@ export default defineConfig({
           include: ['test/**/*.test.ts'],
           exclude: [...UNIT, LONG, CLIENTS],
           globalSetup: SERVER_SETUP,
+          env: OFFLINE,
         },
       },
       {

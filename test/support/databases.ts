@@ -3,11 +3,20 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
-import { Client } from 'pg';
 import { afterAll, afterEach, describe, inject } from 'vitest';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
+import {
+  borrowDatabase,
+  databaseUrl,
+  dropDatabase,
+  dropTemplate,
+  onPostgresql,
+  TEST_DATABASE_URL,
+} from './reused-databases.ts';
 
-/** A separate, empty database for one test, dropped afterwards. */
+export { TEST_DATABASE_URL };
+
+/** A separate, empty database for one test. */
 interface FreshDatabase {
   readonly kind: Store['kind'];
   readonly location: StoreLocation;
@@ -21,8 +30,6 @@ interface FreshDatabase {
 
 /** `isEmpty` requests a database without the schema. */
 export type Fresh = (options?: { readonly isEmpty: boolean }) => Promise<FreshDatabase>;
-
-export const TEST_DATABASE_URL = process.env['TEST_DATABASE_URL'] ?? 'postgres://postgres@127.0.0.1:5432/postgres';
 
 const DATABASES = [
   { name: 'SQLite', make: freshFile, missing: false },
@@ -88,17 +95,6 @@ export async function postgresTrouble(): Promise<string | undefined> {
   }
 }
 
-async function onPostgresql(url: string, statement: string): Promise<unknown[]> {
-  const client = new Client({ connectionString: url, connectionTimeoutMillis: 60_000 });
-  await client.connect();
-  try {
-    const { rows } = await client.query<object>(statement);
-    return rows;
-  } finally {
-    await client.end();
-  }
-}
-
 type Cleanup = (work: () => Promise<unknown>) => void;
 
 function dropped(make: (cleanup: Cleanup, isEmpty: boolean) => Promise<FreshDatabase>): Fresh {
@@ -137,11 +133,11 @@ async function freshFile(cleanup: Cleanup): Promise<FreshDatabase> {
  * schema.
  */
 export async function makeTemplate(): Promise<{ readonly name: string; readonly drop: () => Promise<void> }> {
-  const { name, url, drop } = await createPostgresql('template0');
+  const { name, url } = await createPostgresql('template0');
   const store = await openStore({ url });
   await store.migrate();
   await store.close();
-  return { name, drop };
+  return { name, drop: () => dropTemplate(name) };
 }
 
 /** Defines tests that share one database of each kind. `use` returns the settings that select it. */
@@ -169,15 +165,11 @@ async function createPostgresql(
 ): Promise<{ readonly name: string; readonly url: string; readonly drop: () => Promise<void> }> {
   const name = `mandate_test_${randomBytes(6).toString('hex')}`;
   await onPostgresql(TEST_DATABASE_URL, `create database ${name} template ${template}`);
-  const url = new URL(TEST_DATABASE_URL);
-  url.pathname = `/${name}`;
-  const drop = async (): Promise<void> =>
-    void (await onPostgresql(TEST_DATABASE_URL, `drop database ${name} with (force)`));
-  return { name, url: url.href, drop };
+  return { name, url: databaseUrl(name), drop: () => dropDatabase(name) };
 }
 
 async function freshPostgresql(cleanup: Cleanup, isEmpty: boolean): Promise<FreshDatabase> {
-  const { url, drop } = await createPostgresql(isEmpty ? 'template0' : inject('postgresqlTemplate'));
+  const { url, drop } = await (isEmpty ? createPostgresql('template0') : borrowDatabase(inject('postgresqlTemplate')));
   cleanup(drop);
   const location = { url };
   return {
