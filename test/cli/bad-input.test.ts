@@ -137,6 +137,7 @@ describe('a pipeline that cannot run', () => {
   });
 });
 
+const helpOf = (command: string): string => `  Show all arguments and options with: ${command} --help`;
 const RESUME_FAULT = '--resume continues a run unchanged. Remove the pipeline and all options except --as and --json.';
 
 describe('an invalid command line', () => {
@@ -208,32 +209,28 @@ describe('an invalid command line', () => {
     [
       'an unknown option',
       () => gate('--detatch'),
-      "unknown option '--detatch' (Did you mean --detach?)\n  Show all arguments and options with: mandate run --help",
+      `unknown option '--detatch' (Did you mean --detach?)\n${helpOf('mandate run')}`,
     ],
     [
       'an unknown option of a subcommand',
       () => ['people', 'add', 'ana', '--name', 'Ana'],
-      "unknown option '--name'\n  Show all arguments and options with: mandate people add --help",
+      `unknown option '--name'\n${helpOf('mandate people add')}`,
     ],
-    [
-      'an unknown command',
-      () => ['rejct'],
-      "unknown command 'rejct' (Did you mean reject?)\n  Show all arguments and options with: mandate --help",
-    ],
+    ['an unknown command', () => ['rejct'], `unknown command 'rejct' (Did you mean reject?)\n${helpOf('mandate')}`],
     [
       'a rejection without a reason',
       () => ['reject', 'x'],
-      "required option '--reason <text>' not specified\n  Show all arguments and options with: mandate reject --help",
+      `required option '--reason <text>' not specified\n${helpOf('mandate reject')}`,
     ],
     [
       'an unknown outcome',
       () => ['reconcile', 'x', 'maybe'],
-      "command-argument value 'maybe' is invalid for argument 'outcome'. Allowed choices are happened, did-not-happen.\n  Show all arguments and options with: mandate reconcile --help",
+      `command-argument value 'maybe' is invalid for argument 'outcome'. Allowed choices are happened, did-not-happen.\n${helpOf('mandate reconcile')}`,
     ],
     [
       'an unknown role',
       () => ['worker', '--roles', 'worker,cook'],
-      "option '--roles <list>' argument 'worker,cook' is invalid. Unknown role: cook. Use: worker, executor, agents, mail\n  Show all arguments and options with: mandate worker --help",
+      `option '--roles <list>' argument 'worker,cook' is invalid. Unknown role: cook. Use: worker, executor, agents, mail\n${helpOf('mandate worker')}`,
     ],
   ])('is refused for %s', async (_, args, fault) => {
     const { exitCode, stdout, stderr } = await cli.refused(args());

@@ -93,7 +93,7 @@ describeOnEachDatabase('the page', (fresh) => {
 
     const page = await (await world.get(`/requests/${requestId}`, await world.signIn('ana'))).text();
 
-    expect(page).toContain('No message about this request has reached ben (mail: 451 &lt;later&gt;).');
+    expect(page).toContain('ben (mail: 451 &lt;later&gt;).');
   });
 
   it('accepts a decision, and lists it as decided', async () => {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, describe, inject } from 'vitest';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
+import { writeMigratedSqlite } from './migrated-sqlite.ts';
 import {
   borrowDatabase,
   databaseUrl,
@@ -66,7 +67,9 @@ function describeOn(databases: typeof DATABASES, title: string, define: (fresh: 
 
 /** Opens a store with its schema in a new database. */
 export async function openFresh(fresh: Fresh): Promise<Store> {
-  const store = await (await fresh()).open();
+  const database = await fresh();
+  if ('file' in database.location) await writeMigratedSqlite(database.location.file);
+  const store = await database.open();
   await store.migrate();
   return store;
 }
@@ -74,8 +77,9 @@ export async function openFresh(fresh: Fresh): Promise<Store> {
 /** Opens one SQLite store for all tests of a file. */
 export async function openSharedStore(): Promise<{ readonly store: Store; readonly close: () => Promise<void> }> {
   const folder = await mkdtemp(join(tmpdir(), 'mandate-store-'));
-  const store = await openStore({ file: join(folder, 'store.db') });
-  await store.migrate();
+  const file = join(folder, 'store.db');
+  await writeMigratedSqlite(file);
+  const store = await openStore({ file });
   return {
     store,
     async close() {

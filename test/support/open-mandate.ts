@@ -14,6 +14,7 @@ import type { Store } from '../../src/store/open.ts';
 import { ROLES } from '../../src/worker/required-settings.ts';
 import type { Role } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
+import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 const SENT = 'notification.sent';
 
@@ -66,8 +67,10 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     ...read,
     approvalRules: options.approvalRules ?? (options.env?.['MANDATE_CONFIG'] ? read.approvalRules : LAX),
   };
+  const file = path.join(folder, 'mandate.db');
+  if (config.databaseUrl === undefined) await writeMigratedSqlite(file);
   const store = await openStore(
-    config.databaseUrl === undefined ? { file: path.join(folder, 'mandate.db') } : { url: config.databaseUrl },
+    config.databaseUrl === undefined ? { file } : { url: config.databaseUrl },
     config.notifications.approvals.notify,
     config.notifications.routes,
   );

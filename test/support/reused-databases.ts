@@ -97,10 +97,14 @@ async function readVersion(client: Client, tables: readonly string[]): Promise<s
     `pg_constraint where connamespace = 'public'::regnamespace`,
     'pg_trigger',
     'pg_db_role_setting where setdatabase = (select oid from pg_database where datname = current_database())',
-    ...tables,
   ];
   const versions = sources.map((source) => `(select string_agg(xmin::text, ',' order by xmin::text) from ${source})`);
-  const { rows } = await client.query<{ version: string }>(`select concat_ws(';', ${versions.join(', ')}) as version`);
+  const contents = tables.map(
+    (table) => `(select string_agg(each::text, ',' order by each::text) from ${table} as each)`,
+  );
+  const { rows } = await client.query<{ version: string }>(
+    `select concat_ws(';', ${[...versions, ...contents].join(', ')}) as version`,
+  );
   return rows[0]?.version ?? '';
 }
 

@@ -32,16 +32,17 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     cacheFolder: getCacheFolder(process.env),
     onProgress: (line) => process.stderr.write(`${line}\n`),
   });
-  const server = await startTemporalServer({
+  const starting = startTemporalServer({
     binary: binary.path,
     dataFile: path.join(folder, 'temporal.db'),
     namespaces: ['default', ...POOLS, ...SPARE],
     uiPort: null,
     searchAttributes: SEARCH_ATTRIBUTES,
   });
+  const [server, { code }] = await Promise.all([starting, bundleWorkflows()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);
   const bundle = path.join(folder, 'workflow-bundle.js');
-  await writeFile(bundle, (await bundleWorkflows()).code);
+  await writeFile(bundle, code);
   project.provide('temporalAddress', server.address);
   project.provide('temporalBinary', binary.path);
   project.provide('workflowBundle', bundle);

@@ -14,10 +14,12 @@ export async function until<T>(
 ): Promise<T> {
   const giveUpAt = Date.now() + seconds * 1_000;
   for (;;) {
+    const lookedAt = performance.now();
     const found = await lookOnce(look);
     if (found !== undefined && found !== false) return found;
     if (Date.now() > giveUpAt) throw new Error(`Waited ${seconds} s for ${what}.`);
-    await sleep(25);
+    // Costly looks are rarer, so that they leave the processor to the work that they wait for.
+    await sleep(Math.min(Math.max(2 * (performance.now() - lookedAt), 25), 100));
   }
 }
 

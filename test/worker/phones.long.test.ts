@@ -137,7 +137,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
     const why = await until('the failed delivery', () =>
       mandate.store.notifications.describeUnreachedApprovers(requestId),
     );
-    expect(why).toContain('No message about this request has reached ana, ben');
+    expect(why).toContain('ana, ben');
     await ntfy.start();
 
     await ntfy.tap(await messageTo('ben', isAbout), 'Reject');

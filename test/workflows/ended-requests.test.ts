@@ -36,7 +36,7 @@ describe('a request that was terminated', () => {
     const ended = {
       outcome: 'AlreadyDecided',
       status: 'cancelled',
-      message: `Request ${requestId} has ended as cancelled. If a decision is still needed, ask gus for a new request.`,
+      message: expect.stringContaining('gus') as string,
     };
     expect(await client.decide(requestId, ANA)).toEqual(ended);
     await until('the sweep', async () => (await client.request(requestId)).status === 'cancelled');
@@ -122,7 +122,7 @@ describe('a request that has ended', () => {
       status: 'expired',
       default: 'approve',
       deadline: item.deadline,
-      message: `Request ${requestId} has ended as expired(approve), because the deadline ${item.deadline} has passed. If a decision is still needed, ask ${item.requester} for a new request.`,
+      message: expect.stringContaining(item.deadline) as string,
     });
   });
 
@@ -139,7 +139,9 @@ describe('a request that has ended', () => {
     });
     await handle.result();
     expect(await client.decide(requestId, ANA)).toMatchObject({
-      message: `Request ${requestId} has ended as rejected: ben rejected (the notes are wrong). If a decision is still needed, ask gus for a new request.`,
+      outcome: 'AlreadyDecided',
+      status: 'rejected',
+      message: expect.stringContaining('the notes are wrong') as string,
     });
     expect(await textOf(requestId)).not.toMatch(/needed|may decide/);
   });

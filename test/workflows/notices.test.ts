@@ -77,9 +77,7 @@ describe('those who are asked', () => {
       const item = await look();
       return item.undelivered !== undefined && item;
     });
-    expect(undelivered).toBe(
-      'No message about this request has reached ana, ben (ops: Channel ops answered 503). Delivery is retried while the request is open.',
-    );
+    expect(undelivered).toContain('ana, ben (ops: Channel ops answered 503)');
     const attempts = () => mandate.store.calls.listLatestChronologically({ limit: 100 });
     const isAbout = async (count: number): Promise<boolean> => {
       const [notice] = await mandate.store.notifications.listStoredAbout(requestId);

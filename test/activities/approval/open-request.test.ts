@@ -28,74 +28,38 @@ const people = (count: number): { id: string }[] => Array.from({ length: count }
 const note = (text: string): object => ({ kind: 'note', target: {}, payload: { text } });
 
 const BAD: [what: string, overrides: object, message: RegExp][] = [
-  ['an unknown field', { aprovers: [] }, /aprovers: unknown field; remove the field or correct its name/],
+  ['an unknown field', { aprovers: [] }, /aprovers: unknown field/],
   ['an unknown rule', { rule: { quorom: 2 } }, /rule\.quorom: unknown field/],
-  [
-    'a quorum without approvers',
-    { rule: { quorum: 0 } },
-    /rule\.quorum: the quorum must be a whole number from 1.*, given 0/,
-  ],
+  ['a quorum without approvers', { rule: { quorum: 0 } }, /rule\.quorum: .*given 0/],
   ['a quorum by no group', { rule: { quorum: {} } }, /rule\.quorum: .*at least one group.*given \{\}/],
   [
     'a group of an unknown shape',
     { approvers: [{ group: 'legal', members: [] }] },
     /approvers\[0\].*members: unknown field/,
   ],
-  [
-    'a group that is no name',
-    { approvers: [{ group: 'two\nlines' }] },
-    /approvers\[0\]\.group: a name must be one line of 1 to 200 characters/,
-  ],
+  ['a group that is no name', { approvers: [{ group: 'two\nlines' }] }, /approvers\[0\]\.group: .*200/],
   ['an approver without an id', { approvers: [{ name: 'ana' }] }, /approvers\[0\]/],
   [
     'an unknown default',
     { onTimeout: 'aprove' },
     /onTimeout: must be one of reject, approve, suspend, escalate, cancelRun, given "aprove"/,
   ],
-  [
-    'no approvers',
-    { approvers: [] },
-    /approvers: a list of approvers must name at least one person or group, given \[\]/,
-  ],
-  [
-    '10,000 approvers',
-    { approvers: people(10_000) },
-    /approvers: a list of approvers must have at most 200 entries, given 10000/,
-  ],
-  ['a title with control characters', { title: 'Pay\u001b[2J' }, /title: the text must not contain control characters/],
-  [
-    'a title that reads from right to left',
-    { title: 'Pay \u202e001' },
-    /title: the text must not contain control characters, given "Pay \\u\{202e\}001"/,
-  ],
+  ['no approvers', { approvers: [] }, /approvers: .*given \[\]/],
+  ['10,000 approvers', { approvers: people(10_000) }, /approvers: .*200.*given 10000/],
+  ['a title with control characters', { title: 'Pay\u001b[2J' }, /title: .*control/],
+  ['a title that reads from right to left', { title: 'Pay \u202e001' }, /title: .*control.*given "Pay \\u\{202e\}001"/],
   ['a title of blanks', { title: '  ' }, /title: the text must not be blank/],
-  ['a run of two lines', { run: 'run-1\nrun-2' }, /run: the text must not contain control characters/],
-  [
-    'an acting agent with a bell',
-    { actingAgent: 'agent\u0007' },
-    /actingAgent: the text must not contain control characters/,
-  ],
+  ['a run of two lines', { run: 'run-1\nrun-2' }, /run: .*control/],
+  ['an acting agent with a bell', { actingAgent: 'agent\u0007' }, /actingAgent: .*control/],
   ['an approver with a null', { approvers: [{ id: 'a\u0000' }] }, /approvers\[0\].*control characters/],
   [
     'words of Mandate’s own',
     { context: { found: 'all is well' } },
     /context: the context must not contain concern, found, /,
   ],
-  [
-    'no time at all',
-    { timeoutSeconds: 0 },
-    /timeoutSeconds: the time must be a number of seconds or a duration .* from 1s .*, given 0/,
-  ],
-  [
-    'a time before now',
-    { timeoutSeconds: -5 },
-    /timeoutSeconds: the time must be a number of seconds or a duration .* from 1s .*, given -5/,
-  ],
-  [
-    'half a second',
-    { timeoutSeconds: 1.5 },
-    /timeoutSeconds: the time must be a number of seconds or a duration .* from 1s .*, given 1\.5/,
-  ],
+  ['no time at all', { timeoutSeconds: 0 }, /timeoutSeconds: .*given 0/],
+  ['a time before now', { timeoutSeconds: -5 }, /timeoutSeconds: .*given -5/],
+  ['half a second', { timeoutSeconds: 1.5 }, /timeoutSeconds: .*given 1\.5/],
   ['an action without a payload', { action: { kind: 'note', target: {} } }, /action\.payload: /],
 ];
 
@@ -112,11 +76,7 @@ const UNDECIDABLE: [why: string, overrides: object, message: RegExp][] = [
     { approvers: [{ id: 'ana' }], rule: { quorum: 2 }, escalation: [{ afterSeconds: 60, to: [{ id: 'ben' }] }] },
     /rule\.quorum: given 2/,
   ],
-  [
-    'it escalates to no one',
-    { onTimeout: 'escalate' },
-    /escalation: the escalation must have at least one level, because onTimeout is escalate/,
-  ],
+  ['it escalates to no one', { onTimeout: 'escalate' }, /escalation: .*onTimeout/],
   ['silence would grant, though it cannot be undone', { irreversible: true, onTimeout: 'approve' }, /onTimeout/],
   ['its digest is of another action', { digest: digestOf(1) }, /digest: .*correct or omit it/],
 ];

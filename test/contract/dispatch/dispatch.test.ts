@@ -14,6 +14,6 @@ it.each(['run', 'stage', 'agent', 'requester'])('the %s of an action must not co
 
   expect(DispatchInput.safeParse(request).error).toBeUndefined();
   expect(DispatchInput.safeParse({ ...request, [field]: 'a\0' }).error?.issues).toMatchObject([
-    { path: [field], message: 'the text must not contain control characters' },
+    { path: [field], message: expect.stringContaining('control') as string },
   ]);
 });

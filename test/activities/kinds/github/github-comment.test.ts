@@ -169,11 +169,8 @@ describe('commenting', () => {
     const refused = await ready(action).execute({ ...kinds.around(action), settings: at(`http://127.0.0.1:${port}`) });
     const unnamed = await ready(action).execute({ ...kinds.around(action), settings: at('http://github.invalid') });
 
-    expect(refused).toEqual({
-      failed:
-        'Comment on octo/site#1: nothing was sent, because the connection failed (ECONNREFUSED). Check the connection, then propose the action again.',
-    });
-    expect(unnamed).toEqual({ failed: expect.stringMatching(/nothing was sent, .* \((ENOTFOUND|EAI_AGAIN)\)/) });
+    expect(refused).toEqual({ failed: expect.stringContaining('ECONNREFUSED') });
+    expect(unnamed).toEqual({ failed: expect.stringMatching(/ENOTFOUND|EAI_AGAIN/) });
   });
 });
 

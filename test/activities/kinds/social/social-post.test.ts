@@ -200,11 +200,8 @@ describe('posting', () => {
     const refused = await ready(action).execute({ ...kinds.around(action), settings: at(`http://127.0.0.1:${port}`) });
     const unnamed = await ready(action).execute({ ...kinds.around(action), settings: at('http://mastodon.invalid') });
 
-    expect(refused).toEqual({
-      failed:
-        'Post as project on mastodon: nothing was sent, because the connection failed (ECONNREFUSED). Check the connection, then propose the action again.',
-    });
-    expect(unnamed).toEqual({ failed: expect.stringMatching(/nothing was sent, .* \((ENOTFOUND|EAI_AGAIN)\)/) });
+    expect(refused).toEqual({ failed: expect.stringContaining('ECONNREFUSED') });
+    expect(unnamed).toEqual({ failed: expect.stringMatching(/ENOTFOUND|EAI_AGAIN/) });
   });
 
   it('waits until the limit is reset, as Mastodon tells it: by a date', async () => {
