@@ -39,20 +39,21 @@ export function addDevCommand(program: Command): void {
       'after',
       '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --stop',
     )
-    .action(runDevCommand);
+    .action((options: DevOptions) => (options.stop === true ? stopDevServer(options) : runDevServer(options)));
 }
 
-async function runDevCommand({ idleTimeout, stop = false, json = false }: DevOptions): Promise<void> {
+async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   const config = readConfig(process.env);
-  if (stop) {
     const stopped = await stopRunningServer(config.dataFolder);
     printAnswer(json, { stopped }, () =>
       stopped
         ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need an approval are denied. Start Mandate again with: mandate dev'
         : 'Mandate is not running, so nothing was stopped.',
     );
-    return;
-  }
+}
+
+async function runDevServer({ idleTimeout, json = false }: DevOptions): Promise<void> {
+  const config = readConfig(process.env);
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
     throw usageError(

@@ -213,7 +213,8 @@ export function findRuleViolation(
   const { state } = opened;
   const fault =
     validateRequiredApprovals(rule, state, known, needed) ??
-    validateVetoAndTimeout(rule, state) ??
+    validateVeto(rule, state) ??
+    validateSilence(rule, state) ??
     validateTimeLimits(rule, state, known);
   return fault && `${fault}${see}`;
 }
@@ -245,10 +246,12 @@ function validateRequiredApprovals(
   return `rule.quorum: must require ${needed}, given ${JSON.stringify(own.quorum)}${besides}`;
 }
 
-function validateVetoAndTimeout(rule: MinimumApprovalRule, { terms }: ApprovalState): string | undefined {
-  if (rule.veto && !allowsVeto(terms)) {
-    return `rule: one rejection must end the request; ${terms.rule.majority ? 'remove majority' : 'set veto to true'}`;
-  }
+function validateVeto(rule: MinimumApprovalRule, { terms }: ApprovalState): string | undefined {
+  if (!rule.veto || allowsVeto(terms)) return undefined;
+  return `rule: one rejection must end the request; ${terms.rule.majority ? 'remove majority' : 'set veto to true'}`;
+}
+
+function validateSilence(rule: MinimumApprovalRule, { terms }: ApprovalState): string | undefined {
   const isSilent = terms.onTimeout === 'approve' && !rule.allowSilence;
   return isSilent
     ? 'onTimeout: must not approve the request, given approve; choose reject, suspend, escalate or cancelRun'

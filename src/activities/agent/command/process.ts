@@ -96,7 +96,7 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
 
   // Without a listener, an agent that closes its input early would crash this process.
   child.stdin.on('error', () => undefined);
-  const setSuspended = (isHalted: boolean): void => {
+  const setHalted = (isHalted: boolean): void => {
     if (ended !== undefined) return;
     const signal = isHalted ? 'SIGSTOP' : 'SIGCONT';
     signalProcessGroup(groupId, signal);
@@ -108,7 +108,7 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
     stderr: child.stderr,
     exited,
     groupId,
-    setHalted: setSuspended,
+    setHalted,
     end: endProgramProcesses,
   };
 }

@@ -42,7 +42,7 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
 
   return {
     explainRefusal: async (publication) =>
-      validateScopeAndSize(publication, registry) ?? (await validatePackageManifest(publication, registry.url)),
+      validateScope(publication, registry) ?? validateSize(publication, registry) ?? (await validatePackageManifest(publication, registry.url)),
 
     async describeSettings({ bytes, name, version }) {
       const { tag } = readPublishConfig(await readManifestFromTarball(bytes), registry.url);
@@ -205,10 +205,12 @@ function toPackageUrlPath(name: string): string {
   return `/${name.replace('/', '%2f')}`;
 }
 
-function validateScopeAndSize({ name, bytes }: Publication, { name: registry, scopes }: NpmAccess): string | undefined {
-  if (scopes.length > 0 && !scopes.some((scope) => name.startsWith(`${scope}/`))) {
+function validateScope({ name }: Publication, { name: registry, scopes }: NpmAccess): string | undefined {
+  if (scopes.length === 0 || scopes.some((scope) => name.startsWith(`${scope}/`))) return undefined;
     return `The executor may not publish ${name} to npm:${registry}, only packages of ${scopes.join(', ')}. To allow it, change MANDATE_NPM_REGISTRIES.`;
-  }
+}
+
+function validateSize({ name, bytes }: Publication, { name: registry }: NpmAccess): string | undefined {
   if (bytes.length <= MAX_TARBALL_BYTES) return undefined;
   return `The package ${name} has ${bytes.length} bytes; at most ${MAX_TARBALL_BYTES} can be published to npm:${registry}. Remove large files from the package.`;
 }
