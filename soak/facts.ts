@@ -1,6 +1,6 @@
 import type { DispatchOutcome } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../src/contract/ids.ts';
-import { isFinalStatus } from '../src/policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../src/policy/dispatch/draft-state.ts';
 import type { Claim } from '../src/store/dispatch/claim.ts';
 import type { Environment } from './environment.ts';
 import type { Received } from './receiver.ts';

@@ -27,7 +27,7 @@ import type { DispatchOutcome, DispatchRequest } from './contract/dispatch/dispa
 import { actionWorkflowId, runWorkflowId, TASK_QUEUES } from './contract/ids.ts';
 import { omitUndefined } from './contract/omit-undefined.ts';
 import type { RunRequest } from './contract/run/run.ts';
-import { isFinalStatus } from './policy/dispatch/draft-status.ts';
+import { isFinalStatus } from './policy/dispatch/draft-state.ts';
 import { validateRunRequest } from './policy/run/admission.ts';
 import { startWorkflowOnce } from './lib/start-workflow-once.ts';
 import { reconcileUpdate } from './workflows/messages.ts';

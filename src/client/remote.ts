@@ -14,7 +14,7 @@ import { ORDERS, splitByPath } from '../contract/orders.ts';
 import type { OrderName, OrderResult, OrderSender } from '../contract/orders.ts';
 import type { RunEvent } from '../contract/run/event.ts';
 import { toStandingResult } from '../policy/standing-approval/admission.ts';
-import { isFinalStatus } from '../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { createApiCaller, exportLedger, streamRemainingRunEvents } from './api-client.ts';
 import type { ApiAccess, ApiCall } from './api-client.ts';
 import { MandateError, parseInput } from './error.ts';

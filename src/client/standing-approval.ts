@@ -7,7 +7,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { StandingApprovalInput } from '../contract/standing-approval.ts';
 import type { GrantOutcome, GrantRequest, StandingRequestStatus } from '../contract/standing-approval.ts';
 import { approvalWorkflowId } from '../contract/ids.ts';
-import { isOpen } from '../policy/approval/request-status.ts';
+import { isOpen } from '../policy/approval/request-state.ts';
 import {
   toStandingResult,
   validateImpartiality,

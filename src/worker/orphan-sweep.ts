@@ -9,7 +9,7 @@ import { isWorkflowOpen } from '../lib/workflow-status.ts';
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
 import { newId } from '../lib/new-id.ts';
-import { createEmptyChanges } from '../policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
 import { hasOwnWorkflow } from '../policy/run/record.ts';
 import type { RunRecord } from '../policy/run/record.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
 import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
 import type { ClaimRequest } from '../../src/store/dispatch/claim.ts';
 import type { ClaimResult, ClaimTerms, SettleClaim, SettleResult } from '../../src/store/dispatch/claims.ts';

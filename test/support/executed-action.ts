@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
 import type { DispatchRequest } from '../../src/contract/dispatch/dispatch.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
 import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
 import type { DraftState, Outcome } from '../../src/policy/dispatch/draft-state.ts';

@@ -4,7 +4,7 @@ import type {
   StandingApproval,
   StandingApprovalScope,
 } from '../../src/contract/standing-approval.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import type { Store } from '../../src/store/open.ts';
 
 /** Allows agent-1 to post to the hooks of example.com ten times within an hour. */

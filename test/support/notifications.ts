@@ -5,7 +5,7 @@ import type { MessageSettings } from '../../src/activities/notification/channels
 import { prepareDeliveryMessage } from '../../src/activities/notification/compose-message.ts';
 import type { NotificationDeps } from '../../src/activities/notification/notification-activities.ts';
 import type { Delivery, NewNotification, Notification } from '../../src/contract/notification.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
 import type { Store } from '../../src/store/open.ts';
 
 /** A notification to operators in a separate run. */

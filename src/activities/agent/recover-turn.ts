@@ -1,7 +1,7 @@
 import type { AgentEndReason, StepAfterInterruptedTurn } from '../../contract/agent/next.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { isAgentClosed } from '../../policy/agent/record.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
 import { getNextAgentStep, ensureAgent, applyPendingRevocation } from './agent-record.ts';
 import { startActionWorkflow } from './turn/drafts.ts';

@@ -13,8 +13,7 @@ import {
 } from '../../policy/approval/approval-rules.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
-import type { RequestChanges } from '../../policy/approval/request-changes.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { mergeRestrictedClasses } from '../../policy/dispatch/non-delegable.ts';
 import { checkActionForApproval } from '../dispatch/admission.ts';

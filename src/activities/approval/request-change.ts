@@ -1,14 +1,13 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { createEmptyChanges } from '../../policy/approval/request-changes.ts';
-import type { RequestChanges } from '../../policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../policy/approval/request-state.ts';
+import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import { nextRequestStep } from '../../policy/approval/next.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { describeWaitReason } from '../../policy/approval/waiting.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { RequestUpdate } from '../../store/approval/requests.ts';
 
 /**

@@ -1,7 +1,7 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import type { Outcome } from '../../policy/dispatch/draft-state.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { ClaimCopy } from '../../store/approval/requests.ts';
 import type { StandingApprovalUse } from '../../store/standing-approvals.ts';

@@ -1,7 +1,6 @@
 import { LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL } from '../../contract/notification.ts';
 import type { ConfiguredRoutes, Priority } from '../../contract/notification.ts';
 import type { Channel } from './channel.ts';
-import { logChannel } from './log-channel.ts';
 import { createMailChannel } from './mail-channel.ts';
 import type { MailCodeDeriver } from './mail-secret.ts';
 import type { MailServer } from './mailer.ts';
@@ -11,6 +10,7 @@ import type { SlackSetting } from './slack/web-api.ts';
 import { createSlackChannel } from './slack/channel.ts';
 import { createWebhookChannel } from './webhook-channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';
+import { log } from '@temporalio/activity';
 
 export interface ChannelSettings {
   readonly webhooks: readonly WebhookSetting[];
@@ -142,3 +142,14 @@ function requireEnoughChannels({ requireChannels }: ApprovalChannels, hosts: Cha
     );
   }
 }
+
+/** Writes each notification as one structured line to the worker's log, on standard error. */
+export const logChannel: Channel = {
+  name: LOG_CHANNEL,
+  shared: true,
+  async send({ notification: { message, ...rest }, time }) {
+    // Nested in one field, so that a notification cannot overwrite other fields of the log.
+    log.warn(message, { notification: { ...rest, time } });
+    return undefined;
+  },
+};

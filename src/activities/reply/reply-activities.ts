@@ -8,7 +8,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { AnswerToSender, JudgedReply, ReplyOutcome } from '../../contract/reply.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { answerLateDecision, isOpen } from '../../policy/approval/request-status.ts';
+import { answerLateDecision, isOpen } from '../../policy/approval/request-state.ts';
 import type { MailDecision } from '../../store/notification/mails.ts';
 import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';

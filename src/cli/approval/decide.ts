@@ -6,7 +6,7 @@ import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
-import { isOpen, statusText } from '../../policy/approval/request-status.ts';
+import { isOpen, statusText } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';

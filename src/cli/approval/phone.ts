@@ -16,9 +16,10 @@ import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { askAboutIrreversible } from './ask-about-irreversible.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
 import { drawQrCode } from './qr-code.ts';
+import { createInterface } from 'node:readline';
+import type { Readable, Writable } from 'node:stream';
 
 interface Options {
   readonly irreversible?: boolean;
@@ -148,4 +149,18 @@ function phoneInstructionsText(id: string, phone: PhoneAddress, irreversible: bo
       ? 'This phone also decides about actions that cannot be undone.'
       : `For actions that cannot be undone, this phone gets no buttons, because the operator of ${new URL(server).hostname} could press them too. Decide on the page, or link the phone again with --irreversible.`,
   ].join('\n');
+}
+
+const QUESTION =
+  'Allow this phone to approve actions that cannot be undone? Its messages go through ntfy.sh, whose operator could then approve them too. [y/N] ';
+
+/**
+ * Asks whether a phone may also decide about irreversible actions. Returns undefined if the user leaves without an
+ * answer.
+ */
+export async function askAboutIrreversible(input: Readable, output: Writable): Promise<boolean | undefined> {
+  const terminal = createInterface({ input, output, prompt: QUESTION });
+  terminal.prompt();
+  for await (const line of terminal) return /^y(es)?$/i.test(line.trim());
+  return undefined;
 }

@@ -1,6 +1,6 @@
 import type { RunEvent } from '../../client.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { isDecidedByVotes } from '../../policy/approval/request-status.ts';
+import { isDecidedByVotes } from '../../policy/approval/request-state.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';

@@ -6,7 +6,6 @@ import { followedRuns } from '../../dev/followed-runs.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
-import { findRequestLink } from '../approval/request-link.ts';
 import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';
 import { connect } from '../access/session.ts';
@@ -14,6 +13,8 @@ import type { Session } from '../access/session.ts';
 import { Screen } from './screen.ts';
 import { InputLines } from './typed-lines.ts';
 import { isUnavailableError, Watcher } from './watch.ts';
+import { withOptionalStore } from '../access/store.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
 
 const RETRY_MS = 2_000;
 // Longer than the retries of Temporal's client: ten, at most five seconds apart.
@@ -184,3 +185,16 @@ export class InterruptHandler {
 // The exit codes of shells for SIGINT and SIGTERM.
 const EXIT_INTERRUPTED = 130;
 const EXIT_TERMINATED = 143;
+
+/** Returns the address of a request, or undefined without a page. At a terminal, the local page's link signs in. */
+async function findRequestLink(requestId: string, config: Config): Promise<string | undefined> {
+  const path = `/requests/${encodeURIComponent(requestId)}`;
+  const remote = config.url ?? config.page.url;
+  if (remote !== undefined) return `${remote.replace(/\/$/, '')}${path}`;
+  const page = (await findRunningPageServer(config.dataFolder))?.page;
+  // Agents could find a link that signs in if it were written to a file.
+  if (page === undefined || !process.stderr.isTTY) return page && `${page}${path}`;
+  const { createPageLink } = await import('../setup/serve.ts');
+  const shown = await withOptionalStore(config, (store) => createPageLink(page, config, store));
+  return shown?.signIn?.replace('#', `?next=${path}#`) ?? `${page}${path}`;
+}

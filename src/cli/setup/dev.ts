@@ -14,10 +14,11 @@ import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
-import { waitUntilIdle } from './idle.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { createPageLink, startApproverPage } from './serve.ts';
 import type { RunningPage } from './serve.ts';
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Mandate } from '../../client.ts';
 
 interface DevOptions {
   readonly idleTimeout?: string;
@@ -44,12 +45,12 @@ export function addDevCommand(program: Command): void {
 
 async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   const config = readConfig(process.env);
-    const stopped = await stopRunningServer(config.dataFolder);
-    printAnswer(json, { stopped }, () =>
-      stopped
-        ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need an approval are denied. Start Mandate again with: mandate dev'
-        : 'Mandate is not running, so nothing was stopped.',
-    );
+  const stopped = await stopRunningServer(config.dataFolder);
+  printAnswer(json, { stopped }, () =>
+    stopped
+      ? 'Mandate is stopped. Rules for coding agents still apply, but calls that need an approval are denied. Start Mandate again with: mandate dev'
+      : 'Mandate is not running, so nothing was stopped.',
+  );
 }
 
 async function runDevServer({ idleTimeout, json = false }: DevOptions): Promise<void> {
@@ -138,4 +139,24 @@ function printAddresses(
       ['data folder', dataFolder],
     ]),
   );
+}
+
+const LONGEST_POLL_MS = 60_000;
+
+/** Resolves after `idleMs` milliseconds without runs and without calls of coding agents. */
+async function waitUntilIdle(mandate: Pick<Mandate, 'agentSessions' | 'runs'>, idleMs: number): Promise<void> {
+  const startedMs = Date.now();
+  for (;;) {
+    // The timer need not keep the process running, because the servers do.
+    await sleep(Math.min(idleMs, LONGEST_POLL_MS), undefined, { ref: false });
+    const sinceMs = Date.now() - idleMs;
+    if (startedMs > sinceMs) continue;
+    const sessions = await mandate.agentSessions();
+    if (sessions.some(({ lastCallAt }) => Date.parse(lastCallAt) > sinceMs)) continue;
+    const runs = await mandate.runs({ limit: Infinity });
+    const isInUse = runs.some(
+      ({ status, endedAt = '' }) => status === 'running' || status === 'paused' || Date.parse(endedAt) > sinceMs,
+    );
+    if (!isInUse) return;
+  }
 }

@@ -12,7 +12,7 @@ import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
-import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-status.ts';
+import { createClosedRequestAnswer, answerLateDecision } from '../../policy/approval/request-state.ts';
 import { findLargeInteger } from '../../contract/large-integer.ts';
 import { GRPC, getGrpcCode } from '../../temporal/status-codes.ts';
 import { approveSignal, decideUpdate, rejectSignal } from '../../workflows/messages.ts';

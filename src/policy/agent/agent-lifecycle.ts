@@ -6,7 +6,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
-import type { Fact } from '../approval/request-changes.ts';
+import type { Fact } from '../approval/request-state.ts';
 import { formatAmount } from './amount.ts';
 import { mergeConductOfStages, applyFactToConduct } from './conduct.ts';
 import type { ConductFact, Judgement } from './conduct.ts';

@@ -13,16 +13,15 @@ import { nextReminderMs, nextDueMs, advanceRequest, eligibleApproversWithoutVote
 import { cancelRequest, completeDecision, applyDecision, supersedeRequest } from './decide.ts';
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
-import type { RequestIdentity, ApprovalQuestion, RequestState } from './request-state.ts';
+import type { RequestIdentity, ApprovalQuestion, RequestState, RequestChanges } from './request-state.ts';
 import { eligibleApprovers } from './quorum.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded } from './state.ts';
 import type { DecisionResult } from './decide.ts';
 import type { ApprovalState, Vote } from './state.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
-import type { RequestChanges } from './request-changes.ts';
 import { toSignableDecision } from './token.ts';
-import { statusText } from './request-status.ts';
+import { statusText } from './request-state.ts';
 
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;

@@ -1,6 +1,6 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
 import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
-import { isDecidedByVotes } from './request-status.ts';
+import { isDecidedByVotes } from './request-state.ts';
 import { currentApprovers, isEnded, listValidVotes } from './state.ts';
 import type { ApprovalState } from './state.ts';
 

@@ -1,7 +1,14 @@
-import type { ApprovalRequest } from '../../contract/approval/request.ts';
-import type { ApproverList } from '../../contract/approval/terms.ts';
+import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
+import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
 import type { DraftState } from '../dispatch/draft-state.ts';
 import type { ApprovalState } from './state.ts';
+import type { GrantedPromotion } from '../../contract/agent/trust.ts';
+import type { GrantedStandingApproval } from '../../contract/standing-approval.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { LedgerEntryType } from '../../contract/ledger.ts';
+import type { NewNotification } from '../../contract/notification.ts';
+import { escapeControls } from '../plain-text.ts';
+import { describeVote } from '../review/requested-changes.ts';
 
 /** The state of a request as plain JSON: the question to people and the action to execute. */
 export interface RequestState {
@@ -36,4 +43,87 @@ export interface ApprovalQuestion {
   readonly rejectedIn?: string;
   /** Restricted effects of an edited action, which would be refused even after an approval. */
   readonly nonDelegable?: readonly string[];
+}
+
+export interface Fact {
+  readonly type: LedgerEntryType;
+  readonly run: string;
+  readonly agent: string | null;
+  readonly body: JsonObject;
+}
+
+/** Everything that a change of a request writes besides its state, in the same transaction. */
+export interface RequestChanges {
+  readonly facts: Fact[];
+  readonly notices: NewNotification[];
+  /** The proofs of refused decisions and their answers. Each proof counts once. */
+  readonly refusedProofs: { readonly proof: string; readonly answer: DecisionAnswer }[];
+  readonly standingApprovals: GrantedStandingApproval[];
+  readonly promotions: GrantedPromotion[];
+}
+
+export function createEmptyChanges(): RequestChanges {
+  return { facts: [], notices: [], refusedProofs: [], standingApprovals: [], promotions: [] };
+}
+
+export function appendChanges(target: RequestChanges, added: RequestChanges): void {
+  target.facts.push(...added.facts);
+  target.notices.push(...added.notices);
+  target.refusedProofs.push(...added.refusedProofs);
+  target.standingApprovals.push(...added.standingApprovals);
+  target.promotions.push(...added.promotions);
+}
+
+/** Returns whether a decision can still change the request. */
+export function isOpen({ status }: Pick<InboxItem, 'status'>): boolean {
+  return status === 'pending' || status === 'suspended';
+}
+
+/** Returns whether this person may decide and has not decided yet. */
+export function mayStillDecide(person: string, item: InboxItem): boolean {
+  const { approvers, barred, votes } = item;
+  return (
+    isOpen(item) && approvers.includes(person) && !barred.includes(person) && !votes.some(({ by }) => by === person)
+  );
+}
+
+/** Returns whether the votes of people have ended the request. */
+export function isDecidedByVotes({ status }: Pick<InboxItem, 'status'>): boolean {
+  return status === 'approved' || status === 'rejected';
+}
+
+/** Returns the status. After a timeout, its effect follows: `expired(approve)`. */
+export function statusText({ status, default: applied }: Pick<DecisionAnswer, 'status' | 'default'>): string {
+  return applied === undefined ? status : `${status}(${applied})`;
+}
+
+export function voteText(vote: InboxItem['votes'][number]): string {
+  const { verb, reason } = describeVote(vote);
+  return `${escapeControls(vote.by)} ${verb}${reason === undefined ? '' : ` (${escapeControls(reason)})`}`;
+}
+
+/** Explains to an approver that the request is closed, how and by whom. */
+export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
+  const { deadline, default: applied, votes } = item;
+  const request = `Request ${escapeControls(item.requestId)}`;
+  const status = finalStatus(item);
+  if (status === 'expired') {
+    const message = `${request} has ended as ${statusText(item)}, because the deadline ${deadline} has passed. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
+    return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
+  }
+  const deciding = isDecidedByVotes(item) ? votes : [];
+  const why = deciding.map(voteText).join('; ');
+  const message = `${request} has ended as ${status}${why === '' ? '' : `: ${why}`}. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
+  return { outcome: 'AlreadyDecided', status, message };
+}
+
+/** Returns `accepted` if this person's vote was counted, and otherwise why the request is closed. */
+export function answerLateDecision(item: InboxItem, voterId: string | undefined, verdict: Verdict): DecisionAnswer {
+  const counted = item.votes.some((vote) => vote.by === voterId && vote.verdict === verdict);
+  return counted ? { outcome: 'accepted', status: finalStatus(item) } : createClosedRequestAnswer(item);
+}
+
+/** Returns `cancelled` for an open request, whose workflow was terminated before it could record an end. */
+function finalStatus(item: InboxItem): InboxItem['status'] {
+  return isOpen(item) ? 'cancelled' : item.status;
 }

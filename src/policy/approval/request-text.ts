@@ -10,7 +10,7 @@ import { findActionReversibility } from './request-undo.ts';
 import { readCodingAgentCall } from './agent-call-request.ts';
 import type { CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows } from './agent-call-text.ts';
-import { isOpen, statusText, voteText } from './request-status.ts';
+import { isOpen, statusText, voteText } from './request-state.ts';
 
 /** The place of a request in its run. */
 export interface PlaceInRun {

@@ -1,6 +1,6 @@
 import type { WaitingRequest } from '../../contract/approval/request-progress.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { isFinalStatus } from '../dispatch/draft-status.ts';
+import { isFinalStatus } from '../dispatch/draft-state.ts';
 import { escapeControls } from '../plain-text.ts';
 import { nextDueMs, eligibleApproversWithoutVote, timeoutOutcome } from './deadline.ts';
 import { remainingVotes } from './quorum.ts';

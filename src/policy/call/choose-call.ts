@@ -1,4 +1,4 @@
-import { isFinalStatus } from '../dispatch/draft-status.ts';
+import { isFinalStatus } from '../dispatch/draft-state.ts';
 import type { CallRequest } from './call-request.ts';
 
 export interface Seeker {

@@ -8,12 +8,17 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
-import type { RequestChanges } from '../approval/request-changes.ts';
+import type { RequestChanges } from '../approval/request-state.ts';
 import { rejectionReasonsText } from '../approval/state.ts';
 import type { ApprovalState } from '../approval/state.ts';
-import { currentDigest, draftIdentity } from './draft-state.ts';
+import {
+  currentDigest,
+  draftIdentity,
+  isEndedAfterExecution,
+  isFinalStatus,
+  isAllowedStatusChange,
+} from './draft-state.ts';
 import type { DraftState, Outcome } from './draft-state.ts';
-import { isEndedAfterExecution, isFinalStatus, isAllowedStatusChange } from './draft-status.ts';
 
 const LIMIT_MESSAGES: Record<LimitAlert, (kind: string) => string> = {
   breaker_opened: (kind) =>

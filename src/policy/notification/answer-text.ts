@@ -1,7 +1,7 @@
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { ReplyRefusal } from '../../contract/reply.ts';
-import { isOpen } from '../approval/request-status.ts';
+import { isOpen } from '../approval/request-state.ts';
 import { decisionResultText } from './mail-text.ts';
 
 const REFUSALS: Readonly<Partial<Record<ReplyRefusal, string>>> = {

@@ -5,7 +5,7 @@ import type { Notification, NotificationClass } from '../../contract/notificatio
 import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { truncate } from '../../contract/text.ts';
 import { requestText } from '../approval/request-text.ts';
-import { statusText, voteText } from '../approval/request-status.ts';
+import { statusText, voteText } from '../approval/request-state.ts';
 import { formatTwoColumns, escapeControls } from '../plain-text.ts';
 import { hiddenText } from './shown.ts';
 import type { Hidden } from './shown.ts';

@@ -4,7 +4,7 @@ import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
 import type { RunReport } from '../../contract/run/run.ts';
-import type { Fact } from '../approval/request-changes.ts';
+import type { Fact } from '../approval/request-state.ts';
 import { appendNewReasonWithinLimit } from '../pause.ts';
 import type { Pause } from '../pause.ts';
 import { evaluateStageBeforeStart } from './stage-start.ts';

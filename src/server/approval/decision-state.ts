@@ -1,5 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { mayStillDecide, isOpen } from '../../policy/approval/request-status.ts';
+import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { getApprovalOutcome, outcomeText } from '../record/outcome.ts';
 import { countMissingApprovals, verdictText } from './request-summary.ts';

@@ -1,6 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { timeoutEffectText, missingVotesText } from '../../policy/approval/request-text.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';

@@ -2,7 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';

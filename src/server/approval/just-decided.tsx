@@ -1,7 +1,7 @@
 import type { Context } from 'hono';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { checkCoverage } from '../../policy/standing-approval/coverage.ts';
 import { hasRequestedChanges } from '../../policy/review/requested-changes.ts';
 import type { Store } from '../../store/open.ts';

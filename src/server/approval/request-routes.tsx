@@ -11,7 +11,7 @@ import { standingApprovalAction } from '../../contract/standing-approval.ts';
 import type { StandingApproval } from '../../contract/standing-approval.ts';
 import { listRejecters } from '../../policy/approval/earlier-rejection.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
 import { requestRunApproval } from '../ask-as.ts';

@@ -5,7 +5,7 @@ import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { ActionView } from './action-view.tsx';
 import { RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';

@@ -3,7 +3,7 @@ import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { mayStillDecide, isOpen } from '../../policy/approval/request-status.ts';
+import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 

@@ -1,7 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';

@@ -2,7 +2,7 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunView, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import { isOpen } from '../../policy/approval/request-status.ts';
+import { isOpen } from '../../policy/approval/request-state.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { formatDuration } from '../frame/clock.ts';

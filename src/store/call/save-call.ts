@@ -3,7 +3,7 @@ import type { Transaction } from 'kysely';
 import { getDueMs } from '../../policy/call/call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { recordCodingAgentCallOnce } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';

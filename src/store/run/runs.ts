@@ -2,7 +2,7 @@ import type { Kysely, Selectable, Transaction } from 'kysely';
 import type { RunOrderAnswer } from '../../contract/run/order.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import type { Fact } from '../../policy/approval/request-changes.ts';
+import type { Fact } from '../../policy/approval/request-state.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { pauseKey } from '../../policy/pause.ts';
 import type { Pause } from '../../policy/pause.ts';

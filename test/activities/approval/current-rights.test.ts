@@ -3,7 +3,7 @@ import { newId } from '../../../src/lib/new-id.ts';
 import type { RequestDeps } from '../../../src/activities/approval/request-deps.ts';
 import { standingApprovalAction } from '../../../src/contract/standing-approval.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { createEmptyChanges } from '../../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import type { PrincipalChange } from '../../../src/store/approval/principals.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';

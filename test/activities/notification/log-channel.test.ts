@@ -2,7 +2,7 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import type { LogEntry } from '@temporalio/worker';
 import { expect, it } from 'vitest';
-import { logChannel } from '../../../src/activities/notification/log-channel.ts';
+import { logChannel } from '../../../src/activities/notification/channels.ts';
 import { aNotification, sendOver } from '../../support/notifications.ts';
 
 it('the log channel writes one entry whose fields cannot imitate those of the log', async () => {

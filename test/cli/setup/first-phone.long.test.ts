@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { askAboutIrreversible } from '../../../src/cli/approval/ask-about-irreversible.ts';
+import { askAboutIrreversible } from '../../../src/cli/approval/phone.ts';
 import { startReceiver } from '../../support/receiver.ts';
 import type { Receiver } from '../../support/receiver.ts';
 import { startNtfy } from '../../support/ntfy.ts';

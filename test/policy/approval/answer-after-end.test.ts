@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { createClosedRequestAnswer } from '../../../src/policy/approval/request-status.ts';
+import { createClosedRequestAnswer } from '../../../src/policy/approval/request-state.ts';
 import { requestEndedMail, decisionResultText } from '../../../src/policy/notification/mail-text.ts';
 import { anInboxItem as anItem } from '../../support/inbox-items.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { NewNotification } from '../../../src/contract/notification.ts';
-import { createEmptyChanges } from '../../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import { ApprovalLifecycle } from '../../../src/policy/approval/approval-lifecycle.ts';
 import { anApproval } from '../../support/approval-builders.ts';
 

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest';
 import type { RouteName } from '../../../src/contract/notification.ts';
-import { createEmptyChanges } from '../../../src/policy/approval/request-changes.ts';
+import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { aNotice, note } from '../../support/notifications.ts';

@@ -7,7 +7,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { setAwakeTimeout } from '../../../lib/awake.ts';
 import type { AgentUser } from '../agent-user.ts';
 import { listDescendants, PROGRAM_MARK, signalEach, startWatchdog } from './descendants.ts';
-import { endWindowsProcessTree } from './windows-process.ts';
 
 export interface ProcessExit {
   /** Null if a signal ended the process. */
@@ -193,4 +192,11 @@ function signalProcessGroup(groupId: number, signal: NodeJS.Signals | 0): boolea
     if (code === 'ESRCH' || code === 'EPERM') return false;
     throw cause;
   }
+}
+
+/** Ends a process and its children. Windows has no process groups that can be signalled. */
+async function endWindowsProcessTree(pid: number): Promise<void> {
+  const taskkill = spawn('taskkill', ['/PID', String(pid), '/T', '/F'], { stdio: 'ignore', windowsHide: true });
+  // Fails if the process has already ended. Its children cannot be found then.
+  await once(taskkill, 'exit');
 }

@@ -6,7 +6,7 @@ import { defineSearchAttributeKey } from '@temporalio/common';
 import type { DraftStatus } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';
 import type { ProposedDraft } from '../../../policy/agent/record.ts';
-import { isFinalStatus } from '../../../policy/dispatch/draft-status.ts';
+import { isFinalStatus } from '../../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../../store/open.ts';
 import { startWorkflowOnce } from '../../../lib/start-workflow-once.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';

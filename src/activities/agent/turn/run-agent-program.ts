@@ -11,12 +11,12 @@ import { createAwakeClock } from '../../../lib/awake.ts';
 import { provideMandate } from '../../own-package.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCommandAgent } from '../command/command.ts';
-import { findProcessRunningAsRoot } from '../command/root-process.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
 import type { TurnProcessOptions } from '../command/turn-process.ts';
 import type { TurnHandlers } from '../command/turn-reader.ts';
 import { selectAgentEnvironment } from '../agent-user.ts';
 import { confineTo, withSandbox } from '../sandbox.ts';
+import { readdir, readFile, stat } from 'node:fs/promises';
 
 export interface AgentProgram extends TurnHandlers {
   /** Workflow id of the stage's agent. */
@@ -153,4 +153,24 @@ async function ignoreUnavailableStore(step: () => Promise<void>): Promise<void> 
   } catch (error) {
     if (!(error instanceof StoreUnavailable)) throw error;
   }
+}
+
+/**
+ * Returns the id and command of a process in this group that runs as root. Works only on Linux, and may miss
+ * short-lived processes.
+ */
+async function findProcessRunningAsRoot(groupId: number): Promise<string | undefined> {
+  const names = await readdir('/proc').catch(() => []);
+  for (const name of names.filter((each) => /^\d+$/.test(each))) {
+    // Reading the status of all processes would be slow, and the folders of root's processes belong to root.
+    const folder = await stat(`/proc/${name}`).catch(() => undefined);
+    if (folder?.uid !== 0) continue;
+    const status = await readFile(`/proc/${name}/status`, 'utf8').catch(() => '');
+    const [, group] = /^NSpgid:\s+(\d+)/m.exec(status) ?? [];
+    const [, effective] = /^Uid:\s+\d+\s+(\d+)/m.exec(status) ?? [];
+    if (Number(group) !== groupId || effective !== '0') continue;
+    const [, command = ''] = /^Name:\s+(.*)$/m.exec(status) ?? [];
+    return `${name} (${command})`;
+  }
+  return undefined;
 }
