@@ -231,25 +231,29 @@ class _Call:
 
     def wait_for_claim(self, wait_seconds, pause):
         """Waits without an attempt, so that a caller that is cancelled or dies meanwhile has claimed nothing."""
-        until = time.time() + (0 if pause else wait_seconds)
+        until = time.time() + wait_seconds
+
+        def can_wait(answer):
+            # The end of an equal call that is running would not resume a paused run.
+            is_patient = answer["status"] == "waiting" and (not pause or answer.get("isRunning"))
+            return is_patient and time.time() < until and not self.cancelled.is_set()
+
         is_first = True
         while not self.cancelled.is_set():
             sent_at = time.time()
-            answer = self.server.post("", {**self.body, "attempt": self.attempt}, 0 if is_first else until, self.cancelled)
+            claim = {**self.body, "attempt": self.attempt}
+            answer = self.server.post("", claim, 0 if is_first or pause else until, self.cancelled)
             # The permission may have run out on its way. The same attempt can ask how much of it is left.
             if answer["status"] == "run" and 0 < answer["startWithinMs"] < (time.time() - sent_at) * 1000:
                 continue
-            if answer["status"] != "waiting":
-                return answer
-            if pause:
+            while can_wait(answer):
+                seconds = max(0, min(_POLL_SECONDS, until - time.time()))
+                answer = self.server.post("", {**self.body, "waitSeconds": seconds}, until, self.cancelled)
+            if answer["status"] == "waiting" and pause:
                 # LangGraph's interrupt raises, except that it first returns the values of earlier resumes.
                 pause({"mandate": answer["id"]})
-            else:
-                while answer["status"] == "waiting" and time.time() < until and not self.cancelled.is_set():
-                    seconds = max(0, min(_POLL_SECONDS, until - time.time()))
-                    answer = self.server.post("", {**self.body, "waitSeconds": seconds}, until, self.cancelled)
-                if answer["status"] != "ready":
-                    return answer
+            elif answer["status"] != "ready":
+                return answer
             # An approved call that a limit holds back is ready at once, each time.
             if not is_first:
                 time.sleep(_RETRY_SECONDS)

@@ -325,9 +325,12 @@ function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknow
     throw new TypeError(`govern: ${name} suspends itself, so it runs more than once. Use the option pause instead.`);
   }
   return copyWith(tool, {
-    async execute(input: unknown, context: Fields = {}): Promise<unknown> {
+    async execute(given: unknown, context: Fields = {}): Promise<unknown> {
       const host = (context['agent'] ?? context['workflow'] ?? context) as Fields;
-      const { toolCallId: callId, threadId: thread } = host;
+      const { toolCallId: callId, threadId: thread, resumeData } = host;
+      // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
+      const isRaw = callId !== undefined && (resumeData ?? undefined) !== undefined;
+      const { value: input = given } = isRaw ? await validate(tool['inputSchema'], given) : {};
       const call = { tool: name, input, callId, thread, signal: context['abortSignal'], schema: tool['inputSchema'] };
       try {
         // Mastra would parse the input a second time for a copy of the context.
@@ -424,6 +427,7 @@ interface Answer {
   readonly isReplay?: boolean;
   readonly at?: string;
   readonly startWithinMs?: number;
+  readonly isRunning?: boolean;
 }
 
 const MAX_CALL_BYTES = 256 * 1_024;
@@ -513,28 +517,26 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
 async function waitForClaim(options: GovernOptions, call: Call, attempt: string): Promise<Answer> {
   const { pause, waitSeconds = 300 } = options;
   const signal = call.signal as AbortSignal | undefined;
-  const until = Date.now() + (pause ? 0 : waitSeconds * 1_000);
+  const until = Date.now() + waitSeconds * 1_000;
+  // The end of an equal call that is running would not resume a paused run.
+  const canWait = ({ status, isRunning }: Answer): boolean =>
+    status === 'waiting' && (!pause || isRunning === true) && Date.now() < until;
   const ask = (more: Fields, waiting: Waiting): Promise<Answer> =>
     post(options, '', { ...describe(options, { ...call, callId: call.callId ?? attempt }), ...more }, waiting);
   for (let round = 0; ; round += 1) {
     signal?.throwIfAborted();
     const sentAt = Date.now();
-    let answer = await ask({ attempt }, { until: round === 0 ? 0 : until, signal, isClaim: true });
-    const { status, startWithinMs = 0, id = '' } = answer;
+    let answer = await ask({ attempt }, { until: round === 0 || pause ? 0 : until, signal, isClaim: true });
+    const { status, startWithinMs = 0 } = answer;
     // The permission may have run out on its way. The same attempt can ask how much of it is left.
     if (status === 'run' && startWithinMs > 0 && Date.now() - sentAt > startWithinMs && !signal?.aborted) continue;
-    if (status !== 'waiting') return answer;
-    if (typeof pause === 'function') {
-      // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
-      await pause({ mandate: id });
-    } else {
-      if (Date.now() >= until) return answer;
-      while (answer.status === 'waiting' && Date.now() < until) {
-        const seconds = Math.max(0, Math.min(POLL_SECONDS, (until - Date.now()) / 1_000));
-        answer = await ask({ waitSeconds: seconds }, { until, signal, seconds });
-      }
-      if (answer.status !== 'ready') return answer;
+    while (canWait(answer)) {
+      const seconds = Math.max(0, Math.min(POLL_SECONDS, (until - Date.now()) / 1_000));
+      answer = await ask({ waitSeconds: seconds }, { until, signal, seconds });
     }
+    // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
+    if (answer.status === 'waiting' && typeof pause === 'function') await pause({ mandate: answer.id ?? '' });
+    else if (answer.status !== 'ready') return answer;
     // An approved call that a limit holds back is ready at once, each time.
     if (round > 0) await sleep(RETRY_MS);
   }
@@ -543,7 +545,8 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
 /** Starts or finds the request of a call, and claims nothing. Refusals are reported when the tool is executed. */
 async function mustWait(options: GovernOptions, call: Call): Promise<boolean> {
   try {
-    return (await post(options, '', describe(options, call))).status === 'waiting';
+    const { status, isRunning } = await post(options, '', describe(options, call));
+    return status === 'waiting' && isRunning !== true;
   } catch (error) {
     if (error instanceof CallError) return false;
     throw error;

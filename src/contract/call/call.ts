@@ -59,7 +59,13 @@ export const CallAnswer = z.discriminatedUnion('status', [
     isReplay: z.boolean(),
   }),
   z.object({ status: z.literal('ready'), ...ACTION }),
-  z.object({ status: z.enum(['waiting', 'unknown']), ...ACTION, message: z.string() }),
+  z.object({
+    status: z.enum(['waiting', 'unknown']),
+    ...ACTION,
+    message: z.string(),
+    /** Set if the call waits for an equal one that is being executed, and not for people. */
+    isRunning: z.literal(true).exactOptional(),
+  }),
   z.object({
     status: z.enum(['denied', 'rejected', 'failed', 'stopped', 'conflict']),
     id: ACTION.id.exactOptional(),

@@ -25,7 +25,12 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
         ? { status: 'ready', ...action }
         : wait(`Not executed yet: ${endSentence(draft.deferred.reason)}`);
     case 'executing':
-      return wait(`An equal call is running as action ${id}.`);
+      return {
+        status: 'waiting',
+        ...action,
+        message: `An equal call is running as action ${id}. ${AGAIN}`,
+        isRunning: true,
+      };
     case 'needs_reconciliation':
       return {
         status: 'unknown',
