@@ -1,0 +1,8 @@
+deny:
+  - { tool: refund, when: input.amount > 5000 }
+allow:
+  - tool: refund
+    when: input.amount <= 100
+    budget: { sum: input.amount, max: 500, per: 24h }
+ask:
+  - { tool: refund, editable: [amount], deadline: 4h }
