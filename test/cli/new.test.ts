@@ -1,5 +1,6 @@
-import { readFile, writeFile } from 'node:fs/promises';
+import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openCli } from './support/mandate-cli.ts';
 import type { Cli } from './support/mandate-cli.ts';
@@ -19,6 +20,27 @@ it.each(['typescript', 'python'])('creates a pipeline in %s that publishes after
   expect(run).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('completed') });
 });
 
+it.each([
+  [
+    'typescript',
+    ['mandate-tools.d.mts', 'mandate-tools.mjs'],
+    process.execPath,
+    '-e',
+    "import('./mandate-tools.mjs').then((tools) => console.log(tools.govern.name))",
+  ],
+  ['python', ['mandate_tools.py'], 'python3', '-Bc', 'from mandate_tools import govern; print(govern.__name__)'],
+])('copies govern in %s into a project, and overwrites nothing', async (language, files, program, ...args) => {
+  const folder = join(cli.folder, `project-${language}`);
+  const command = ['new', folder, '--template', 'tools', '--language', language];
+  await mkdir(folder);
+  await writeFile(join(folder, 'own.txt'), 'mine');
+
+  expect(await cli.run(command)).toMatchObject({ exitCode: 0 });
+  expect((await readdir(folder)).sort()).toEqual([...files, 'own.txt']);
+  expect(await execa(program, args, { cwd: folder })).toMatchObject({ stdout: 'govern' });
+  expect(await cli.run(command)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('exists') });
+});
+
 it('refuses a folder with files', async () => {
   const file = join(cli.folder, 'pipeline.yaml');
   await writeFile(file, 'mine');
@@ -28,6 +50,7 @@ it('refuses a folder with files', async () => {
 });
 
 it.each([
+  [['new'], 2, /name/],
   [['new', 'my release'], 2, /"my release" is not a name.*\n +Try: mandate new my-release$/],
   [['new', '/dev/null/x'], 1, /^mandate: Cannot create the folder \/dev\/null\/x: part of the path is a file/],
 ])('refuses %j', async (args, exitCode, message) => {

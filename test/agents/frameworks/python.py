@@ -22,6 +22,7 @@ governed = govern(
     session=lambda: get_config()["configurable"]["thread_id"],
     pause=interrupt if scenario.get("pause") else None,
     wait_seconds=600,
+    retry_seconds=200,
 )
 
 
@@ -43,7 +44,7 @@ def refund(order: str, amount: float, currency: str = "EUR"):
 
 
 @tool("refund")
-@govern(name="refund", session=scenario["session"], wait_seconds=600, timeout_seconds=5)
+@govern(name="refund", session=scenario["session"], wait_seconds=600, retry_seconds=200, timeout_seconds=5)
 async def refund_async(order: str, amount: float, currency: str = "EUR"):
     """Refunds an order."""
     return pay(amount)

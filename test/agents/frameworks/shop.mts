@@ -23,7 +23,13 @@ export const Refund = z.object({
 export const Receipt = z.object({ refunded: z.number() });
 // A killed tool's outcome becomes unknown after this time. A report that comes later still counts.
 const timeoutSeconds = 5;
-export const options = { session: scenario.session, pause: scenario.pause, waitSeconds: 600, timeoutSeconds };
+export const options = {
+  session: scenario.session,
+  pause: scenario.pause,
+  waitSeconds: 600,
+  retrySeconds: 200,
+  timeoutSeconds,
+};
 export const aborting = new AbortController();
 process.on('SIGUSR2', () => aborting.abort());
 

@@ -63,7 +63,7 @@ const responses: Protocol = {
     return [
       { type: 'response.created', response },
       { type: 'response.output_item.done', item },
-      { type: 'response.completed', response: { ...response, usage } },
+      { type: 'response.completed', response: { ...response, output: [item], usage } },
     ];
   },
 };

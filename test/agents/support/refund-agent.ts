@@ -1,0 +1,139 @@
+import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
+import type { CallWorld } from '../../support/call-world.ts';
+import { until } from '../../support/until.ts';
+import type { Framework, FrameworkProject } from './frameworks.ts';
+import { startModel } from './model.ts';
+
+/** See `Scenario` in frameworks/shop.mts. */
+export interface RunOptions {
+  readonly pause?: boolean;
+  readonly resume?: boolean;
+  readonly fault?: 'kill' | 'throw';
+  readonly variant?: 'stream' | 'output-schema' | 'node';
+  /** Kills the agent when it tells the model about the call. */
+  readonly diesAfterReport?: boolean;
+}
+
+export interface Ending {
+  readonly isKilled: boolean;
+  readonly isPaused?: boolean;
+  readonly error?: string;
+  /** What a streaming tool has yielded. */
+  readonly parts?: readonly unknown[];
+  /** What the model read about its last call. */
+  readonly told: string | undefined;
+}
+
+export interface Run {
+  readonly ended: Promise<Ending>;
+  /** Returns the id of the request as soon as people are asked. */
+  asked(): Promise<string>;
+  /** Aborts the run, and waits until the framework has given it up. */
+  abort(): Promise<void>;
+  kill(): Promise<Ending>;
+}
+
+const PATIENCE_SECONDS = 400;
+
+/** One session of an agent whose model wants to refund 250. Each run is a new process, and has a new call id. */
+export class RefundAgent {
+  readonly session = randomUUID();
+  private readonly world: CallWorld;
+  private readonly command: readonly [string, string];
+  private readonly tool: string;
+  private readonly folder: string;
+  private readonly runs: Run[] = [];
+
+  constructor(world: CallWorld, project: FrameworkProject, framework: Framework, command: readonly [string, string]) {
+    this.world = world;
+    this.command = command;
+    this.tool = framework === 'claude' ? 'mcp__shop__refund' : 'refund';
+    this.folder = join(project.folder, this.session);
+    mkdirSync(this.folder);
+  }
+
+  /** Returns each payment as its amount and the id of its action. */
+  payments(): string[] {
+    const bank = join(this.folder, 'bank');
+    return existsSync(bank) ? readFileSync(bank, 'utf8').trim().split('\n') : [];
+  }
+
+  async run(options: RunOptions = {}): Promise<Ending> {
+    return (await this.start(options)).ended;
+  }
+
+  async start({ diesAfterReport = false, ...scenario }: RunOptions = {}): Promise<Run> {
+    const { session, tool, world, folder } = this;
+    const model = await startModel(async () => {
+      if (model.results().length === 0)
+        return { id: `call_${randomUUID()}`, tool, input: { order: 'A-1', amount: 250 } };
+      if (diesAfterReport) killGroup();
+      return { text: 'Done.' };
+    });
+    const [program, file] = this.command;
+    const child = spawn(program, [file, JSON.stringify({ ...scenario, session, modelUrl: model.url })], {
+      cwd: folder,
+      // The Claude Agent SDK starts a program, which has to die with the agent.
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe'],
+      env: {
+        PATH: process.env['PATH'],
+        HOME: folder,
+        MANDATE_URL: world.url,
+        MANDATE_AGENT_KEY: world.key,
+        MASTRA_TELEMETRY_DISABLED: '1',
+        NODE_COMPILE_CACHE: join(folder, '..', 'compiled'),
+      },
+    });
+    let [printed, hasEnded] = ['', false];
+    const killGroup = (): void => {
+      try {
+        if (!hasEnded && child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
+      } catch {
+        // The group is empty.
+      }
+    };
+    child.stdout.on('data', (chunk: Buffer) => (printed += chunk.toString()));
+    child.once('exit', killGroup);
+    const closed = new Promise((resolve) => child.once('close', resolve));
+    const ended = Promise.all([text(child.stderr), closed]).then(([errors]): Ending => {
+      hasEnded = true;
+      model.close();
+      const isKilled = child.signalCode === 'SIGKILL';
+      const ending = isKilled ? {} : child.exitCode === 0 ? (JSON.parse(printed) as object) : { error: errors };
+      return { ...ending, isKilled, told: model.results().at(-1) };
+    });
+    const run: Run = {
+      ended,
+      asked: () =>
+        until(
+          'the request',
+          async () => {
+            const hadEnded = hasEnded;
+            const [request] = await world.client.inbox({ run: `session/support/${session}` });
+            if (request === undefined && hadEnded) throw new Error(`The agent ended: ${JSON.stringify(await ended)}`);
+            return request?.requestId;
+          },
+          PATIENCE_SECONDS,
+        ),
+      async abort() {
+        child.kill('SIGUSR2');
+        await until('the end of the aborted run', () => printed !== '' || hasEnded, PATIENCE_SECONDS);
+      },
+      kill() {
+        killGroup();
+        return ended;
+      },
+    };
+    this.runs.push(run);
+    return run;
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.runs.map((run) => run.kill()));
+  }
+}

@@ -1,0 +1,133 @@
+"""Started by govern.test.ts, with a Mandate that allows `ping` and asks about a `refund` above 100."""
+import asyncio
+import dataclasses
+import datetime
+import decimal
+import socket
+import threading
+import unittest
+import uuid
+
+from mandate_tools import CallError, NothingHappened, get_action_id, govern
+
+
+def governed(**options):
+    return govern(**{"session": uuid.uuid4(), "name": "ping", "raises": True, "retry_seconds": 200, **options})
+
+
+class Govern(unittest.TestCase):
+    def setUp(self):
+        self.runs = []
+
+    def tool(self, value=None):
+        self.runs.append(value)
+        return {"runs": len(self.runs)}
+
+    def hang_up(self):
+        self.runs.append(get_action_id())
+        raise ConnectionError("socket hang up")
+
+    def error_of(self, call, *args):
+        with self.assertRaises(CallError) as raised:
+            call(*args)
+        return raised.exception
+
+    def test_equal_calls_are_executed_once_however_they_pass_their_arguments(self):
+        ping = governed()(self.tool)
+        self.assertEqual([ping(), ping(None), ping(value=None)], [{"runs": 1}] * 3)
+
+    def test_a_model_reads_notes_and_refusals(self):
+        ping = governed(raises=False)(self.tool)
+        ping()
+        self.assertIn("already executed", ping()["note"])
+        self.assertIn("Denied by rule", governed(name="refund", raises=False)(lambda amount: 1)(9000))
+
+    def test_repeatable_calls_are_executed_again(self):
+        ping = governed(repeatable=True)(self.tool)
+        self.assertEqual([ping(), ping()], [{"runs": 1}, {"runs": 2}])
+
+    def test_a_key_refuses_other_arguments(self):
+        order = uuid.uuid4()
+        ping = governed(key=lambda _: order)(self.tool)
+        ping(1)
+        self.assertEqual(self.error_of(ping, 2).status, "conflict")
+
+    def test_large_ids_stay_apart(self):
+        ping = governed()(self.tool)
+        self.assertEqual([ping(2**60), ping(2**60 + 1)], [{"runs": 1}, {"runs": 2}])
+
+    def test_common_types_are_arguments_and_a_context_is_ignored(self):
+        Order = dataclasses.make_dataclass("Order", ["day", "total"])
+        order = Order(datetime.date(2020, 1, 2), decimal.Decimal("1.10"))
+        ping = governed(ignore=["context"])(lambda order, context, **more: self.tool((order, more)))
+        self.assertEqual([ping(order, object(), a=1), ping(order, object(), a=1)], [{"runs": 1}] * 2)
+        self.assertEqual(self.runs, [(order, {"a": 1})])
+
+    def test_an_edit_gets_the_type_of_its_argument(self):
+        refund = governed(name="refund", session="python-edits")(lambda amount, wanted: self.tool(amount))
+        refund(decimal.Decimal("250"), 199.9)
+        self.assertEqual(self.runs, [decimal.Decimal("199.9")])
+
+    def test_an_error_is_unknown_until_a_look_up_finds_the_effect(self):
+        found = [None, "found"]
+        ping = governed(look_up=lambda _, action_id: found.pop(0))(self.hang_up)
+        error = self.error_of(ping)
+        self.assertEqual((error.status, [error.action_id]), ("unknown", self.runs))
+        self.assertEqual([ping(), ping(), len(self.runs)], ["found", "found", 1])
+
+    def test_nothing_happened_permits_another_call(self):
+        def ping():
+            if self.tool() == {"runs": 1}:
+                raise NothingHappened("There is no such order.")
+
+        ping = governed()(ping)
+        self.assertEqual(self.error_of(ping).status, "failed")
+        ping()
+        self.assertEqual(len(self.runs), 2)
+
+    def test_results_that_are_not_stored_are_returned_once(self):
+        for options, result in [({"store": False}, "secret"), ({}, object()), ({}, "x" * 17_000_000)]:
+            ping = governed(**options)(lambda: result)
+            self.assertIs(ping(), result)
+            self.assertEqual(self.error_of(ping).status, "done")
+
+    def test_bad_input_executes_nothing(self):
+        cases = [({"agent_key": "mdk_wrong"}, 1), ({"url": "localhost"}, 1), ({"session": None}, 1)]
+        for options, value in [*cases, ({}, {1, 2}), ({}, float("nan")), ({}, "x" * 3_000_000)]:
+            self.assertEqual(self.error_of(governed(**options)(self.tool), value).status, "invalid")
+        self.assertEqual(self.runs, [])
+
+    def test_a_server_that_never_answers_executes_nothing(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            ping = governed(url=f"http://127.0.0.1:{silent.getsockname()[1]}", retry_seconds=0)(self.tool)
+            self.assertEqual((self.error_of(ping).status, self.runs), ("unreachable", []))
+
+    def test_equal_coroutines_are_executed_once(self):
+        @governed()
+        async def ping():
+            return self.tool(get_action_id())
+
+        async def call_ten():
+            return await asyncio.gather(*(ping() for _ in range(10)))
+
+        self.assertEqual(asyncio.run(call_ten()), [{"runs": 1}] * 10)
+
+    def test_a_cancelled_coroutine_gives_its_claim_back(self):
+        @governed()
+        async def ping():
+            return self.tool()
+
+        async def cancel():
+            task = asyncio.ensure_future(ping())
+            await asyncio.sleep(0)
+            task.cancel()
+            await asyncio.gather(task, return_exceptions=True)
+
+        asyncio.run(cancel())
+        for thread in threading.enumerate():
+            if thread.daemon:
+                thread.join()
+        self.assertEqual((self.runs[:], asyncio.run(ping())), ([], {"runs": 1}))
+
+
+unittest.main()
