@@ -61,7 +61,7 @@ function listActivityRows({ requests, sessions, runs, pauses }: Activity): reado
   const working = [
     ...sessions.map(
       ({ sessionId, folder, lastCallAt }) =>
-        `${formatShortSessionId(sessionId)} in ${folder}, last call ${formatAge(lastCallAt)} ago`,
+        `${formatShortSessionId(sessionId)}${folder && ` in ${folder}`}, last call ${formatAge(lastCallAt)} ago`,
     ),
     ...runs.map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`),
   ];

@@ -5,8 +5,11 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getTool } from '../../policy/call/call-request.ts';
+import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { Store } from '../../store/open.ts';
+import { summarizeCall } from '../kinds/tool-call.ts';
 
 const MAX_CALLS = 200;
 const MAX_OUTPUT_LENGTH = 200;
@@ -15,6 +18,7 @@ const MAX_OUTPUT_LENGTH = 200;
 export async function viewCodingAgentSession(
   sessionId: string,
   store: Pick<Store, 'agentSessions' | 'ledger' | 'requests'>,
+  maxCalls = MAX_CALLS,
 ): Promise<AgentSessionView | null> {
   const session = await store.agentSessions.get(sessionId);
   if (session === undefined) return null;
@@ -22,11 +26,11 @@ export async function viewCodingAgentSession(
     run: codingAgentSessionLedgerRun(sessionId),
     beforePosition: Number.MAX_SAFE_INTEGER,
     // The session also has the entries of each call's action.
-    limit: MAX_CALLS * 10,
+    limit: maxCalls * 10,
   });
-  const entries = all.filter(({ type }) => type.startsWith('call.')).slice(0, MAX_CALLS);
+  const entries = all.filter(({ type }) => type.startsWith('call.')).slice(0, maxCalls);
   const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
-  const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: MAX_CALLS });
+  const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: maxCalls });
   const statuses = new Map(states.map(({ requestId, question, draft }) => [requestId, describeState(question, draft)]));
   const calls = entries.flatMap((entry) => toSessionCall(entry, statuses));
   const used = new Set(
@@ -39,7 +43,10 @@ export async function viewCodingAgentSession(
 function describeState(question: RequestState['question'], draft: RequestState['draft']): object {
   const result = draft?.receipt?.['result'];
   const output = draft?.error ?? (result === undefined || typeof result === 'string' ? result : JSON.stringify(result));
+  // The ledger has the call as the model made it. The only edit of a hook's call is how long its approval lasts.
+  const isEdited = draft?.edited !== undefined && draft.request.action.target['client'] === undefined;
   return omitUndefined({
+    call: isEdited ? summarizeCall(getTool(draft), currentAction(draft).payload) : undefined,
     status: question?.approval.status,
     draftStatus: draft?.status,
     output: output && truncate(redactSecrets(output), MAX_OUTPUT_LENGTH),

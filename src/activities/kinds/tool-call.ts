@@ -1,6 +1,7 @@
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import { JsonObject } from '../../contract/json.ts';
+import type { Json } from '../../contract/json.ts';
 import { truncate, toValidTitle } from '../../contract/text.ts';
 import { redactSecretsIn } from '../../policy/secrets.ts';
 import type { BuiltInDefinition } from './kind.ts';
@@ -32,10 +33,15 @@ const MAX_TITLE_LENGTH = 150;
 
 /** Returns one line with a tool and its arguments, such as `refund(order: "A-17", amount: 90)`. */
 export function summarizeCall(tool: string, input: JsonObject): string {
-  const values = Object.entries(redactSecretsIn(input)).map(
-    ([name, value]) => `${name}: ${shorten(JSON.stringify(value), MAX_VALUE_LENGTH)}`,
-  );
+  const values = Object.entries(redactSecretsIn(input)).map(([name, value]) => `${name}: ${summarizeValue(value)}`);
   return toValidTitle(shorten(`${tool}(${values.join(', ')})`, MAX_TITLE_LENGTH));
+}
+
+function summarizeValue(value: Json): string {
+  const text = JSON.stringify(value);
+  // The start of a long list or object is hard to read, and says little.
+  if (typeof value === 'object' && text.length > MAX_VALUE_LENGTH / 2) return Array.isArray(value) ? '[…]' : '{…}';
+  return shorten(text, MAX_VALUE_LENGTH);
 }
 
 function shorten(text: string, length: number): string {

@@ -1,15 +1,18 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { InboxFilters, InboxRow } from '../../client.ts';
+import { MandateError } from '../../client/error.ts';
 import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { missingVotesText } from '../../policy/approval/request-text.ts';
 import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
+import { requestSessionText } from '../run/sessions.ts';
 import { formatDuration, formatMoment } from '../times.ts';
 import { currentUser } from '../access/current-user.ts';
 import { findConfiguredToken } from './owned-token.ts';
@@ -75,13 +78,24 @@ export async function resolveCurrentPerson(): Promise<string> {
 }
 
 async function printRequest(requestId: string, json: boolean): Promise<void> {
-  const item = await withReader((mandate) => mandate.request(requestId));
+  const { item, session } = await withReader(async (mandate) => {
+    const found = await mandate.request(requestId);
+    const sessionId = json ? undefined : readCodingAgentCall(found)?.session;
+    return { item: found, session: sessionId && (await mandate.agentSession(sessionId).catch(ignoreUnknownSession)) };
+  });
   if (json) return printAnswer(json, item, () => '');
   // A pipe gets the whole diff.
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
-  printAnswer(json, item, () => requestViewText(view, { colors, maxRows, more }));
+  const parts = [requestViewText(view, { colors, maxRows, more }), session && requestSessionText(session, requestId)];
+  printAnswer(json, item, () => parts.filter(Boolean).join('\n\n'));
+}
+
+/** Any program can ask about a call, and name a session that does not exist. */
+function ignoreUnknownSession(error: unknown): undefined {
+  if (error instanceof MandateError && error.type === 'UnknownSession') return undefined;
+  throw error;
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {

@@ -1,7 +1,6 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { RunView, RunReport } from '../../client.ts';
-import { CLIENTS } from '../../judge/hook/message.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
@@ -21,9 +20,9 @@ interface RunsOptions {
 export function addRunsCommand(program: Command): void {
   program
     .command('runs')
-    .description('list runs and sessions of coding agents, newest first')
+    .description('list runs and sessions of agents, newest first')
     .option('--limit <count>', 'list at most this number of runs, and of sessions', parseLimitOption, 20)
-    .option('--sessions', 'only list sessions of coding agents')
+    .option('--sessions', 'only list sessions of agents')
     .option('--json', 'print one JSON document: the runs, or the sessions with --sessions')
     .addHelpText('after', '\nExamples:\n  mandate runs --limit 50\n  mandate runs --sessions --json')
     .action(async ({ limit, sessions: onlySessions = false, json = false }: RunsOptions) => {
@@ -58,7 +57,7 @@ export function addRunsCommand(program: Command): void {
 export function addShowCommand(program: Command): void {
   program
     .command('show')
-    .description('show a run, or a session of a coding agent')
+    .description('show a run, or a session of an agent')
     .argument('<run>', 'id of the run or session, from: mandate runs')
     .option('--json', 'print one JSON document')
     .addHelpText(
@@ -66,12 +65,14 @@ export function addShowCommand(program: Command): void {
       '\nExamples:\n  mandate show 5062745219882361\n  mandate show claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10',
     )
     .action(async (runId: string, { json = false }: { json?: boolean }) => {
-      if (CLIENTS.some((client) => runId.startsWith(`${client}/`))) {
-        const session = await withReader((mandate) => mandate.agentSession(runId));
-        return printAnswer(json, session, () => sessionText(session));
-      }
-      const run = await withReader((mandate) => mandate.show(runId));
-      printAnswer(json, run, () => runText(run));
+      const shown = await withReader(async (mandate) => {
+        if (!runId.includes('/')) return mandate.show(runId);
+        // Programs can give a run an id that looks like that of a session.
+        return mandate
+          .agentSession(runId)
+          .catch((error: unknown) => mandate.show(runId).catch(() => Promise.reject(error)));
+      });
+      printAnswer(json, shown, () => ('sessionId' in shown ? sessionText(shown) : runText(shown)));
     });
 }
 

@@ -1,5 +1,6 @@
 import type { AgentSession, AgentSessionCall, AgentSessionView } from '../../contract/agent/session.ts';
-import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
+import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { callResultText, quoteSession } from '../../policy/approval/agent-call-text.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { formatTable } from '../output.ts';
 import { formatAge, formatLocalTime } from '../times.ts';
@@ -20,26 +21,51 @@ export function sessionsTable(sessions: readonly AgentSession[]): string {
   );
 }
 
-/** Formats a session with its denied calls and requests. */
+/** Formats a session with its calls and their results. */
 export function sessionText(session: AgentSessionView): string {
   const { sessionId, client, folder, startedAt, endedAt, lastCallAt, allowed, denied, asked, approved, calls } =
     session;
   const summary = formatTwoColumns([
     ['session', escapeControls(sessionId)],
-    ['agent', displayNameOfCodingAgent(client)],
-    ['folder', escapeControls(folder)],
+    ['agent', escapeControls(displayNameOfAgent(client))],
+    ['folder', folder === '' ? undefined : escapeControls(folder)],
     ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
     ['last call', formatLocalTime(lastCallAt)],
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
     ['calls', `${allowed} allowed, ${denied} denied, ${asked} sent to approvers, ${approved} approved`],
-    ['revoke', endedAt === undefined ? `mandate agents revoke ${escapeControls(sessionId)} --reason ...` : undefined],
+    ['revoke', endedAt === undefined ? `mandate agents revoke ${quoteSession(sessionId)} --reason ...` : undefined],
   ]);
-  const rows = calls.map((call) => [formatLocalTime(call.time), describeResult(call), call.rule, call.call]);
-  return `${summary}\n\n${formatTable(['time', 'result', 'rule', 'call'], rows, 'No call was denied or needed an approval.')}`;
+  return `${summary}\n\n${callsTable(calls)}`;
 }
 
-function describeResult({ result, status, requestId = '' }: AgentSessionCall): string {
-  if (result === 'approved') return 'ran with approval';
-  if (result !== 'asked' || status === undefined) return result;
-  return status === 'pending' ? `mandate approve ${requestId}` : status;
+const MAX_OTHER_CALLS = 5;
+
+/** Returns what a session adds to one of its requests: how the call stands, and the other calls. */
+export function requestSessionText({ calls }: AgentSessionView, requestId: string): string {
+  const own = calls.find((call) => call.requestId === requestId && call.draftStatus !== 'pending');
+  const result = own?.draftStatus && [callResultText(own), own.output].filter(Boolean).join(': ');
+  const others = calls.filter((call) => call.requestId !== requestId).slice(0, MAX_OTHER_CALLS);
+  return [
+    ...(result === undefined ? [] : [escapeControls(result)]),
+    ...(others.length === 0 ? [] : [`Other calls of this session:\n${callsTable(others)}`]),
+  ].join('\n\n');
+}
+
+function callsTable(calls: readonly AgentSessionCall[]): string {
+  const hasOutput = calls.some(({ output }) => output !== undefined);
+  return formatTable(
+    ['time', 'result', 'rule', 'call', ...(hasOutput ? ['output'] : [])],
+    calls.map((call) => [
+      formatLocalTime(call.time),
+      resultCell(call),
+      call.rule,
+      call.call,
+      ...(hasOutput ? [call.output ?? ''] : []),
+    ]),
+    'No call was denied or needed an approval.',
+  );
+}
+
+function resultCell(call: AgentSessionCall): string {
+  return call.status === 'pending' ? `mandate approve ${call.requestId ?? ''}` : callResultText(call).toLowerCase();
 }

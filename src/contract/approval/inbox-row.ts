@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AGENT_CALL_KIND } from '../agent/agent-call.ts';
+import { TOOL_CALL } from '../call/call.ts';
 import { omitUndefined } from '../omit-undefined.ts';
 import { InboxItem } from './request.ts';
 
@@ -39,7 +40,7 @@ export function toInboxRow(item: InboxItem): InboxRow {
     votes,
     ...(typeof summary === 'string' && { summary }),
     ...(typeof agent === 'string' && { agent }),
-    ...(item.kind === AGENT_CALL_KIND && typeof repository === 'string' && { repository }),
+    ...([AGENT_CALL_KIND, TOOL_CALL].includes(item.kind) && typeof repository === 'string' && { repository }),
     ...(warning !== undefined && { warning }),
   };
 }
@@ -47,7 +48,8 @@ export function toInboxRow(item: InboxItem): InboxRow {
 function findWarning({ concern, found, nonDelegable }: InboxItem['context']): string | undefined {
   const finding = [concern, found].find((each) => typeof each === 'string');
   return (
-    finding ??
+    // A diff may follow the first line.
+    finding?.split('\n@@ ')[0] ??
     (nonDelegable === undefined
       ? undefined
       : 'This action has restricted effects: besides the approval, a person with a founder key must sign an exception. Open the request to see the command.')

@@ -1,7 +1,10 @@
 import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { ownValue } from '../../contract/own-value.ts';
+import { truncate } from '../../contract/text.ts';
 
 const CLIENT_NAMES: Readonly<Record<string, string>> = {
   claude: 'Claude Code',
@@ -12,14 +15,16 @@ const CLIENT_NAMES: Readonly<Record<string, string>> = {
   cursor: 'Cursor',
 };
 
-/** A call of a coding agent that a person decides. */
+/** A call of a tool that a person decides. */
 export interface CodingAgentCallRequest {
-  /** The name of the agent's program, such as Claude Code. */
+  /** The name of the agent, or of its program, such as Claude Code. */
   readonly client: string;
   /** The id of the session, such as claude/ID. */
   readonly session?: string;
   readonly tool: string;
-  readonly folder: string;
+  readonly folder?: string;
+  /** Whether the call comes from the hook of a coding agent, and not from a framework or an MCP client. */
+  readonly isFromHook: boolean;
   /** The shell command, for calls that run one. */
   readonly command?: string;
   /** The other arguments of the tool. */
@@ -28,6 +33,8 @@ export interface CodingAgentCallRequest {
   readonly why: string;
   /** The agent's reason for requesting a call that a rule denies. */
   readonly reason?: string;
+  /** Why people decide despite the rules, such as a changed definition of the tool. */
+  readonly concern?: string;
   /** Whether an approver has allowed the same call until the session ends. */
   readonly isForSession: boolean;
 }
@@ -38,44 +45,86 @@ export function readCodingAgentCall({
   action,
   context,
 }: Pick<InboxItem, 'kind' | 'action' | 'context'>): CodingAgentCallRequest | undefined {
-  if (kind !== AGENT_CALL_KIND) return undefined;
-  const { command, [ALLOWED_FOR]: allowedFor, ...input } = action.payload;
+  if (kind !== AGENT_CALL_KIND && kind !== TOOL_CALL) return undefined;
   const session = asText(context['session']);
-  const [client = ''] = (session ?? '').split('/');
+  const [agent = ''] = (session ?? '').split('/');
+  const program = kind === AGENT_CALL_KIND ? agent : asText(action.target['client']);
   const rule = asText(context['rule']) ?? 'unknown';
   const because = asText(context['because']);
   return {
-    client: displayNameOfCodingAgent(client),
+    client: program === undefined ? displayNameOfAgent(agent) : displayNameOfCodingAgent(program),
     tool: asText(action.target['tool']) ?? 'tool',
-    folder: asText(action.target['folder']) ?? '',
-    input: typeof command === 'string' || command === undefined ? input : { command, ...input },
-    why: because === undefined ? `rule ${rule}` : `${because} (rule ${rule})`,
-    isForSession: allowedFor !== undefined && allowedFor !== ONE_CALL,
-    ...omitUndefined({ session, command: asText(command), reason: asText(context['reason']) }),
+    isFromHook: program !== undefined,
+    why: explainRule(rule, because),
+    ...(program === undefined ? { input: action.payload, isForSession: false } : readHookInput(action.payload)),
+    ...omitUndefined({
+      session,
+      folder: asText(action.target['folder']),
+      reason: asText(context['reason']),
+      concern: asText(context['concern']),
+    }),
   };
 }
 
-export function displayNameOfCodingAgent(client: string): string {
-  return (Object.hasOwn(CLIENT_NAMES, client) ? CLIENT_NAMES[client] : undefined) ?? 'A coding agent';
+function readHookInput(payload: JsonObject): Pick<CodingAgentCallRequest, 'command' | 'input' | 'isForSession'> {
+  const { command, [ALLOWED_FOR]: allowedFor, ...input } = payload;
+  return {
+    input: typeof command === 'string' || command === undefined ? input : { command, ...input },
+    isForSession: allowedFor !== undefined && allowedFor !== ONE_CALL,
+    ...omitUndefined({ command: asText(command) }),
+  };
 }
+
+function explainRule(rule: string, because: string | undefined): string {
+  if (rule === '') return because ?? 'no rule names this call';
+  return because === undefined || because === '' ? `rule ${rule}` : `${because} (rule ${rule})`;
+}
+
+export function displayNameOfCodingAgent(client: string): string {
+  return ownValue(CLIENT_NAMES, client) ?? 'A coding agent';
+}
+
+/** Returns the name of a coding agent's program, or else the name of the agent's key. */
+export function displayNameOfAgent(agent: string): string {
+  return ownValue(CLIENT_NAMES, agent) ?? agent;
+}
+
+// Applications often give their sessions names that differ only at the end.
+const MAX_NAMED_SESSION = 60;
 
 /** Shortens the id of a session: `claude 3f2a1b9c`. */
 export function formatShortSessionId(session: string): string {
-  const [client = '', id = ''] = session.split('/');
-  return `${client} ${id.slice(0, 8)}`.trim();
+  const [agent, id] = splitSessionId(session);
+  const isRandom = Object.hasOwn(CLIENT_NAMES, agent) || /^[\da-f]{8}-[\da-f]{4}-/.test(id);
+  return `${agent} ${truncate(id, isRandom ? 8 : MAX_NAMED_SESSION)}`.trim();
 }
 
-/** Returns the path of a session's page. The slash in the id stays. */
+/** Returns the path of a session's page. The slash after the agent stays. */
 export function sessionPagePath(session: string): string {
-  return `/sessions/${session.split('/').map(encodeURIComponent).join('/')}`;
+  return `/sessions/${splitSessionId(session).map(encodeURIComponent).join('/')}`;
+}
+
+function splitSessionId(session: string): [agent: string, id: string] {
+  const [agent = '', ...id] = session.split('/');
+  return [agent, id.join('/')];
+}
+
+/** Splits a concern into its first line and the diff that may follow. */
+export function splitConcern(concern: string): { readonly sentence: string; readonly diff: string } {
+  const start = concern.indexOf('\n@@ ');
+  return start === -1
+    ? { sentence: concern, diff: '' }
+    : { sentence: concern.slice(0, start), diff: concern.slice(start + 1) };
 }
 
 /** Returns the edit that allows the same call until its session ends, or undefined if the request does not offer it. */
 export function createAllowForSessionEdit(
   item: Pick<InboxItem, 'kind' | 'action' | 'context' | 'editable'>,
 ): Readonly<Record<string, string>> | undefined {
-  const session = readCodingAgentCall(item)?.session;
-  return session !== undefined && item.editable.includes(ALLOWED_FOR) ? { [ALLOWED_FOR]: session } : undefined;
+  const { session, isFromHook = false } = readCodingAgentCall(item) ?? {};
+  return session !== undefined && isFromHook && item.editable.includes(ALLOWED_FOR)
+    ? { [ALLOWED_FOR]: session }
+    : undefined;
 }
 
 function asText(value: unknown): string | undefined {

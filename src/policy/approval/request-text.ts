@@ -38,10 +38,13 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
-    ['editable', editable.length === 0 || call !== undefined ? undefined : editable.map(escapeControls).join(', ')],
+    [
+      'editable',
+      editable.length === 0 || call?.isFromHook === true ? undefined : editable.map(escapeControls).join(', '),
+    ],
     [
       'edited',
-      item.digests.length === 1 || call !== undefined
+      item.digests.length === 1 || call?.isFromHook === true
         ? undefined
         : `an approver has edited the action; its first digest was ${item.digests[0] ?? ''}`,
     ],

@@ -1,10 +1,16 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/text.ts';
-import { readCodingAgentCall, sessionPagePath, formatShortSessionId } from '../approval/agent-call-request.ts';
+import {
+  readCodingAgentCall,
+  sessionPagePath,
+  formatShortSessionId,
+  splitConcern,
+} from '../approval/agent-call-request.ts';
 import type { CodingAgentCallRequest } from '../approval/agent-call-request.ts';
 import { timeoutEffectText, missingVotesText } from '../approval/request-text.ts';
 import { escapeControls, toEscapedJson } from '../plain-text.ts';
+import { quoteLines } from '../review/values-text.ts';
 import { redactSecrets, redactSecretsIn } from '../secrets.ts';
 import { hiddenText } from './shown.ts';
 import type { Hidden } from './shown.ts';
@@ -46,7 +52,10 @@ export function phoneText(
           ...(irreversible ? ['This action cannot be undone.'] : []),
           `Needed: ${truncate(missingVotesText(request), 120)}`,
         ]
-      : codingAgentCallLines(call, link, isWhole);
+      : [
+          ...codingAgentCallLines(call, link, isWhole),
+          ...(call.isFromHook ? [] : [`Needed: ${truncate(missingVotesText(request), 120)}`]),
+        ];
   return [
     ...(hidden === undefined ? [] : [hiddenText(hidden, requestId, link)]),
     ...(isWhole ? contentLines(request, call) : []),
@@ -72,7 +81,7 @@ function memberLines(members: JsonObject): string[] {
 }
 
 function codingAgentCallLines(
-  { why, folder, reason, session }: CodingAgentCallRequest,
+  { why, folder, reason, concern, session }: CodingAgentCallRequest,
   requestUrl: string | undefined,
   isWhole: boolean,
 ): string[] {
@@ -80,9 +89,12 @@ function codingAgentCallLines(
     const redacted = redactSecrets(text);
     return `${name}${escapeControls(redacted.length > maxLength ? `${truncate(redacted, maxLength)}…` : redacted)}`;
   };
+  const { sentence, diff } = splitConcern(concern ?? '');
   return [
     line('', why),
-    line('Folder: ', folder, isWhole ? Infinity : MAX_LINE),
+    ...(concern === undefined ? [] : [line('', sentence)]),
+    ...(isWhole && diff !== '' ? [quoteLines(redactSecrets(diff.trimEnd()))] : []),
+    ...(folder === undefined ? [] : [line('Folder: ', folder, isWhole ? Infinity : MAX_LINE)]),
     ...(reason === undefined ? [] : [line('Reason of the agent: ', reason)]),
     ...(session === undefined ? [] : [line('Session: ', formatShortSessionId(session))]),
     ...(session === undefined || requestUrl === undefined

@@ -1,16 +1,21 @@
+import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
+import type { AgentSessionView } from '../../contract/agent/session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import {
   createAllowForSessionEdit,
   sessionPagePath,
   formatShortSessionId,
 } from '../../policy/approval/agent-call-request.ts';
 import type { CodingAgentCallRequest } from '../../policy/approval/agent-call-request.ts';
+import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
+import { CallTable } from '../session/call-table.tsx';
 import { ActionView } from './action-view.tsx';
+import type { EditableFields } from './editable.tsx';
 import { Pairs } from './values.tsx';
 import type { Pair } from './values.tsx';
 
@@ -19,15 +24,18 @@ interface AgentCallProps {
   readonly isOpen: boolean;
   /** When the session ended. */
   readonly endedAt: string | undefined;
+  readonly edits: EditableFields | undefined;
+  /** The approver who has changed the arguments. */
+  readonly editor: string | undefined;
   readonly clock: Clock;
 }
 
-/** Shows a call of a coding agent, why a rule asks, and where it runs. */
-export function RequestedCall({ call, isOpen, endedAt, clock }: AgentCallProps): Html {
+/** Shows a call, why a rule asks, and where it runs. */
+export function RequestedCall({ call, isOpen, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, session, folder, why, reason, isForSession } = call;
   const pairs: readonly (Pair | false)[] = [
     ['Why', escapeMisleadingCharacters(why)],
-    ['Folder', escapeNonAscii(folder)],
+    folder !== undefined && ['Folder', escapeNonAscii(folder)],
     reason !== undefined && [
       'Its reason',
       <Quote who={client}>
@@ -46,7 +54,12 @@ export function RequestedCall({ call, isOpen, endedAt, clock }: AgentCallProps):
   return (
     <section>
       <h2>{isOpen ? 'What will run' : 'What was requested'}</h2>
-      <ActionView action={{ kind: 'agent_call', target: {}, payload: renderCallInput(call) }} who={client} />
+      <ActionView
+        action={toShownAction(call, edits?.names ?? [])}
+        who={editor ?? client}
+        isEdited={editor !== undefined}
+        edits={edits}
+      />
       <Pairs pairs={pairs.filter((pair) => pair !== false)} />
     </section>
   );
@@ -65,20 +78,37 @@ export function TextWithUnbrokenWords({ text }: { text: string }): Html {
   );
 }
 
-/** Shows a changed or new file as a diff, and other calls with their arguments. */
-function renderCallInput({ tool, command, input }: CodingAgentCallRequest): JsonObject {
-  if (command !== undefined) return { command, ...input };
-  const { file_path: file, old_string: before, new_string: after, content, ...others } = input;
-  const written = after ?? content;
-  if (typeof file !== 'string' || typeof written !== 'string') return { tool, ...input };
-  const texts = [before, written].map((text) => (typeof text === 'string' ? text : ''));
-  // The line break at the end of a file is no further line.
-  const areWholeLines = texts.every((text) => text === '' || text.endsWith('\n'));
-  const diff = texts.flatMap((text, index) => {
-    const lines = text === '' ? [] : (areWholeLines ? text.slice(0, -1) : text).split('\n');
-    return lines.map((line) => (index === 0 ? '-' : '+') + line);
-  });
-  return { file, ...others, diff: diff.join('\n') };
+/** Shows a changed or new file as a diff, unless its text can be edited, and other calls with their arguments. */
+function toShownAction({ tool, command, input }: CodingAgentCallRequest, editable: readonly string[]): Action {
+  if (command !== undefined) return { kind: TOOL_CALL, target: {}, payload: { command, ...input } };
+  const edit = readFileEdit(input);
+  const isDiff = edit !== undefined && editable.every((name) => name in edit.others || !(name in input));
+  return { kind: TOOL_CALL, target: { tool }, payload: isDiff ? { ...edit.others, diff: edit.diff } : input };
+}
+
+const MAX_OTHER_CALLS = 5;
+
+interface OtherCallsProps {
+  readonly session: AgentSessionView;
+  readonly requestId: string;
+  readonly clock: Clock;
+}
+
+/** Lists what else the agent has tried, so that an approver sees a refund that was split in two. */
+export function OtherCalls({ session, requestId, clock }: OtherCallsProps): Html {
+  const calls = session.calls.filter((call) => call.requestId !== requestId);
+  if (calls.length === 0) return <></>;
+  return (
+    <section>
+      <h2>Other calls of this session</h2>
+      <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} isBrief />
+      {calls.length > MAX_OTHER_CALLS && (
+        <p>
+          <a href={sessionPagePath(session.sessionId)}>Show all calls</a>
+        </p>
+      )}
+    </section>
+  );
 }
 
 interface SessionOptionProps {

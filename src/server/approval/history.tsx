@@ -18,7 +18,7 @@ interface HistoryProps {
 
 /** Lists who asked, who decided with which comment, and the result. */
 export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps): Html {
-  const isCall = readCodingAgentCall(item) !== undefined;
+  const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
   return (
     <section data-live="history">

@@ -1,10 +1,12 @@
 import type { Context } from 'hono';
 import { newId } from '../../lib/new-id.ts';
+import { viewCodingAgentSession } from '../../activities/agent/view-agent-session.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { standingApprovalAction } from '../../contract/standing-approval.ts';
@@ -31,6 +33,9 @@ import type { FoundRequest } from './requests.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, requestPath, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
+
+// Enough entries for the few calls that a request lists, of which each can have two.
+const RECENT_CALLS = 14;
 
 /** Adds the pages of single requests, where people decide them. */
 export function addRequestRoutes(app: Page, options: ServerOptions): void {
@@ -175,7 +180,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       listRequestFiles(item.action, artifacts),
       store.pauses.list(),
       createDecisionNotice(context, store),
-      sessionId === undefined ? undefined : store.agentSessions.get(sessionId),
+      sessionId === undefined ? undefined : viewCodingAgentSession(sessionId, store, RECENT_CALLS),
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
@@ -188,7 +193,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
         state={state}
         earlier={earlier}
         pipeline={pipelines.get(item.runId ?? '')}
-        sessionEndedAt={session?.endedAt}
+        session={session ?? undefined}
         files={files}
         patches={isUpdate ? patches.map((patch) => ({ ...patch, text: '' })) : patches}
         place={place}
@@ -206,7 +211,8 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   /** Loads the record of the agent that proposed the action. */
   async function findEarlierWorkOfAgent(item: InboxItem): Promise<EarlierWork | undefined> {
     const agent = findAgentNamedInRequest(item);
-    if (agent === undefined || !doesMandateExecuteAction(item)) return undefined;
+    // A call shows the other calls of its session instead.
+    if (agent === undefined || !doesMandateExecuteAction(item) || item.kind === TOOL_CALL) return undefined;
     const [record, states] = await Promise.all([
       store.trust.readTrackRecord(agent),
       store.requests.listStates({ agent, limit: 100 }),

@@ -1,6 +1,5 @@
 import { ownValue } from '../../contract/own-value.ts';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
-import { AGENT_CALL_KIND } from '../../contract/agent/agent-call.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Reversibility } from '../../contract/dispatch/kinds.ts';
@@ -9,6 +8,7 @@ import type { Verdict } from '../../contract/approval/terms.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
 import type { IconName } from '../frame/icon.tsx';
 
@@ -42,6 +42,10 @@ export function getKindIcon(kind: string): IconName {
 export function summarizeRequest(item: InboxItem): RequestSummary {
   const { title, action, context, risk } = item;
   const undo = findReversibilityForSummary(item);
+  // The title of a call names its command, or its arguments as they were before an edit.
+  const call = readCodingAgentCall(item);
+  if (call !== undefined && (call.isFromHook || item.digest === item.digests[0]))
+    return { sentence: title, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
   const read = parseActionWithItsKind(action);
   if (read.ok) {
     const { summary, confirmation } = read;
@@ -58,7 +62,7 @@ export function summarizeRequest(item: InboxItem): RequestSummary {
 function findReversibilityForSummary(item: InboxItem): Reversibility | undefined {
   const undo = findActionReversibility(item);
   // All calls of coding agents are declared irreversible, so the explanation would say nothing.
-  return undo !== undefined && item.kind === AGENT_CALL_KIND ? { ...undo, how: '' } : undo;
+  return undo !== undefined && readCodingAgentCall(item)?.isFromHook === true ? { ...undo, how: '' } : undo;
 }
 
 /** Returns whether the action cannot be undone. The kind takes precedence over the requester's declaration. */

@@ -1,6 +1,7 @@
 import { findPatchProblem } from '../../activities/review/read-patches.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
 import type { Action } from '../../contract/action.ts';
+import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
@@ -8,7 +9,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { ActionView } from './action-view.tsx';
-import { RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';
+import { OtherCalls, RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet } from './decide-form.tsx';
@@ -41,8 +42,8 @@ export interface RequestProps {
   readonly earlier?: EarlierWork | undefined;
   /** The pipeline of its run. */
   readonly pipeline?: string | undefined;
-  /** When the coding agent's session ended. */
-  readonly sessionEndedAt?: string | undefined;
+  /** The session of its call. */
+  readonly session?: AgentSessionView | undefined;
   readonly files: readonly RequestFile[];
   readonly patches?: readonly Patch[];
   readonly place: RequestPlace;
@@ -57,14 +58,16 @@ export interface RequestProps {
 
 /** Shows one request, with warnings first and the decision always in reach. */
 export function RequestPage(props: RequestProps): Html {
-  const { viewer, item, state, earlier, pipeline, sessionEndedAt, files, place, paused, mayAskAgain, notice, entered } =
-    props;
+  const { viewer, item, state, earlier, pipeline, session, files, place, paused, mayAskAgain, notice, entered } = props;
   const { patches = [] } = props;
   const summary = summarizeRequest(item);
   const { clock } = viewer;
   const isMine = mayDecide(item, viewer);
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
+  const edits = isMine ? readEditable(item, entered) : undefined;
+  // The only edit of a hook's call is how long its approval lasts.
+  const editor = call?.isFromHook === true ? undefined : findEditor(item);
   const comment = entered?.['reason'];
   return (
     <Frame
@@ -103,15 +106,17 @@ export function RequestPage(props: RequestProps): Html {
           {item.review !== undefined && <EvidenceSections review={item.review} />}
           <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
-            <RequestedAction item={item} state={state} edits={isMine ? readEditable(item, entered) : undefined} />
+            <RequestedAction item={item} editor={editor} edits={edits} />
           ) : (
-            <RequestedCall call={call} isOpen={isOpen(item)} endedAt={sessionEndedAt} clock={clock} />
+            <RequestedCall {...{ call, edits, editor, clock }} isOpen={isOpen(item)} endedAt={session?.endedAt} />
           )}
+          {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
           <Files
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
           />
-          <AgentExplanation item={item} />
+          {call === undefined && <AgentExplanation item={item} />}
+          {session !== undefined && <OtherCalls session={session} requestId={item.requestId} clock={clock} />}
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
           )}
@@ -128,7 +133,7 @@ export function RequestPage(props: RequestProps): Html {
               comment={typeof comment === 'string' ? comment : undefined}
               paused={paused}
               isUnreadable={findPatchProblem(patches) !== undefined}
-              hasSessionEnded={sessionEndedAt !== undefined}
+              hasSessionEnded={session?.endedAt !== undefined}
             />
           ) : (
             <CannotDecideNotice item={item} state={state} viewer={viewer} next={place.upNext[0]} />
@@ -224,7 +229,7 @@ function Asker({ item, pipeline }: { item: InboxItem; pipeline: string | undefin
   if (call !== undefined) {
     return (
       <>
-        <b>{call.client}</b> asks before it makes this call.
+        <b>{escapeNonAscii(call.client)}</b> asks before it makes this call.
       </>
     );
   }
@@ -250,36 +255,39 @@ function Asker({ item, pipeline }: { item: InboxItem; pipeline: string | undefin
   );
 }
 
-function RequestedAction({
-  item,
-  state,
-  edits,
-}: {
-  item: InboxItem;
-  state: RequestState;
-  edits: EditableFields | undefined;
-}): Html {
-  const before = state.question?.approval.terms.action;
-  const isChanged = item.digest !== item.digests[0];
-  const editor = item.votes.find(({ verdict }) => verdict === 'approve')?.by ?? 'an approver';
+/** Returns the approver who has changed the action. */
+function findEditor({ digest, digests, votes }: InboxItem): string | undefined {
+  return digest === digests[0] ? undefined : (votes.find(({ verdict }) => verdict === 'approve')?.by ?? 'an approver');
+}
+
+interface RequestedProps {
+  readonly item: InboxItem;
+  readonly editor: string | undefined;
+  readonly edits: EditableFields | undefined;
+}
+
+function RequestedAction({ item, editor, edits }: RequestedProps): Html {
   return (
-    <>
-      <section>
-        <h2>{isOpen(item) ? 'What will be done' : 'What was requested'}</h2>
-        <ActionView
-          action={withoutShownFiles(item)}
-          who={isChanged ? editor : (findAgentNamedInRequest(item) ?? item.requester)}
-          isEdited={isChanged}
-          edits={edits}
-        />
-      </section>
-      {isChanged && before !== undefined && (
-        <section>
-          <h2>What was changed</h2>
-          <PayloadChanges before={before} after={item.action} by={editor} />
-        </section>
-      )}
-    </>
+    <section>
+      <h2>{isOpen(item) ? 'What will be done' : 'What was requested'}</h2>
+      <ActionView
+        action={withoutShownFiles(item)}
+        who={editor ?? findAgentNamedInRequest(item) ?? item.requester}
+        isEdited={editor !== undefined}
+        edits={edits}
+      />
+    </section>
+  );
+}
+
+function Changes({ item, state, editor }: { item: InboxItem; state: RequestState; editor: string }): Html {
+  const before = state.question?.approval.terms.action;
+  if (before === undefined) return <></>;
+  return (
+    <section>
+      <h2>What was changed</h2>
+      <PayloadChanges before={before} after={item.action} by={editor} />
+    </section>
   );
 }
 

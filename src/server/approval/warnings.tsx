@@ -1,10 +1,13 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { splitConcern } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
+import { parseDiff } from '../../policy/review/diff.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { Diff } from './diff.tsx';
 
 /** Shows findings, missing attestations and failed notifications in a red box. */
 export function Warnings({ item }: { item: InboxItem }): Html {
@@ -15,9 +18,10 @@ export function Warnings({ item }: { item: InboxItem }): Html {
   return (
     <section class="warnings" aria-label="Warnings">
       <ul>
-        {findings.map((finding) => (
+        {findings.map(splitConcern).map(({ sentence, diff }) => (
           <Warning>
-            <p>{escapeMisleadingCharacters(capitalizeFirstLetter(finding))}</p>
+            <p>{escapeMisleadingCharacters(capitalizeFirstLetter(sentence))}</p>
+            {diff !== '' && <Diff files={parseDiff(diff)} />}
           </Warning>
         ))}
         {scopes.length > 0 && (

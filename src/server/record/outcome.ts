@@ -2,6 +2,7 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
+import { WAITS_FOR_AGENT } from '../../policy/approval/agent-call-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { rejectionReasonsText, listValidVotes } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -91,6 +92,8 @@ export function getApprovalOutcome({
 /** Returns the result of a request: that of its action, or of the approval if it has none. */
 export function getRequestOutcome({ question, draft }: RequestState): Outcome {
   const asked = question && getApprovalOutcome(question.approval);
+  if (draft?.call !== undefined && draft.status === 'approved')
+    return withReason({ group: 'open', text: WAITS_FOR_AGENT }, draft.deferred?.reason);
   if (draft !== undefined) {
     // While approvers are asked, the state of the approval is more exact.
     return draft.status === 'pending' && asked !== undefined ? asked : getDraftOutcome(draft);

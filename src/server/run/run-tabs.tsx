@@ -25,7 +25,7 @@ export function RunListTabs({ currentTab: now, counts, search = '' }: RunTabsPro
         </a>
       ))}
       <a href="/sessions" aria-current={now === 'sessions' ? 'page' : undefined}>
-        Coding agents
+        Sessions
       </a>
     </nav>
   );

@@ -1,13 +1,13 @@
 import type { AgentTrust } from '../../contract/agent/trust.ts';
-import type { AgentSessionCall, AgentSessionView } from '../../contract/agent/session.ts';
+import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
-import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
-import { requestPath } from '../approval/request-summary.ts';
+import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { getFolderName } from './sessions.tsx';
+import { CallTable } from './call-table.tsx';
+import { formatSessionTitle } from './sessions.tsx';
 
 type Revocation = AgentTrust['revocation'];
 
@@ -19,13 +19,13 @@ interface SessionProps {
   readonly notice?: Html | undefined;
 }
 
-/** Shows a session of a coding agent with its calls, and forms to revoke or reinstate it. */
+/** Shows a session of an agent with its calls, and forms to revoke or reinstate it. */
 export function CodingAgentSessionPage({ viewer, session, revocations, notice }: SessionProps): Html {
   const { sessionId, client, folder, startedAt, lastCallAt, endedAt, allowed, denied, asked, approved, calls } =
     session;
   const { clock } = viewer;
-  const name = displayNameOfCodingAgent(client);
-  const title = `${name} in ${getFolderName(folder)}`;
+  const name = displayNameOfAgent(client);
+  const title = formatSessionTitle(session);
   const counts = [
     ['Allowed', allowed],
     ['Denied', denied],
@@ -37,7 +37,7 @@ export function CodingAgentSessionPage({ viewer, session, revocations, notice }:
       title={title}
       place="Runs"
       viewer={viewer}
-      top={<BackLink href="/sessions">Coding agents</BackLink>}
+      top={<BackLink href="/sessions">Sessions</BackLink>}
       notice={notice}
     >
       <header class="head">
@@ -50,7 +50,7 @@ export function CodingAgentSessionPage({ viewer, session, revocations, notice }:
           {endedAt !== undefined && `, ended ${clock.formatDateTime(endedAt)}`}.
         </p>
         <p class="small">
-          {escapeNonAscii(folder)}, session {escapeNonAscii(sessionId)}
+          {escapeNonAscii(folder === '' ? `Session ${sessionId}` : `${folder}, session ${sessionId}`)}
         </p>
         <RevocationNotice what="This session" revocation={revocations.session} viewer={viewer} />
         <RevocationNotice what={`All of ${name}`} revocation={revocations.client} viewer={viewer} />
@@ -64,11 +64,11 @@ export function CodingAgentSessionPage({ viewer, session, revocations, notice }:
             </div>
           ))}
         </dl>
-        <h2 id="calls">Denied calls and requests</h2>
+        <h2 id="calls">Calls</h2>
         {calls.length === 0 ? (
           <p class="none">No call was denied or needed an approval.</p>
         ) : (
-          <CallTable calls={calls} viewer={viewer} />
+          <CallTable calls={calls} clock={clock} />
         )}
         <p class="hint">
           <a
@@ -101,59 +101,6 @@ function RevocationNotice({
       {escapeMisleadingCharacters(reason)}
     </p>
   );
-}
-
-function CallTable({ calls, viewer: { clock } }: { calls: readonly AgentSessionCall[]; viewer: Viewer }): Html {
-  return (
-    <table class="records" data-live="calls">
-      <thead>
-        <tr>
-          <th scope="col">Call</th>
-          <th scope="col">Result</th>
-          <th scope="col">Rule</th>
-          <th scope="col">Time</th>
-        </tr>
-      </thead>
-      <tbody>
-        {calls.map((call) => (
-          <tr>
-            <td class="title" data-label="Call">
-              <code>{escapeNonAscii(call.call)}</code>
-            </td>
-            <td data-label="Result">
-              <CallResult call={call} />
-            </td>
-            <td data-label="Rule">
-              {escapeMisleadingCharacters(call.rule)} <small>{escapeMisleadingCharacters(call.because)}</small>
-            </td>
-            <td data-label="Time">{clock.formatDateTime(call.time)}</td>
-          </tr>
-        ))}
-      </tbody>
-    </table>
-  );
-}
-
-const STATUS_LABELS: Readonly<Record<NonNullable<AgentSessionCall['status']>, string>> = {
-  pending: 'Waits for a decision',
-  suspended: 'Waits for a decision',
-  approved: 'Approved',
-  rejected: 'Rejected',
-  expired: 'Expired',
-  cancelled: 'Withdrawn',
-  superseded: 'Replaced',
-};
-
-/** Shows the result of a call, with a link to its request. */
-function CallResult({ call: { result, status, requestId } }: { call: AgentSessionCall }): Html {
-  if (result === 'denied') return <>Denied</>;
-  const text =
-    result === 'approved'
-      ? 'Executed after approval'
-      : status === undefined
-        ? 'Approval requested'
-        : STATUS_LABELS[status];
-  return requestId === undefined ? <>{text}</> : <a href={requestPath(requestId)}>{text}</a>;
 }
 
 /** Revokes or reinstates the session, or all sessions of its client. */

@@ -1,9 +1,5 @@
 import type { AgentSession } from '../../contract/agent/session.ts';
-import {
-  displayNameOfCodingAgent,
-  sessionPagePath,
-  formatShortSessionId,
-} from '../../policy/approval/agent-call-request.ts';
+import { displayNameOfAgent, sessionPagePath, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
 import type { RunCounts } from '../../store/run/run-states.ts';
 import { escapeNonAscii } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
@@ -19,16 +15,17 @@ interface SessionsProps {
   readonly next: string | undefined;
 }
 
-/** Lists sessions of coding agents beside the runs, the newest first. */
+/** Lists sessions of agents beside the runs, the newest first. */
 export function CodingAgentSessionListPage({ viewer, sessions, counts, next }: SessionsProps): Html {
   return (
-    <Frame title="Coding agents" place="Runs" viewer={viewer} top={<h1>Runs</h1>}>
+    <Frame title="Sessions" place="Runs" viewer={viewer} top={<h1>Runs</h1>}>
       <RunListTabs currentTab="sessions" counts={counts} />
       {sessions.length === 0 && (
         <section class="empty">
           <h2>No sessions yet</h2>
           <p>
-            Apply rules to your coding agents with <code>mandate init</code>.
+            Apply rules to your coding agents with <code>mandate init</code>, or connect another agent with{' '}
+            <code>mandate keys create NAME</code>.
           </p>
         </section>
       )}
@@ -43,14 +40,12 @@ export function CodingAgentSessionListPage({ viewer, sessions, counts, next }: S
 }
 
 function CodingAgentSessionRow({ session, viewer: { clock } }: { session: AgentSession; viewer: Viewer }): Html {
-  const { sessionId, client, folder, lastCallAt, endedAt } = session;
+  const { sessionId, lastCallAt, endedAt } = session;
   return (
     <li class="row">
       <Icon name={endedAt === undefined ? 'now' : 'yes'} tone={endedAt === undefined ? 'accent' : ''} />
       <p class="row-title">
-        <a href={sessionPagePath(sessionId)}>
-          {displayNameOfCodingAgent(client)} in {escapeNonAscii(getFolderName(folder))}
-        </a>
+        <a href={sessionPagePath(sessionId)}>{escapeNonAscii(formatSessionTitle(session))}</a>
       </p>
       <p class="row-meta small">
         <span>
@@ -62,9 +57,10 @@ function CodingAgentSessionRow({ session, viewer: { clock } }: { session: AgentS
   );
 }
 
-/** Returns the last part of a path with slashes or backslashes. */
-export function getFolderName(folder: string): string {
-  return /[^/\\]+(?=[/\\]*$)/.exec(folder)?.[0] ?? folder;
+/** Names the agent and its folder, or else its session. */
+export function formatSessionTitle({ sessionId, client, folder }: AgentSession): string {
+  const place = folder === '' ? sessionId.slice(client.length + 1) : (/[^/\\]+(?=[/\\]*$)/.exec(folder)?.[0] ?? folder);
+  return `${displayNameOfAgent(client)} in ${place}`;
 }
 
 function sessionCountsText({ allowed, denied, asked }: AgentSession): string {

@@ -1,11 +1,14 @@
+import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createPersonalToken } from '../../../src/activities/approval/decision-proof.ts';
 import { createMandate } from '../../../src/client.ts';
 import type { InboxItem, InboxRow } from '../../../src/client.ts';
+import { ToolCall } from '../../../src/contract/call/call.ts';
 import { openStore } from '../../../src/store/open.ts';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { aRequest } from '../../support/ask.ts';
+import { createCallsOn } from '../../support/call-deps.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
@@ -109,6 +112,29 @@ describe('mandate approve --session', () => {
 
     expect(exitCode).toBe(2);
     expect(stderr).toContain('--session is only for calls of coding agents.');
+  });
+});
+
+describe('a tool call', () => {
+  it('shows its change, the other calls and that it waits for the agent; its session shows the result', async () => {
+    const calls = createCallsOn(mandate);
+    const attempt = randomUUID();
+    const input = { path: 'cart.ts', oldText: 'tax = 19', newText: 'tax = 7' };
+    const send = async (tool: string, more: object = {}): Promise<string> =>
+      (await calls.govern('support', ToolCall.parse({ session: 'chat 1', tool, input, ...more }))).id ?? '';
+    const approve = (id: string) =>
+      until('the approval', async () => (await cli.run(['approve', id, '--as', 'ana'])).exitCode === 0);
+    const [done, waiting] = [await send('lint'), await send('edit')];
+    await approve(done);
+    await approve(waiting);
+    await send('lint', { attempt, waitSeconds: 50 });
+    await calls.report('support', done, { attempt, outcome: 'happened', result: { warnings: 3 } });
+
+    const { stdout } = await cli.run(['inbox', waiting]);
+
+    expect(stdout).toMatch(/^call +edit .*cart\.ts.*^change +\| -tax = 19\n +\| \+tax = 7$/ms);
+    expect(stdout).toMatch(/mandate show 'support\/chat 1'.*Approved, waits for the agent.*Other calls.*lint\(/s);
+    expect((await cli.run(['show', 'support/chat 1'])).stdout).toMatch(/executed after approval .*\{"warnings":3\}/);
   });
 });
 

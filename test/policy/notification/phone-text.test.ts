@@ -38,3 +38,26 @@ it('says why a person decides about a call of a coding agent, and links to its s
     'https://mandate.example/app/sessions/claude/3f2a1b9c-7d4e',
   ]);
 });
+
+it('shows a tool call with all its arguments, the spent budget and a changed definition', () => {
+  const action = { kind: 'tool_call', target: { tool: 'deploy' }, payload: { command: 'up', allowed_for: 'all' } };
+  const concern = 'The definition has changed.\n@@ -1 +1 @@\n-old\n+new\n';
+  const context = { session: 'support/customer-1234', rule: 'deploy', because: 'over the budget', concern };
+  const request = anAgentCallItem({ kind: action.kind, action, context });
+
+  expect(
+    phoneText('A request', request, { ...ASKED, canAnswer: true, link: undefined })
+      .split('\n')
+      .slice(0, 9),
+  ).toEqual([
+    '| deploy',
+    '| command: "up"',
+    '| allowed_for: "all"',
+    'over the budget (rule deploy)',
+    'The definition has changed.',
+    '| @@ -1 +1 @@',
+    '| -old',
+    '| +new',
+    'Session: support customer-1234',
+  ]);
+});
