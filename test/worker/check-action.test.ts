@@ -8,7 +8,16 @@ import type { Desk } from '../support/desk.ts';
 
 const action = { kind: 'ledger_done', target: { item: 'licences' }, payload: {} };
 const [createdAt, expiresAt] = ['2020-01-01T00:00:00.000Z', '2020-01-02T00:00:00.000Z'];
-const draft = { id: 'd1', ...action, agent: 'a', run: 'r', createdAt, expiresAt, digest: digestOf(action), keyId: 'unsigned' };
+const draft = {
+  id: 'd1',
+  ...action,
+  agent: 'a',
+  run: 'r',
+  createdAt,
+  expiresAt,
+  digest: digestOf(action),
+  keyId: 'unsigned',
+};
 
 describeOnSqlite('the check of an action before people are asked', (fresh) => {
   it('is left out without an executor, and never counts all requests for that', async () => {

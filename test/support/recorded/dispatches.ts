@@ -1,5 +1,6 @@
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
+import { withClockAhead } from '../clock-ahead.ts';
 import { aDispatch, approve, becomes, outcomeOf, reconcile, requestOf, startDispatch } from '../dispatches.ts';
 import type { DispatchHandle } from '../dispatches.ts';
 import { until } from '../until.ts';
@@ -42,6 +43,8 @@ function stopped(act: (handle: DispatchHandle) => Promise<unknown>): Path {
 export const DISPATCHES: Record<string, Path> = {
   'action-approved': path('/ok', {}, (handle, { mandate }) => approve(mandate.client, handle)),
   'action-without-people': path('/ok', NONE, nothing),
+  'action-with-clock-ahead': (surroundings) =>
+    withClockAhead(5_000, () => path('/ok', {}, (handle) => handle.signal('approve', 'ana'))(surroundings)),
   'action-rejected': path('/ok', {}, (handle) => handle.signal('reject', { by: 'ana', reason: 'no' })),
   'action-cancelled': path('/ok', {}, async (handle) => {
     await requestOf(handle);

@@ -68,7 +68,15 @@ it('checks an action without an activity if the process is an executor too', asy
   const connection = await NativeConnection.connect({ address: mandate.address });
   const bundle = { codePath: inject('workflowBundle') };
   const roles = ['worker', 'executor'] as const;
-  const [worker, executor] = await createWorkers({ connection, namespace, config, store, roles, bundle, makeDraftKey: true });
+  const [worker, executor] = await createWorkers({
+    connection,
+    namespace,
+    config,
+    store,
+    roles,
+    bundle,
+    makeDraftKey: true,
+  });
   // The executor does not poll, so it cannot answer an activity.
   const running = worker?.run();
   try {
