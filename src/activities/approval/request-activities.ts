@@ -17,8 +17,8 @@ import { judgeMessages } from './judge-messages.ts';
 import { buildRequestUpdate } from './request-change.ts';
 import { openActionRequest, openApprovalRequest, openCallRequest } from './open-request.ts';
 import type { RequestDeps } from './request-deps.ts';
-import { showNeededDecisionsOnRun } from './show-on-run.ts';
 import { confirmHeldDraft } from '../dispatch/held-draft.ts';
+import { showOnRun } from './show-on-run.ts';
 
 export interface OpenInput {
   readonly kind: 'approval' | 'action';
@@ -43,12 +43,12 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
       const existing = await deps.store.requests.get(requestId);
       if (existing?.execution === execution) {
         const update = buildRequestUpdate(existing.state, undefined, call.nowMs);
-        return showNeededDecisionsOnRun(requestId, update.createCallerAnswer(existing.version));
+        return showOnRun(requestId, update.createCallerAnswer(existing.version), deps.store);
       }
       if (existing?.state.draft?.call !== undefined && existing.state.workflowId === call.workflowId)
-        return showNeededDecisionsOnRun(requestId, await openCallRequest(existing, call, deps));
+        return showOnRun(requestId, await openCallRequest(existing, call, deps), deps.store);
       const open = kind === 'approval' ? openApprovalRequest : openActionRequest;
-      return showNeededDecisionsOnRun(requestId, await open(given, call, deps));
+      return showOnRun(requestId, await open(given, call, deps), deps.store);
     },
 
     async judge(input) {
@@ -58,7 +58,7 @@ export function createRequestActivities(deps: RequestDeps): RequestActivities {
       if (judged.next.do === 'end' && judged.next.result.status === 'rejected') {
         await endDuplicateRequests(requestId, deps.store);
       }
-      return showNeededDecisionsOnRun(requestId, judged, input.shownOn);
+      return showOnRun(requestId, judged, deps.store, input.shownOn);
     },
 
     async settle({ payload }) {

@@ -2,6 +2,7 @@ import { Context } from '@temporalio/activity';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { WaitingMessage } from '../../contract/run/run-progress.ts';
+import type { Store } from '../../store/open.ts';
 
 const ANSWER_WITHIN_MS = 2_000;
 
@@ -10,9 +11,10 @@ const ANSWER_WITHIN_MS = 2_000;
  * workflow could send these signals too, but each would cost it another step. It still sends the rare other texts.
  * `shownOn` is the run that shows the request.
  */
-export async function showNeededDecisionsOnRun<Progress extends RequestProgress>(
+export async function showOnRun<Progress extends RequestProgress>(
   requestId: string,
   progress: Progress,
+  { runs }: Pick<Store, 'runs'>,
   shownOn?: string,
 ): Promise<Progress> {
   const { waiting } = progress;
@@ -21,7 +23,9 @@ export async function showNeededDecisionsOnRun<Progress extends RequestProgress>
     return progress;
   }
   const { run, ...rest } = waiting;
-  const isShown = run !== undefined && (await signalWaitingText(run, { requestId, text: waiting.text }));
+  // Sessions and the runs that other programs name have no workflow. Asking the database is cheaper than a failed signal.
+  const isShown =
+    run !== undefined && (await runs.has(run)) && (await signalWaitingText(run, { requestId, text: waiting.text }));
   return { ...progress, waiting: { ...rest, ...(isShown && { shownOn: run }) } };
 }
 

@@ -76,6 +76,10 @@ export function createRuns(database: Database) {
         return row && toRunRecord(db, row);
       }),
 
+    has: async (id: string): Promise<boolean> =>
+      (await database.read((db) => db.selectFrom('runs').select('id').where('id', '=', id).executeTakeFirst())) !==
+      undefined,
+
     /** Returns runs that have not ended, ordered by id. */
     listOpen: ({
       afterId: after,
