@@ -1,5 +1,4 @@
 import {
-  CamelCasePlugin,
   CompiledQuery,
   Kysely,
   PostgresAdapter,
@@ -11,6 +10,7 @@ import {
 import type { DatabaseConnection, PostgresPool } from 'kysely';
 import { type CustomTypesConfig, Pool, TypeOverrides, types } from 'pg';
 import { addQueryTimeout } from './bounded-pool.ts';
+import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
 import type { Tables } from './tables.ts';
 import { getErrorCode, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
@@ -80,10 +80,16 @@ function createKysely(pool: PostgresPool, begin: string): Kysely<Tables> {
       createAdapter: () => new PostgresAdapter(),
       createDriver: () => new PoolDriver(pool, begin),
       createIntrospector: (db) => new PostgresIntrospector(db),
-      createQueryCompiler: () => new PostgresQueryCompiler(),
+      createQueryCompiler: () => new Compiler(),
     },
-    plugins: [new CamelCasePlugin()],
+    plugins: [COLUMN_NAMES],
   });
+}
+
+class Compiler extends PostgresQueryCompiler {
+  protected override sanitizeIdentifier(name: string): string {
+    return super.sanitizeIdentifier(COLUMN_NAMES.toColumn(name));
+  }
 }
 
 class PoolDriver extends PostgresDriver {

@@ -1,9 +1,10 @@
 import { statSync } from 'node:fs';
 import { mkdir, open } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import { CamelCasePlugin, Kysely, SqliteAdapter, SqliteDriver, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
+import { Kysely, SqliteAdapter, SqliteDriver, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
 import type { DatabaseConnection, SqliteStatement } from 'kysely';
 import Sqlite from 'libsql';
+import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
 import type { Tables } from './tables.ts';
 import { isTransientDatabaseError, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
@@ -26,9 +27,9 @@ export async function openSqlite(file: string): Promise<Connection> {
       createAdapter: () => new SqliteAdapter(),
       createDriver: () => new FileDriver(database),
       createIntrospector: (db) => new SqliteIntrospector(db),
-      createQueryCompiler: () => new SqliteQueryCompiler(),
+      createQueryCompiler: () => new Compiler(),
     },
-    plugins: [new CamelCasePlugin()],
+    plugins: [COLUMN_NAMES],
   });
   return {
     kind: 'sqlite',
@@ -149,6 +150,12 @@ function openDatabase(path: string): SqliteDatabase {
   } catch (error) {
     database.close();
     throw error;
+  }
+}
+
+class Compiler extends SqliteQueryCompiler {
+  protected override sanitizeIdentifier(name: string): string {
+    return super.sanitizeIdentifier(COLUMN_NAMES.toColumn(name));
   }
 }
 
