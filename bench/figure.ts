@@ -35,7 +35,7 @@ export function figureOfTimes(name: string, times: readonly Times[], share: numb
 }
 
 export function ratioOf({ bare, mandate }: Figure): number | undefined {
-  return bare === undefined || mandate === undefined || bare === 0 ? undefined : mandate / bare;
+  return bare === undefined || mandate === undefined || bare <= 0 ? undefined : mandate / bare;
 }
 
 /** Undefined without a goal, or without what is held against it. */
