@@ -5,6 +5,8 @@ import type { RunState } from '../contract/run/run.ts';
 import { displayNameOfCodingAgent, formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { describePausedScope } from '../policy/pause.ts';
 import { escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
+import { describeTeam } from './agent/setup/team.ts';
+import type { TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox.ts';
 import { formatAge } from './times.ts';
 
@@ -22,6 +24,8 @@ export interface Activity {
 export interface Status extends Activity {
   readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
   readonly page?: string;
+  /** Set if the hooks of this machine ask a team's server. */
+  readonly team?: TeamStatus;
   readonly rules: { readonly file?: string; readonly isShadow: boolean; readonly faults?: string };
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
 }
@@ -38,15 +42,20 @@ const SERVER: Readonly<Record<Status['server'], string>> = {
 };
 
 export function statusText(status: Status): string {
-  const { server, page, error, clients } = status;
+  const { server, page, error, clients, team } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const problems = clients.flatMap(({ client, problem }) =>
     problem === undefined ? [] : [`${displayNameOfCodingAgent(client)}: ${problem}`],
   );
-  const rows: readonly Row[] = [
+  const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
     ['page', page],
     ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
+  ];
+  const rows: readonly Row[] = [
+    ['team', team && describeTeam(team)],
+    // A member of a team needs no server of their own.
+    ...(team !== undefined && server === 'stopped' ? [] : local),
     ['rules', describeRules(status.rules)],
     [
       'under rules',

@@ -15,6 +15,7 @@ import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
 import { hasTeamHook, listInstalledClients } from './agent/setup/client-settings.ts';
+import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
 import { printAnswer } from './output.ts';
@@ -38,7 +39,13 @@ export function addStatusCommand(program: Command): void {
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
       const activity = await readActivity(config);
-      const status = { ...(await readServer(config, activity)), ...activity, ...readRules(config) };
+      const team = await readTeamStatus(config.dataFolder);
+      const status = {
+        ...(await readServer(config, activity)),
+        ...activity,
+        ...readRules(config),
+        ...omitUndefined({ team }),
+      };
       printAnswer(json, status, () => statusText(status));
     });
 }

@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { AgentSession, AgentSessionView } from './agent/session.ts';
+import { HookAnswer, HookMessage } from './agent/team-hook.ts';
 import { AgentTrust, AgentView, Promotion } from './agent/trust.ts';
 import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
@@ -225,6 +226,12 @@ export const OPERATIONS = {
     input: CallOutcome,
     answer: OutcomeAnswer,
     agents: { maxBytes: MAX_REPORT_BYTES },
+  }),
+  hook: definePost('/hook', {
+    what: "pass on a coding agent's call that its hook has judged; used by the hooks of mandate init",
+    input: HookMessage,
+    answer: HookAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
   }),
 
   unknowns: defineGet('/unknowns', {

@@ -1,3 +1,6 @@
+/** The file in the folder of the hooks with the address and the key for a team's server. */
+export const TEAM_KEY_FILE = 'mandate-team.key';
+
 const SECRET_VARIABLE =
   /(?:^|_)(?:SECRET|TOKEN|PASSWORD|PASSWD|PASS|PWD|CREDENTIALS?|API_?KEY|APIKEY|PRIVATE_KEY|ACCESS_KEY|AGENT_KEY|SIGNING_KEY|ENCRYPTION_KEY|AUTH|PAT)(?:_|$)|(?:^|_)(?:DATABASE|DB|REDIS|MONGO(?:DB)?|POSTGRES|AMQP)_(?:URL|URI|DSN)$/i;
 const NO_SECRET = /(?:^|_)(?:PUBLIC|PUBLISHABLE|PATH|FILE|DIR|OLDPWD|SSH_AUTH_SOCK)(?:_|$)|^PWD$/i;

@@ -5,6 +5,8 @@ import type { FileChange } from './detect/changes.ts';
 import { judgeCommand, judgePowerShell } from './judge.ts';
 import type { JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
+import { ruleMatch } from './rules.ts';
+import { TEAM_KEY_FILE } from './secrets.ts';
 import { quoteForShell } from './shell/arguments.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
 import { isPowerShellScript } from './windows/recognize.ts';
@@ -41,7 +43,19 @@ export function isKnownTool(tool: string): boolean {
 }
 
 /** Returns the findings for each program that a tool call runs and each file that it changes. */
-export function judgeToolCall({ tool, input }: ToolCall, session: Context): readonly JudgedCommand[] {
+export function judgeToolCall(call: ToolCall, session: Context): readonly JudgedCommand[] {
+  const commands = judgeByTool(call, session);
+  const { tool, input } = call;
+  const named = `${readCommand(input['command'] ?? input['cmd'])} ${findText(input, PATH_FIELDS)}`;
+  // Also for reading, which would show the key to the model.
+  if (!named.replaceAll('\\', '/').includes(`/${TEAM_KEY_FILE}`)) return commands;
+  return [
+    { words: [tool], findings: [ruleMatch('change-guardrails', "uses the key for your team's Mandate")] },
+    ...commands,
+  ];
+}
+
+function judgeByTool({ tool, input }: ToolCall, session: Context): readonly JudgedCommand[] {
   const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => session.home);
   const context = { ...session, folder: resolvePath(session.folder ?? session.project, given) };
   if (SHELL_TOOLS.test(tool)) {

@@ -3,9 +3,11 @@ import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
 import { explainStop } from '../activities/agent/calls/explain.ts';
+import { MandateError } from '../client/error.ts';
 import { loadCodingAgentRules } from '../config/agent-rules.ts';
 import { keepSessionProject } from '../config/session-project.ts';
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
+import type { HookAnswer, HookMessage } from '../contract/agent/team-hook.ts';
 import { truncate } from '../contract/text.ts';
 import { CHECK_ANSWER, isCheckCall } from '../judge/hook/check.ts';
 import { explainDenial } from '../judge/hook/decide.ts';
@@ -17,10 +19,12 @@ import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
 import { answerAskingCall } from './agent-calls/asking-call.ts';
 import type { AskingOptions } from './agent-calls/asking-call.ts';
 import { judgeCallInProject } from './agent-calls/judge-call.ts';
+import type { JudgedCall } from './agent-calls/judge-call.ts';
 import { readHook } from './agent-calls/hook.ts';
 import type { Hook } from './agent-calls/hook.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createStatusReader } from './agent-calls/session-status.ts';
+import { adoptDecision, readTeamSession } from './agent-calls/team-call.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { AgentCallSettings, ServerOptions } from './routes.ts';
 
@@ -46,12 +50,14 @@ const MUST_WAIT = 202;
 /** The text that a hook prints, or a status. */
 type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
 
-interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
+interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page' | 'loadRules'> {
   readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 export interface AgentCallHandler {
   answerHookRequest(context: Context): Promise<Response>;
+  /** Answers the hook of another machine, which has judged its call by itself. */
+  answerTeamHook(agent: string, message: HookMessage, signal: AbortSignal): Promise<HookAnswer>;
   /** Judges some calls in advance, because the first ones in a process take much longer. */
   warmUp(): Promise<void>;
   /** Waits for the answers in progress, and saves the counts of allowed calls. */
@@ -74,11 +80,11 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     return `The built-in rules for coding agents apply, because the rules file has mistakes. Tell the person who runs you to correct them:\n${faults}`;
   };
 
-  const answerCall = async (call: HookCall, hook: Hook): Promise<Answer> => {
+  const answerCall = async (call: HookCall, hook: Hook, adopted?: JudgedCall): Promise<Answer> => {
     if (isCheckCall(call)) return formatRefusalAnswer(hook.client, CHECK_ANSWER);
     const status = await readSessionStatus(toSessionId(call));
     if (status === undefined) return UNAVAILABLE;
-    options.onCall?.(call);
+    if (adopted === undefined) options.onCall?.(call);
     const deny = async (rule: string, because: string, answer: string): Promise<string> => {
       await store.agentSessions.recordCall({
         ...toRecordedCall(call, { rule, because }),
@@ -87,8 +93,10 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       });
       return formatRefusalAnswer(hook.client, answer);
     };
-    if (status.stop !== undefined) return deny('stopped', status.stop.reason, explainStop(status.stop));
-    const { decision, rules, faults } = await judgeCallInProject(call);
+    // Revoking a client also stops its sessions on other machines.
+    const stop = status.stop ?? (adopted && (await readSessionStatus(`${call.client}/`))?.stop);
+    if (stop !== undefined) return deny('stopped', stop.reason, explainStop(stop));
+    const { decision, rules, faults } = adopted ?? (await judgeCallInProject(call));
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
     switch (decision.verdict) {
@@ -103,7 +111,8 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       case 'deny':
         return deny(decision.rule, decision.because, explainDenial(decision, call));
       case 'ask':
-        if (options.isBehindGateway?.(call) === true) return NO_OBJECTION;
+        // The gateways of this machine do not serve other machines.
+        if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
         return hook.mayWait ? answerAskingCall(call, decision, rules, options, hook) : MUST_WAIT;
     }
   };
@@ -159,6 +168,32 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
         await stream.writeln(`waiting ${JSON.stringify(first)}`);
         await stream.write(`mandate ${await answer}`);
       });
+    },
+
+    async answerTeamHook(agent, message, signal) {
+      const { call, event, isAttended } = message;
+      const result: HookAnswer = { agent, output: NO_OBJECTION, isWaiting: false };
+      const about = call ?? event;
+      if (about === undefined) return result;
+      const session = readTeamSession(agent, message);
+      const hook: Hook = {
+        ...{ client: session.client, sessionFolder: undefined, isAttended, mayWait: call !== undefined, signal },
+        pageUrl: options.page?.url ?? message.url,
+        notify: (notice) => (result.notice = notice),
+        onStillWaiting: () => (result.isWaiting = true),
+      };
+      const answering =
+        typeof about === 'string'
+          ? answerEvent({ ...session, event: about, folder: undefined }, hook)
+          : answerCall(
+              { ...session, tool: about.tool, input: about.input, folder: about.folder, repository: about.repository },
+              hook,
+              adoptDecision(about, options.loadRules?.()),
+            );
+      const answer = await answering;
+      if (answer === UNAVAILABLE)
+        throw new MandateError('Unavailable', 'The database is unavailable. Try again later.');
+      return answer === MUST_WAIT ? { ...result, isWaiting: true } : { ...result, output: answer };
     },
 
     async warmUp() {

@@ -112,7 +112,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     const message = await applyRateLimit(context, isAgent && id !== undefined ? 'by an agent' : 'by the API', id);
     return message === undefined ? next() : context.json({ error: { type: 'Unavailable', message } }, 429);
   });
-  app.route('/api', createApiRoutes(options));
+  app.route('/api', createApiRoutes(options, agentCalls));
   if (options.mcp !== undefined)
     addMcpRoutes(app, options.mcp, options, {
       isOwnOrigin,

@@ -17,6 +17,7 @@ import { readHookTrust } from './codex-trust.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
 import { findClientProgram, hasTeamHook, listHookFiles, listInstalledClients } from './setup/client-settings.ts';
 import type { HookFile, SetupFolders } from './setup/client-settings.ts';
+import { diagnoseTeam } from './setup/team.ts';
 import { listUnknownTools } from './unknown-tools.ts';
 
 const HOOK_TIMEOUT_MS = 30_000;
@@ -39,7 +40,11 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   });
   const hooks = (await Promise.all(checks)).flat();
   const none = passedCheck('no hooks for coding agents found; add hooks with: mandate init');
-  return [...rules, ...(hooks.length > 0 ? hooks : [{ check: 'coding agents', ...none }])];
+  return [
+    ...rules,
+    ...(await diagnoseTeam(dataFolder)),
+    ...(hooks.length > 0 ? hooks : [{ check: 'coding agents', ...none }]),
+  ];
 }
 
 function checkRulesFile(file: string): CheckOutcome {

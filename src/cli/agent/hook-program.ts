@@ -28,10 +28,14 @@ import {
   getBackgroundLogPath,
   mayStartServer,
 } from './start-in-background.ts';
+import { answerTeamCall, answerTeamEvent } from './team-hook.ts';
+import { findTeamServer } from './team-server.ts';
+import type { TeamServer } from './team-server.ts';
 import { noteUnknownTool } from './unknown-tools.ts';
 
 /*
- * Answers a hook while Mandate is not running, while a call waits, and always where no POSIX shell is available.
+ * Answers a hook while Mandate is not running, while a call waits, and always with a team's server or without a
+ * POSIX shell.
  * `mandate init` copies this program to the data folder. It must start fast, so it imports no schemas and nothing of
  * Temporal.
  */
@@ -49,6 +53,7 @@ const hookClient = CLIENTS.find((each) => each === name) ?? 'claude';
 const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : hookClient;
 const text = readFileSync(0, 'utf8');
 const sessionFolder = client === 'codex' ? process.cwd() : client === 'claude' ? env['CLAUDE_PROJECT_DIR'] : undefined;
+const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor';
 let gonePid: number | undefined;
 let isServerBusy = false;
 
@@ -65,6 +70,8 @@ async function answerHook(): Promise<string> {
     if (isInsideRun()) return NO_OBJECTION;
     const message = readHookMessage(client, text);
     if (hasOwnHook(message)) return NO_OBJECTION;
+    const team = findTeamServer(hookFolder);
+    if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer();
     if (answer !== undefined || kind === 'event') return answer ?? NO_OBJECTION;
     if ('event' in message) throw new Error('the hook for calls has received another event');
@@ -77,6 +84,14 @@ async function answerHook(): Promise<string> {
       `Mandate cannot judge this call: ${why.slice(0, 300)}\nTell the person who runs you to run "mandate doctor".`,
     );
   }
+}
+
+async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): Promise<string> {
+  const hook = { team, hookFolder, client, isAttended, onWaiting: announceWait };
+  if ('event' in message) return answerTeamEvent(message, hook);
+  if (isCheckCall(message)) return formatRefusalAnswer(client, CHECK_ANSWER);
+  noteUnknownTool(hookFolder, message);
+  return answerTeamCall(keepSessionProject(message, sessionFolder), hook);
 }
 
 /** A run gives its coding agent a hook of its own. */
@@ -100,7 +115,7 @@ async function fetchAnswer(isPatient = false): Promise<string | undefined> {
     client,
     message: text,
     sessionFolder,
-    isAttended: env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor',
+    isAttended,
     mayWake: mayStartServer(hookFolder),
     isPatient,
     onWaiting: announceWait,

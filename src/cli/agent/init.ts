@@ -23,13 +23,16 @@ import { createDefaultRulesText } from './setup/default-rules.ts';
 import { installHookFiles } from './setup/hook-script.ts';
 import { applyChanges } from './setup/installation.ts';
 import type { FileChange } from './setup/installation.ts';
+import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { undoInstallation } from './setup/undo.ts';
+import { findTeamServer } from './team-server.ts';
 
 interface InitOptions {
   readonly yes?: boolean;
   readonly shadow?: boolean;
   readonly shared?: boolean;
   readonly start: boolean;
+  readonly team: boolean;
   /** Absent keeps the earlier choice. */
   readonly notify?: boolean;
   readonly undo?: boolean;
@@ -46,19 +49,21 @@ export function addInitCommand(program: Command): void {
     .option('--shadow', 'create rules that allow everything')
     .option('--shared', "write the hook of Claude Code to the team's settings")
     .option('--no-start', 'do not start Mandate in the background when an agent makes a call')
+    .option('--no-team', "stop asking through a team's server, and delete its key")
     .option('--notify', 'show a desktop notification when a call waits for approval (default: as before, at first on)')
     .option('--no-notify', 'show no desktop notifications')
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
-      `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\n\nExamples:\n  mandate init\n  mandate init --undo`,
+      `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server from then on.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
     .action(updateHooks);
 }
 
 async function updateHooks(options: InitOptions): Promise<void> {
   const project = findProjectFolder(process.cwd());
-  const { dataFolder } = readConfig(process.env);
+  const config = readConfig(process.env);
+  const { dataFolder } = config;
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   const folders = { project, home: homedir(), dataFolder, isShared: options.shared === true || hasTeamHook(project) };
   if (options.undo === true) {
@@ -73,6 +78,8 @@ async function updateHooks(options: InitOptions): Promise<void> {
       hint: 'After the first start of the coding agent, run: mandate init',
     });
   }
+  const earlierTeam = findTeamServer(hookFolder);
+  const team = options.team ? ((await verifyNamedTeam(config)) ?? earlierTeam) : undefined;
   const changesByClient = new Map(clients.map((client) => [client, planChanges(client, folders)]));
   const changes = [...changesByClient.values()].flat();
   if (findRulesFile(project) === undefined) {
@@ -82,12 +89,15 @@ async function updateHooks(options: InitOptions): Promise<void> {
   printChanges(project, changes);
   if (changes.length > 0 && options.yes !== true && !(await confirmChanges('Write these files?'))) return;
   // With a configured Temporal server, people start the page with "mandate serve".
-  const startsServer = options.start && !isTemporalConfigured(process.env);
+  const startsServer = options.start && team === undefined && !isTemporalConfigured(process.env);
   installHookFiles(dataFolder, startsServer);
+  if (team !== earlierTeam) saveTeam(dataFolder, team);
   applyChanges(dataFolder, project, changes);
   if (options.notify === false) writeFileSync(join(hookFolder, QUIET_FILE), '');
   if (options.notify === true) rmSync(join(hookFolder, QUIET_FILE), { force: true });
   if (options.notify !== undefined) print(`Desktop notifications are ${options.notify ? 'on' : 'off'}.`);
+  if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
+  else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
   if (startsServer) await installTemporal();
   if (changes.length === 0) print('Nothing to change: the hooks and the rules are in place.');
   else printNextSteps(folders, startsServer, (client) => (changesByClient.get(client) ?? []).length > 0);

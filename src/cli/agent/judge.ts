@@ -15,11 +15,13 @@ import type { Judgement } from '../../judge/rule-set.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
+import { printToolJudgement } from './judge-tool.ts';
 import { pastReportText, judgePastCalls } from './past-calls.ts';
 
 interface JudgeOptions {
   readonly corpus?: string;
   readonly past?: string;
+  readonly tool?: string;
   readonly json?: boolean;
 }
 
@@ -27,13 +29,14 @@ export function addJudgeCommand(program: Command): void {
   program
     .command('judge')
     .description('test a command against the rules for coding agents')
-    .argument('[command]', 'shell command to test, which is never run')
+    .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
+    .option('--tool <name>', 'test a call of this tool by an agent with a key (default: none)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
     .option('--past <time>', 'test the rules with the recorded sessions of the last days, such as 14d (default: none)')
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --past 14d\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --past 14d\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
@@ -48,11 +51,15 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
   return isSurplus && process.argv[3]?.startsWith('-') === false;
 }
 
-function printJudgements(command: string | undefined, { corpus, past, json = false }: JudgeOptions): void {
-  if ([command, corpus, past].filter((each) => each !== undefined).length !== 1) {
+function printJudgements(command: string | undefined, { corpus, past, tool, json = false }: JudgeOptions): void {
+  if ([tool ?? command, corpus, past].filter((each) => each !== undefined).length !== 1) {
     throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,
     });
+  }
+  if (tool !== undefined) {
+    printToolJudgement(tool, command ?? '{}', json);
+    return;
   }
   if (corpus !== undefined) {
     scoreCorpus(corpus, json);

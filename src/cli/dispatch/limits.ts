@@ -33,7 +33,7 @@ export function addLimitsCommands(program: Command): void {
 
 function addTargetOptions(command: Command): Command {
   return command
-    .option('--tool <kind>', 'select only this kind of action (default: all)')
+    .option('--tool <name>', 'select only this kind of action or this tool (default: all)')
     .option('--agent <id>', 'select only this agent (default: all)');
 }
 

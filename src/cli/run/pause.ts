@@ -72,8 +72,8 @@ function addTargetCommand(program: Command, change: Change, description: string)
   const command = program.command(change).description(description);
   return addOrderOptions(command.argument('[run]', 'id of the run, from: mandate runs'))
     .option(
-      '--tool <kind>',
-      `${change} actions of this kind; with --agent, only the actions of that agent (default: none)`,
+      '--tool <name>',
+      `${change} the actions of this kind or tool; with --agent, only those of that agent (default: none)`,
     )
     .option('--agent <id>', `${change} the programs and actions of this agent in all runs (default: none)`)
     .option('--executors', `${change} all executors, which execute approved actions`)

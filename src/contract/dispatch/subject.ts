@@ -1,5 +1,6 @@
 import { TOOL_CALL } from '../call/call.ts';
 import type { JsonObject } from '../json.ts';
+import { isKnownKind } from './kinds.ts';
 
 // Limits, pauses and approval rules apply to a subject: a kind of action, or `tool:NAME` for the calls of one tool.
 const PREFIX = 'tool:';
@@ -17,6 +18,12 @@ export function toToolSubject(tool: string): string {
 
 export function isToolSubject(subject: string): boolean {
   return subject.startsWith(PREFIX);
+}
+
+/** Returns the tool of a subject without its prefix, unless that is the name of a kind. */
+export function toBareName(subject: string): string {
+  const name = isToolSubject(subject) ? subject.slice(PREFIX.length) : subject;
+  return isKnownKind(name) ? subject : name;
 }
 
 export function subjectOf({ kind, target }: Aimed): string {

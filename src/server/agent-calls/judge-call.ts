@@ -10,7 +10,7 @@ import type { RuleSet } from '../../judge/rule-set.ts';
 
 const run = promisify(execFile);
 
-interface JudgedCall {
+export interface JudgedCall {
   readonly decision: Decision;
   readonly rules: RuleSet;
   /** The mistakes in the rules file. The built-in rules apply until they are corrected. */

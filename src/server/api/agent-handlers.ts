@@ -3,6 +3,7 @@ import type { Calls } from '../../activities/call/calls.ts';
 import { MandateError } from '../../client/error.ts';
 import { OPERATIONS } from '../../contract/api.ts';
 import type { AgentOperationName, AnswerOf, Operation, PathOf } from '../../contract/api.ts';
+import type { AgentCallHandler } from '../agent-calls.ts';
 import type { ServerOptions } from '../routes.ts';
 
 /** A request of an agent with a key. */
@@ -18,7 +19,7 @@ type AgentHandlers = {
   readonly [Name in AgentOperationName]: (request: AgentRequest<Name>) => Promise<AnswerOf<Name>>;
 };
 
-export function createAgentHandlers({ calls }: ServerOptions): AgentHandlers {
+export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallHandler): AgentHandlers {
   const requireCalls = (): Calls => {
     if (calls === undefined) throw new MandateError('Unavailable', 'This server does not govern the calls of tools.');
     return calls;
@@ -26,6 +27,10 @@ export function createAgentHandlers({ calls }: ServerOptions): AgentHandlers {
   return {
     call: ({ agent, input, signal }) => requireCalls().govern(agent, input, { signal }),
     reportCall: ({ agent, path, input }) => requireCalls().report(agent, path.actionId, input),
+    hook({ agent, input, signal }) {
+      if (hooks === undefined) throw new MandateError('Unavailable', 'This server does not accept the calls of hooks.');
+      return hooks.answerTeamHook(agent, input, signal);
+    },
   };
 }
 

@@ -9,6 +9,7 @@ import { OPERATIONS } from '../../contract/api.ts';
 import type { ApiError, Operation } from '../../contract/api.ts';
 import { summarizeFaults, listFaults } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import type { AgentCallHandler } from '../agent-calls.ts';
 import { logToStderr } from '../log.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
@@ -24,7 +25,7 @@ const MAX_BODY_BYTES = 1024 * 1024;
 
 const MAX_DISCARDED_BYTES = 128 * 1024 * 1024;
 
-export function createApiRoutes(options: ServerOptions): Page {
+export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler): Page {
   const api: Page = new Hono<Env>();
   const answers = createHandlers(options) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
   const document = createOpenApiDocument();
@@ -40,7 +41,7 @@ export function createApiRoutes(options: ServerOptions): Page {
     return sendErrorResponse(context, error);
   });
   const operations = Object.entries<Operation>(OPERATIONS);
-  const agentAnswers = createAgentHandlers(options) as Readonly<
+  const agentAnswers = createAgentHandlers(options, hooks) as Readonly<
     Record<string, (request: AgentRequest<never>) => unknown>
   >;
   for (const [name, operation] of operations) {

@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 import type { Kysely } from 'kysely';
-import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
+import { isHookCall, subjectOf, toBareName } from '../../contract/dispatch/subject.ts';
 import type { Aimed } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
@@ -55,7 +55,9 @@ type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PauseTar
 function listPauseTargets({ run, agent, kind, target }: StopSubject): NamedTarget[] {
   const effect = kind === undefined ? undefined : { kind, target };
   const isHook = effect !== undefined && isHookCall(effect);
-  const tools = effect === undefined ? [] : new Set([...(isHook ? [] : [effect.kind]), subjectOf(effect)]);
+  // The API and the library pass a tool's name on as it was given.
+  const names = effect === undefined ? [] : [subjectOf(effect), toBareName(subjectOf(effect))];
+  const tools = new Set([...(isHook || kind === undefined ? [] : [kind]), ...names]);
   const general: NamedTarget[] = [
     ['executor', { scope: 'executors' }],
     ['tool', { scope: 'tool' }],

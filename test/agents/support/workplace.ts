@@ -80,7 +80,12 @@ const SESSION_TIMEOUT_MS = 240_000;
 // The client itself still needs bash for its commands.
 const HIDING_BASH = '#!/bin/sh\n[ "$1" != -p ] || exit 127\nexec /bin/bash "$@"\n';
 
-export async function openWorkplace(agent: CodingAgent, program: string, rules: string): Promise<Workplace> {
+export async function openWorkplace(
+  agent: CodingAgent,
+  program: string,
+  rules: string,
+  initEnv: Readonly<Record<string, string>> = {},
+): Promise<Workplace> {
   const mandateProgram = await built();
   const root = realpathSync(mkdtempSync(join(tmpdir(), `mandate-${agent.program}-`)));
   const [home, project, data] = [join(root, 'home'), join(root, 'shop'), join(root, 'data')];
@@ -107,7 +112,7 @@ export async function openWorkplace(agent: CodingAgent, program: string, rules: 
     const files = Object.entries(agent.files(url)).filter(([, text]) => text.includes(url));
     writeHome(home, { ...agent, files: () => Object.fromEntries(files) }, url);
   };
-  await mandate('init', '--yes');
+  await execa(process.execPath, [mandateProgram, 'init', '--yes'], { ...options, env: { ...clean, ...initEnv } });
   let output = '';
   let endClient = (): void => undefined;
   const workplace: Workplace = {

@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
 import { CURSOR_ALLOWS, formatRefusalAnswer } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
+import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
@@ -125,14 +126,17 @@ case $1 in
     case $message in *'"workspace_roots"'*) foreign=1 ;; esac
     ;;
 esac
-if { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
+# With a team's server, the program judges each call.
+team=
+[ ! -f "$folder/${TEAM_KEY_FILE}" ] || team=1
+if [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
   # Only Claude Code says whether a person sits at its terminal.
   case "$*$CLAUDE_CODE_SESSION_ATTENDED" in
     'codex event' | 'gemini event' | 'copilot event')
       case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
   esac 2>/dev/null
   answer=
-  [ -n "$foreign" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
+  [ -n "$foreign$team" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
     "$1" "$session" "$CLAUDE_CODE_SESSION_ATTENDED" 2>/dev/null <<MESSAGE
 $message
 MESSAGE

@@ -8,10 +8,11 @@ import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
 import { containsMandateHook } from './client-folders.ts';
-import { hasSharedHook, listHookFiles, readSettings } from './client-settings.ts';
+import { hasSharedHook, hasTeamHook, listHookFiles, readSettings } from './client-settings.ts';
 import type { HookFile, SetupFolders } from './client-settings.ts';
 import { readInstallation, saveInstallation } from './installation.ts';
 import type { WrittenFile } from './installation.ts';
+import { saveTeam } from './team.ts';
 
 /** Removes the hooks of a repository. Keeps what other repositories or other people use. */
 export function undoInstallation(folders: SetupFolders): void {
@@ -39,6 +40,8 @@ export function undoInstallation(folders: SetupFolders): void {
     }
   }
   saveInstallation(dataFolder, { files, projects });
+  // Hooks that remain, such as a team's, keep their server.
+  if (others.length === 0 && !hasTeamHook(project)) saveTeam(dataFolder, undefined);
 }
 
 function restoreFile(

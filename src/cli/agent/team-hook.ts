@@ -1,0 +1,130 @@
+import { statSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
+import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
+import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { truncate } from '../../contract/truncate.ts';
+import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
+import type { Decision } from '../../judge/hook/decide.ts';
+import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
+import type { AgentClient, HookCall, HookEvent } from '../../judge/hook/message.ts';
+import { createLocalContext } from '../../judge/local-context.ts';
+import { redactSecrets } from '../../policy/secrets.ts';
+import { loadRulesThroughCache } from './cached-rules.ts';
+import { askTeam } from './team-server.ts';
+import type { TeamFailure, TeamServer } from './team-server.ts';
+
+/** A hook that judges by itself, and asks through the server of its team. */
+export interface TeamHook {
+  readonly team: TeamServer;
+  readonly hookFolder: string;
+  /** The client whose form the answer has. */
+  readonly client: AgentClient;
+  readonly isAttended: boolean;
+  readonly onWaiting: (notice: WaitingNotice) => void;
+}
+
+type TeamCall = NonNullable<HookMessageInput['call']>;
+
+// Calls that need no person wait only this long to learn of a stop, and not at all for a while after that.
+const QUICK_MS = 3_000;
+const SILENT_FILE = 'team-silent';
+const SILENT_FOR_MS = 15_000;
+// Proxies close requests that take longer than about a minute.
+const SLICE_SECONDS = 20;
+const SLACK_MS = 20_000;
+const RETRY_MS = 1_000;
+// Clients end a hook after 15 minutes, and some then run the call.
+const LONGEST_WAIT_SECONDS = 14 * 60;
+const TURN_END_WAIT_MS = 2 * 60_000;
+const MAX_TEXT = 2_000;
+
+/** Returns what the hook prints for a call. Only a call that needs a person is sent with its arguments. */
+export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<string> {
+  const context = createLocalContext(call.folder);
+  const { approvers, ...rules } = await loadRulesThroughCache(context.project, hook.hookFolder);
+  const decision = decideCall(call, context, rules);
+  const { tool, folder } = call;
+  const about = { tool, folder, repository: basename(context.project), decision: shorten(decision), input: {} };
+  const from = { client: hook.client, session: call.session.slice(0, 200) };
+  if (decision.verdict === 'ask') {
+    const asked = { ...about, input: call.input as JsonObject, ...(approvers && { approvers: [...approvers] }) };
+    const answer = await awaitDecision(from, asked, Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), hook);
+    return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
+  }
+  if (decision.verdict === 'allow') return (await tell({ ...from, call: about }, hook))?.output ?? NO_OBJECTION;
+  await tell({ ...from, call: { ...about, input: { command: createCallTitle(call) } } }, hook);
+  return formatRefusalAnswer(hook.client, explainDenial(decision, call));
+}
+
+function shorten({ instead: _instead, ...decision }: Decision): TeamCall['decision'] {
+  if (decision.verdict === 'allow') return { verdict: 'allow', rule: '', because: '' };
+  const { because, reason } = decision;
+  const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
+  return { ...decision, because: cut(because), ...(reason !== undefined && { reason: cut(reason) }) };
+}
+
+async function awaitDecision(
+  from: HookMessageInput,
+  call: TeamCall,
+  seconds: number,
+  { team, onWaiting }: TeamHook,
+): Promise<HookAnswer | TeamFailure> {
+  const until = Date.now() + seconds * 1_000;
+  // The first answer comes at once, with the link for the notice.
+  let answer = await askTeam(team, { ...from, call }, SLACK_MS);
+  if ('failure' in answer || !answer.isWaiting) return answer;
+  if (answer.notice !== undefined) onWaiting(answer.notice);
+  while (Date.now() < until) {
+    const waitSeconds = Math.max(0, Math.min(SLICE_SECONDS, (until - Date.now()) / 1_000));
+    const pause = startPause(Math.min(RETRY_MS, until - Date.now()));
+    answer = await askTeam(team, { ...from, call: { ...call, waitSeconds } }, waitSeconds * 1_000 + SLACK_MS);
+    // The request outlives a restart of the server.
+    if ('failure' in answer ? answer.failure === 'refused' : !answer.isWaiting) break;
+    await pause();
+  }
+  return answer;
+}
+
+/** Returns a function that waits for the rest of a time that starts now. */
+function startPause(ms: number): () => Promise<void> {
+  const end = Date.now() + ms;
+  return () => new Promise((resolve) => setTimeout(resolve, Math.max(0, end - Date.now())));
+}
+
+function explainFailure({ rule, because }: Decision, { failure, message }: TeamFailure): string {
+  const next =
+    failure === 'refused'
+      ? 'The call did not run. Continue with other work.'
+      : 'The call did not run. Continue with other work, and make exactly the same call again later. If this lasts, tell the person who runs you to run "mandate doctor".';
+  return `A person must approve this call (rule ${rule}): ${because}.\n${message}\n${next}`;
+}
+
+/** Returns what the hook prints at the end of a turn or a session. */
+export async function answerTeamEvent({ event, session }: HookEvent, hook: TeamHook): Promise<string> {
+  if (event === 'other') return NO_OBJECTION;
+  const message = { client: hook.client, session: session.slice(0, 200), event, isAttended: hook.isAttended };
+  const until = Date.now() + TURN_END_WAIT_MS;
+  for (;;) {
+    const pause = startPause(RETRY_MS);
+    const answer = await tell(message, hook);
+    if (answer?.isWaiting !== true || Date.now() > until) return answer?.output ?? NO_OBJECTION;
+    await pause();
+  }
+}
+
+/** Sends a message that the agent can do without. Returns undefined unless the server answers quickly. */
+async function tell(message: HookMessageInput, { team, hookFolder }: TeamHook): Promise<HookAnswer | undefined> {
+  const silent = join(hookFolder, SILENT_FILE);
+  if (Math.abs(Date.now() - (statSync(silent, { throwIfNoEntry: false })?.mtimeMs ?? 0)) < SILENT_FOR_MS)
+    return undefined;
+  const answer = await askTeam(team, message, QUICK_MS);
+  if (!('failure' in answer)) return answer;
+  try {
+    if (answer.failure === 'silent') writeFileSync(silent, '');
+  } catch {
+    // A full disk must not stop the agent.
+  }
+  return undefined;
+}

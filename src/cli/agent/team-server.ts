@@ -1,0 +1,86 @@
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
+import { TEAM_KEY_FILE } from '../../judge/secrets.ts';
+
+/** The server that the hooks of this machine ask, and their key. */
+export interface TeamServer {
+  readonly url: string;
+  readonly key: string;
+}
+
+/** Why the server gave no answer. `refused` will not change by itself, and `silent` took the whole time. */
+export interface TeamFailure {
+  readonly failure: 'refused' | 'down' | 'silent';
+  /** One or more sentences, for people and models. */
+  readonly message: string;
+}
+
+/** Returns the server that `mandate init` has connected the hooks to, if any. */
+export function findTeamServer(hookFolder: string): TeamServer | undefined {
+  const file = join(hookFolder, TEAM_KEY_FILE);
+  if (!existsSync(file)) return undefined;
+  const [, url = '', key = ''] = /^MANDATE_URL=(\S+)\nMANDATE_AGENT_KEY=(\S+)/.exec(readFileSync(file, 'utf8')) ?? [];
+  return { url, key };
+}
+
+export function formatTeamFile({ url, key }: TeamServer): string {
+  return `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}\n`;
+}
+
+/** Sends a message to the team's server. Never throws. */
+export async function askTeam(
+  team: TeamServer,
+  message: HookMessageInput,
+  timeoutMs: number,
+): Promise<HookAnswer | TeamFailure> {
+  if (!URL.canParse(team.url)) {
+    const repair = 'Set MANDATE_URL and MANDATE_AGENT_KEY, and run "mandate init".';
+    return { failure: 'refused', message: `The file with the key for your team's Mandate is damaged. ${repair}` };
+  }
+  const name = `Your team's Mandate at ${team.url}`;
+  const signal = AbortSignal.timeout(timeoutMs);
+  try {
+    const { status, text } = await post(team, JSON.stringify({ ...message, url: team.url }), signal);
+    const body = parseBody(text);
+    if (status === 200 && typeof body.output === 'string') return body as HookAnswer;
+    const why = status === 404 ? undefined : body.error?.message;
+    if (status >= 500 || status === 429)
+      return { failure: 'down', message: `${name} is unavailable (status ${status}).` };
+    const unknown = `${team.url} answers with status ${status}, not as a Mandate that accepts hooks. Check the address, or update that server.`;
+    return { failure: 'refused', message: why === undefined ? unknown : `${name} refuses the request: ${why}` };
+  } catch (error) {
+    if (signal.aborted) return { failure: 'silent', message: `${name} does not answer.` };
+    return { failure: 'down', message: `${name} cannot be reached (${(error as NodeJS.ErrnoException).code}).` };
+  }
+}
+
+/** Checks the address and the key. */
+export function checkTeam(team: TeamServer): Promise<HookAnswer | TeamFailure> {
+  return askTeam(team, { client: '', session: '' }, 10_000);
+}
+
+function parseBody(text: string): Partial<HookAnswer> & { readonly error?: { readonly message?: string } } {
+  try {
+    return Object(JSON.parse(text)) as object;
+  } catch {
+    // A proxy or another program has answered.
+    return {};
+  }
+}
+
+function post({ url, key }: TeamServer, body: string, signal: AbortSignal): Promise<{ status: number; text: string }> {
+  // `fetch` would take longer to load than the hook takes to judge.
+  const { request } = url.startsWith('https:')
+    ? process.getBuiltinModule('node:https')
+    : process.getBuiltinModule('node:http');
+  const headers = { Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' };
+  return new Promise((resolve, reject) => {
+    const sent = request(`${url}/api/hook`, { method: 'POST', headers, agent: false, signal }, (response) => {
+      let text = '';
+      response.setEncoding('utf8').on('data', (part: string) => (text += part));
+      response.on('end', () => resolve({ status: response.statusCode ?? 0, text })).on('error', reject);
+    });
+    sent.on('error', reject).end(body);
+  });
+}

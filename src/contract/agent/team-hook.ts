@@ -1,0 +1,79 @@
+import { z } from 'zod';
+import { ApproverGroup, MAX_APPROVERS } from '../approval/terms.ts';
+import { KnownId } from '../approval/principal.ts';
+import { JsonObject } from '../json.ts';
+import { Text } from '../text.ts';
+
+const Short = Text.max(200);
+const Long = Text.max(10_000);
+const Count = z.int().min(0);
+
+/** What a hook has decided about a call by the rules of its own machine. */
+const HookDecision = z.object({
+  verdict: z.enum(['allow', 'ask', 'deny']),
+  rule: Long,
+  because: Long,
+  /** The agent's reason for requesting a denied call. */
+  reason: Long.exactOptional(),
+  isIrreversible: z.literal(true).exactOptional(),
+  terms: z
+    .object({
+      approvers: z
+        .array(z.union([z.strictObject({ id: KnownId }), ApproverGroup]))
+        .min(1)
+        .max(MAX_APPROVERS)
+        .exactOptional(),
+      quorum: z.int().min(1).exactOptional(),
+      timeoutSeconds: z.int().min(1).exactOptional(),
+    })
+    .exactOptional(),
+  budget: z
+    .object({
+      name: Long,
+      amount: Count,
+      max: Count,
+      seconds: z
+        .int()
+        .min(1)
+        .max(366 * 86_400),
+      text: Long,
+    })
+    .exactOptional(),
+});
+
+/** A message of a coding agent's hook to its team's server. Without `call` and `event`, it only checks the key. */
+export const HookMessage = z.object({
+  client: Short,
+  session: Short,
+  /** The address at which the hook reaches the server, for links if `page.url` is not set. */
+  url: Long.default(''),
+  event: z.enum(['turn ended', 'session ended']).exactOptional(),
+  /** Whether a person sits at the client's terminal. */
+  isAttended: z.boolean().default(false),
+  call: z
+    .object({
+      tool: Short.min(1),
+      /** Whole only for a call that needs a person. */
+      input: JsonObject,
+      folder: Long,
+      repository: Long,
+      decision: HookDecision,
+      /** The approvers of the hook's rules file. */
+      approvers: z.array(KnownId).min(1).max(MAX_APPROVERS).exactOptional(),
+      waitSeconds: z.number().min(0).max(50).default(0),
+    })
+    .exactOptional(),
+});
+export type HookMessage = z.infer<typeof HookMessage>;
+export type HookMessageInput = z.input<typeof HookMessage>;
+
+export const HookAnswer = z.object({
+  /** The agent of the key. */
+  agent: z.string(),
+  /** The text that the hook prints for its client. */
+  output: z.string(),
+  /** Whether the hook may send the message again to wait longer. */
+  isWaiting: z.boolean(),
+  notice: z.object({ heading: z.string(), call: z.string(), link: z.string() }).exactOptional(),
+});
+export type HookAnswer = z.infer<typeof HookAnswer>;

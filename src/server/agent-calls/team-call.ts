@@ -1,0 +1,47 @@
+import { MandateError } from '../../client/error.ts';
+import type { HookMessage } from '../../contract/agent/team-hook.ts';
+import { judgeExampleCalls } from '../../judge/corpus.ts';
+import type { Decision } from '../../judge/hook/decide.ts';
+import { CLIENTS } from '../../judge/hook/message.ts';
+import type { HookSession } from '../../judge/hook/message.ts';
+import { completeTerms } from '../../judge/rule-line.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import { judgeTool } from '../../judge/tool-rules.ts';
+import type { JudgedCall } from './judge-call.ts';
+
+type TeamCall = NonNullable<HookMessage['call']>;
+
+export function readTeamSession(agent: string, { client: name, session }: HookMessage): HookSession {
+  const client = CLIENTS.find((each) => each === name);
+  if (client !== undefined) return { agent, client, session };
+  throw new MandateError(
+    'InvalidInput',
+    `This server knows only the clients ${CLIENTS.join(', ')}. Update Mandate on the server.`,
+  );
+}
+
+/**
+ * Takes over the decision of a hook on another machine, which alone can see the files of the call. Who is asked comes
+ * from the first that names approvers: a line of the server's rules, the hook's line, the server's file, the hook's file.
+ */
+export function adoptDecision(call: TeamCall, loaded: LoadedRules = { rules: DEFAULT_RULES }): JudgedCall {
+  const rules = { ...loaded.rules, waitSeconds: call.waitSeconds };
+  if (call.decision.verdict !== 'ask') return { decision: call.decision, rules };
+  if (loaded.faults !== undefined) {
+    const { rule, because } = judgeTool(call, loaded);
+    return { decision: { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true }, rules };
+  }
+  const { tool, input } = call;
+  const hasTerms = rules.lines.some(({ terms }) => terms !== undefined);
+  const [own] = hasTerms ? judgeExampleCalls([{ tool, input }], rules) : [];
+  if (own?.isFinal === true) return { decision: own, rules };
+  const { budget, terms, ...asked }: Decision = call.decision;
+  const decision = {
+    ...asked,
+    // The hook's budget would let the call pass the approvers of the server's line.
+    ...(own?.terms === undefined && budget !== undefined && { budget }),
+    terms: completeTerms(own?.terms ?? terms, rules.approvers ?? call.approvers),
+  };
+  return { decision, rules };
+}

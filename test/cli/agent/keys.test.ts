@@ -1,0 +1,141 @@
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { authenticateAuthor } from '../../../src/activities/approval/author.ts';
+import { createProof } from '../../../src/activities/approval/decision-proof.ts';
+import { OPERATIONS } from '../../../src/contract/api.ts';
+import type { Operation } from '../../../src/contract/api.ts';
+import { parseAgentKey } from '../../../src/policy/approval/token.ts';
+import type { PersonalToken } from '../../../src/policy/approval/token.ts';
+import { redactSecrets } from '../../../src/policy/secrets.ts';
+import { authenticateAgent } from '../../../src/server/api/agent-key.ts';
+import { openStore } from '../../../src/store/open.ts';
+import type { Store } from '../../../src/store/open.ts';
+import { PageWorld } from '../../support/page-world.ts';
+import { tokenFor } from '../../support/tokens.ts';
+import { openCli } from '../support/mandate-cli.ts';
+import type { Cli } from '../support/mandate-cli.ts';
+
+let cli: Cli;
+let store: Store;
+beforeAll(async () => {
+  cli = await openCli();
+  store = await openStore({ file: join(cli.folder, 'mandate.db') });
+  await store.migrate();
+});
+afterAll(async () => {
+  await store.close();
+  await cli.remove();
+});
+
+function create(name: string): Promise<{ key: string; url: string; id: string }> {
+  return cli.json(['keys', 'create', name, '--label', 'shop']);
+}
+
+function authenticate(key: string): Promise<string> {
+  return authenticateAgent(`Bearer ${key}`, store).then(
+    ({ id }) => id,
+    (error: Error & { type: string }) => `${error.type}: ${error.message}`,
+  );
+}
+
+it('creates, lists and revokes keys, and never shows a secret again', async () => {
+  const { key, url, id } = await create('support');
+  const { stdout } = await cli.run(['keys', 'create', 'support', '--expires', '30d']);
+  const [, second = ''] = /^MANDATE_URL=\S+\nMANDATE_AGENT_KEY=(\S+)\n?$/.exec(stdout) ?? [];
+  expect(url).toBe('http://127.0.0.1:8320');
+  expect([await authenticate(key), await authenticate(second)]).toEqual(['support', 'support']);
+
+  await cli.json(['keys', 'revoke', id]);
+  // The variables of an agent do not make commands use the API.
+  const listed = await cli.json<object[]>(['keys', 'list'], { MANDATE_URL: url, MANDATE_AGENT_KEY: second });
+  expect(listed).toMatchObject([
+    { id, agent: 'support', label: 'shop', expiresAt: null, state: 'revoked' },
+    { expiresAt: expect.any(String), state: 'valid' },
+  ]);
+  expect(await authenticate(key)).toMatch(/^NotSignedIn: .* was revoked/);
+  expect(await cli.json(['keys', 'revoke', 'support'])).toMatchObject({ outcome: 'revoked', keys: [{}] });
+  expect(await authenticate(second)).toMatch(/was revoked/);
+
+  const { stdout: ledger } = await cli.run(['ledger', 'export']);
+  expect(ledger).toContain(id);
+  expect(ledger + JSON.stringify(listed)).not.toContain(key.slice(-43));
+  expect(await cli.json(['tokens', 'list'])).toEqual([]);
+  expect(redactSecrets(`use ${key} here`)).toBe('use [removed] here');
+});
+
+it('rejects a wrong, expired or personal key, and that of a disabled agent', async () => {
+  const [{ key }, other] = [await create('billing'), await create('other')];
+  const token = await tokenFor(store, 'ana');
+  const wrong = ['', 'x', key.slice(0, -1), key.slice(0, 21) + other.key.slice(21), token, `mdk${token.slice(3)}`];
+  for (const given of wrong) expect(await authenticate(given)).toMatch(/^NotSignedIn: .*Tell the person/);
+
+  const expired = { ...store, tokens: { ...store.tokens, get: expire } };
+  await expect(authenticateAgent(`Bearer ${key}`, expired)).rejects.toThrow('expired');
+  await store.principals.update('billing', { active: false }, { by: 'ana', time: new Date().toISOString() });
+  expect(await authenticate(key)).toContain('mandate people enable billing');
+});
+
+async function expire(id: string): ReturnType<Store['tokens']['get']> {
+  const token = await store.tokens.get(id);
+  return token && { ...token, expiresAt: '2020-01-01T00:00:00.000Z' };
+}
+
+it.each([
+  [['create', 'a/b'], 'Usage'],
+  [['create', 'x', '--expires', 'soon'], 'Usage'],
+  [['create', 'gus'], 'NotAnAgent'],
+  [['revoke', 'mdk_mistyped'], 'UnknownKey'],
+])('refuses keys %j', async (args, type) => {
+  await tokenFor(store, 'gus');
+  const { stderr } = await cli.run(['keys', ...args, '--json']);
+  expect(JSON.parse(stderr)).toMatchObject({ error: { type } });
+  expect(stderr).not.toContain('mdk_');
+});
+
+it('lets a key use no operation of people, sign in nowhere, and prove no message', async () => {
+  const { key } = await create('curious');
+  const parts = parseAgentKey(key) as PersonalToken;
+  const asToken = `mdt${key.slice(3)}`;
+  const page = new PageWorld(store);
+  const ofPeople = Object.values<Operation>(OPERATIONS).filter(({ agents }) => agents === undefined);
+  expect(Object.keys(OPERATIONS).length - ofPeople.length).toBe(3);
+
+  for (const given of [key, asToken, createProof(parts, { to: 'api' }, Date.now())]) {
+    const headers = { Authorization: `Bearer ${given}` };
+    for (const { method, path } of ofPeople) {
+      const answer = await page.app.request(`/api${path.replaceAll(/\{\w+\}/g, 'x')}`, { method, headers });
+      expect([method, path, answer.status]).toEqual([method, path, 401]);
+    }
+    expect((await page.app.request('/', { headers })).headers.get('location')).toMatch(/^\/sign-in/);
+    expect((await page.send('/sign-in', { token: given })).status).toBe(403);
+  }
+
+  const now = Date.now();
+  const proven = { requestId: 'r', decisionId: 'd', verdict: 'approve', digest: 'sha256:0' } as const;
+  for (const word of [{ proof: createProof(parts, proven, now) }, { by: 'curious' }]) {
+    const claim = { ...word, proven, messageType: 'decision' };
+    const times = { createdAtMs: now, arrivedAtMs: now };
+    expect(await authenticateAuthor(claim, times, { store, trustNamespace: true })).toMatchObject({
+      ok: false,
+      message: expect.stringContaining('is an agent'),
+    });
+  }
+});
+
+it('pauses and shows one tool by its name', async () => {
+  await cli.json(['pause', '--tool', 'files/write_file', '--reason', 'test']);
+
+  const { layers } = await cli.json<{ layers: object[] }>(['limits', '--tool', 'tool:files/write_file']);
+  expect(layers).toContainEqual(expect.objectContaining({ tool: 'tool:files/write_file', state: 'paused' }));
+  expect(await cli.json(['resume', '--tool', 'files/write_file'])).toMatchObject({ outcome: 'accepted' });
+  expect((await cli.run(['pause', '--tool', 'files/*'])).exitCode).toBe(2);
+});
+
+it('judges a call of a tool by the rules of the server', async () => {
+  const env = { MANDATE_RULES: join(cli.folder, 'team.yaml') };
+  await writeFile(env.MANDATE_RULES, 'allow: [{ tool: refund, when: input.amount < 9 }]');
+  const judge = async (input: string) => (await cli.run(['judge', '--tool', 'refund', input], { env })).exitCode;
+
+  expect([await judge('{"amount": 1}'), await judge('{"amount": 10}'), await judge('[1]')]).toEqual([0, 3, 2]);
+});
