@@ -53,6 +53,14 @@ const INTERPRETERS: readonly (readonly [RegExp, string])[] = [
   [/\bruby\b/, 'ruby -e'],
 ];
 
+const CODE_FIELDS = /sql|quer|statement|command|cmd|script|^(?:url|code|keys|args|arguments)$/i;
+
+/** Returns whether a call of an MCP tool is short and has no code to read, so that judging it is quick. */
+export function isPlainMcpCall(tool: string, input: Input): boolean {
+  const isPlain = tool.startsWith('mcp__') && !Object.keys(input).some((field) => CODE_FIELDS.test(field));
+  return isPlain && JSON.stringify(input).length <= 500;
+}
+
 /** Judges a call of an MCP server, or of a tool that is not known, by its name and the names of its fields. */
 export function judgeMcpCall(
   tool: string,

@@ -1,5 +1,6 @@
 import type { Context } from './context.ts';
 import type { JudgedCommand } from './judge.ts';
+import { isPlainMcpCall } from './mcp.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
 import { applyCondition, describeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
@@ -100,6 +101,8 @@ const WITHOUT_FILES_MS = 400;
 
 /** Judges a call. If that takes too long, judges only the call's own text, without the files that it runs. */
 function judgeInTime(call: ToolCall, context: Context): readonly JudgedCommand[] {
+  // The time limit starts a thread, which takes longer than such a call.
+  if (isPlainMcpCall(call.tool, call.input)) return judgeToolCall(call, context);
   const what = 'the command takes too long to read; split the command';
   return (
     runWithin(WITH_FILES_MS, () => judgeToolCall(call, context)) ??
