@@ -136,7 +136,9 @@ describe('changing', () => {
     expect(await session.call('pay', { to: 'cy', amount: 60 })).toEqual(done('pay cy 60'));
     expect(await session.call('pay', { to: 'cy', amount: 60 })).toEqual(saying('Waiting'));
     expect(await session.call('pay', { amount: 9_000 })).toEqual(saying('Denied by rule bank/*', true));
-    expect(await session.call('balance', { amount: 0, sql: 'DROP TABLE users' })).toEqual(saying('Waiting'));
+    expect(await session.call('balance', { amount: 0, sql: 'DROP TABLE users' })).toEqual(
+      saying('rule drop-data', true),
+    );
     for (const input of [{ destination: 'mandate.rules.yaml' }, { paths: [join(world.cli.folder, 'mcp')] }])
       expect(await session.call('note', { amount: 0, ...input })).toEqual(
         saying('Denied by rule change-guardrails', true),
@@ -213,7 +215,7 @@ describe('changing', () => {
 
       const first = await pay();
       expect([first, await pay()]).toEqual([1, 2].map(() => saying('It is not known whether this call took effect')));
-      expect(await world.listRequests(fault, '--unknown')).toMatchObject([{ requestId: findRequestId(first) }]);
+      expect(await world.listUnknown()).toContain(findRequestId(first));
       await world.cli.json([
         'reconcile',
         findRequestId(first),

@@ -92,7 +92,7 @@ describeOnEachDatabase('the gateway', (fresh) => {
       ).toMatch(/^Approved by/);
       expect((await running).text).toContain('It is not known whether this call took effect');
       const unknown = await bank.call('note', { to: 'bob', fault: 'silence' });
-      expect(await world.listRequests('', '--unknown')).toMatchObject([{ requestId: findRequestId(unknown) }]);
+      expect(await world.listUnknown()).toEqual([findRequestId(unknown)]);
       expect(await world.listRequests('')).toEqual([]);
       expect(project.calls()).toEqual(['note bob 0', 'pay ada 0']);
     }));

@@ -17,16 +17,20 @@ const SETTING_UP = [
   'resources/subscribe',
   'resources/unsubscribe',
 ];
+const LISTEN = 'subscriptions/listen';
+const ACKNOWLEDGED = 'notifications/subscriptions/acknowledged';
+const SUBSCRIPTION = 'io.modelcontextprotocol/subscriptionId';
 // A request that ends Mandate would otherwise do so for ever.
 const MAX_SENDS = 5;
-const PATIENCE_MS = { hurried: 200, others: 15_000 };
+const PATIENCE_MS = { hurried: 200, others: 3_000 };
 
 interface Unanswered {
   readonly message: Message;
   readonly line: string;
   sends: number;
-  /** Set if the client already has an answer: that of the stand-in, or the one before a restart. */
+  /** Set if the client already has an answer: that of the stand-in. */
   answer?: object | undefined;
+  isAcknowledged?: boolean;
 }
 
 /**
@@ -72,7 +76,7 @@ export class Pipe {
     this.socket?.write(`${line}\n`);
     if (request === undefined) return;
     this.unanswered.set(id, request);
-    if (this.standIn.mayAnswer(message)) void this.awaitStart(request);
+    if (method === LISTEN || this.standIn.mayAnswer(message)) void this.awaitStart(request);
     void this.connect();
   }
 
@@ -86,19 +90,37 @@ export class Pipe {
   private answerEarly(request: Unanswered): void {
     const { id } = request.message;
     if (this.unanswered.get(id) !== request || request.answer !== undefined) return;
+    // Claude Code offers no tools until its subscription is acknowledged.
+    if (request.message.method === LISTEN) return this.acknowledge(request);
     request.answer = this.standIn.answer(request.message);
     if (request.answer !== undefined) print({ id, ...request.answer });
   }
 
+  /** Acknowledges a subscription once, although each restarted Mandate does. Default: all that it asks for. */
+  private acknowledge(request: Unanswered | undefined, granted = request?.message.params?.['notifications']): void {
+    if (request === undefined || request.isAcknowledged === true) return;
+    request.isAcknowledged = true;
+    print({ method: ACKNOWLEDGED, params: { notifications: granted, _meta: { [SUBSCRIPTION]: request.message.id } } });
+  }
+
+  private announceNewTools(): void {
+    const listening = [...this.unanswered.values()].find(({ message }) => message.method === LISTEN);
+    const params = listening && { _meta: { [SUBSCRIPTION]: listening.message.id } };
+    print({ method: 'notifications/tools/list_changed', params });
+  }
+
   private fromMandate(line: string): void {
     const message = JSON.parse(line) as Message;
+    if (message.method === ACKNOWLEDGED) {
+      const { _meta, notifications } = message.params as { _meta: Record<string, unknown>; notifications: unknown };
+      return this.acknowledge(this.unanswered.get(_meta[SUBSCRIPTION]), notifications);
+    }
     if (message.method === undefined) {
       const request = this.unanswered.get(message.id);
       this.unanswered.delete(message.id);
       if (request === undefined) return;
       const isNew = this.standIn.noteAnswer(request.message, message);
-      if (request.answer !== undefined)
-        return isNew ? print({ method: 'notifications/tools/list_changed' }) : undefined;
+      if (request.answer !== undefined) return isNew ? this.announceNewTools() : undefined;
     }
     process.stdout.write(`${line}\n`);
   }
@@ -126,8 +148,7 @@ export class Pipe {
     socket.on('close', () => {
       this.socket = undefined;
       // Without a request, people may have stopped Mandate on purpose.
-      if ([...this.unanswered.values()].some(({ message }) => message.method !== 'subscriptions/listen'))
-        void this.connect();
+      if ([...this.unanswered.values()].some(({ message }) => message.method !== LISTEN)) void this.connect();
     });
     socket.write(`${JSON.stringify(this.greeting)}\n`);
     const setUp = [...this.setUp.values()];

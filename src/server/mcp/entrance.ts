@@ -35,7 +35,7 @@ export function createMcpEntrance(options: GatewayOptions): McpEntrance {
   const server = createServer((socket) => {
     socket.on('error', () => socket.destroy());
     greeted(socket).catch((error: unknown) => {
-      options.log?.({ level: 'WARN', message: 'an MCP session failed to start', error: errorMessage(error) });
+      options.log({ level: 'WARN', message: 'an MCP session failed to start', error: errorMessage(error) });
       socket.destroy();
     });
   });

@@ -157,7 +157,7 @@ async function settle(
     // The model needs the result even if it cannot be recorded. The outcome then becomes unknown for operators.
     await report(open, { outcome: 'happened', ...(fits && { result: result as Json }) }, exchange).catch(
       (error: unknown) =>
-        exchange.session.gateway.log?.({
+        exchange.session.gateway.log({
           level: 'ERROR',
           message: 'the outcome of an MCP call was not recorded',
           id,

@@ -121,7 +121,7 @@ async function callTool(name: string, given: unknown, exchange: Exchange): Promi
     if (error instanceof NotRead) return refuse(error.message);
     const next = 'This call was not sent. Continue with other work, and tell the person who runs you.';
     if (error instanceof ServerUnavailable) return refuse(`${error.message} ${next}`);
-    gateway.log?.({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
+    gateway.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
     return refuse(`Mandate cannot check this call: ${errorMessage(error)} ${next}`);
   }
 }

@@ -1,13 +1,18 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/server';
 import type { Calls } from '../../activities/call/calls.ts';
+import type { Hardening } from '../../contract/dispatch/limits.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import type { Breaker } from '../../policy/dispatch/breaker.ts';
+import type { Store } from '../../store/open.ts';
 import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
-import type { ServerOptions } from '../routes.ts';
+import type { PageEvent } from '../log.ts';
 import type { OpenCalls } from './open-calls.ts';
 import type { Upstream } from './upstream.ts';
 
-export interface GatewayOptions extends Pick<ServerOptions, 'store' | 'limits' | 'log'> {
+export interface GatewayOptions {
+  readonly store: Store;
+  readonly limits: Hardening | undefined;
+  readonly log: (event: PageEvent) => void;
   readonly calls: Calls;
   readonly dataFolder: string;
 }

@@ -71,8 +71,12 @@ export class McpWorld {
   }
 
   /** Returns the open requests whose title has a text. */
-  async listRequests(text: string, ...options: readonly string[]): Promise<InboxRow[]> {
-    return (await this.cli.json<InboxRow[]>(['inbox', ...options])).filter(({ title }) => title.includes(text));
+  async listRequests(text: string): Promise<InboxRow[]> {
+    return (await this.cli.json<InboxRow[]>(['inbox'])).filter(({ title }) => title.includes(text));
+  }
+
+  async listUnknown(): Promise<string[]> {
+    return (await this.cli.json<{ draftId: string }[]>(['inbox', '--unknown'])).map(({ draftId }) => draftId);
   }
 
   async findRequest(text: string): Promise<string> {
