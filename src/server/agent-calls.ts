@@ -177,7 +177,11 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       if (about === undefined) return result;
       const session = readTeamSession(agent, message);
       const hook: Hook = {
-        ...{ client: session.client, sessionFolder: undefined, isAttended, mayWait: call !== undefined, signal },
+        client: session.client,
+        sessionFolder: undefined,
+        isAttended,
+        mayWait: call !== undefined,
+        signal,
         pageUrl: options.page?.url ?? message.url,
         notify: (notice) => (result.notice = notice),
         onStillWaiting: () => (result.isWaiting = true),

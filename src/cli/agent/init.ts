@@ -55,7 +55,7 @@ export function addInitCommand(program: Command): void {
     .option('--undo', 'remove the hooks and restore the changed files')
     .addHelpText(
       'after',
-      `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server from then on.\n\nExamples:\n  mandate init\n  mandate init --undo`,
+      `\nCreates mandate.rules.yaml, and adds a hook to each installed client:\n${CLIENT_NAMES}.\nWith MANDATE_URL and MANDATE_AGENT_KEY, the hooks ask through that server.\n\nExamples:\n  mandate init\n  mandate init --undo`,
     )
     .action(updateHooks);
 }

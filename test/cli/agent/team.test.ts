@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { statSync } from 'node:fs';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
@@ -41,7 +41,7 @@ async function decide(command: string, by: string, verdict: 'approve' | 'reject'
 it("asks the team's approvers, and records calls in the team's ledger", async () => {
   const laptop = await connect('ana-laptop');
   expect(statSync(laptop.path('data/judge/mandate-team.key')).mode & 0o077).toBe(0);
-  expect(() => execFileSync('grep', ['-rq', laptop.key, laptop.project, laptop.path('home')])).toThrow();
+  expect(spawnSync('grep', ['-rq', laptop.key, laptop.project, laptop.path('home')]).status).toBe(1);
   expect(await laptop.mandate(['status'])).toContain(`hooks ask through ${team.url} as ana-laptop`);
 
   expect(await laptop.call('ls')).toBe('');
