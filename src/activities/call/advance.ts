@@ -29,6 +29,8 @@ export interface Step {
 }
 
 const UNIQUE_VIOLATION = '23505';
+const RESTORED =
+  "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
 
 /** Finds or creates the action of a call, and claims it if it is approved. `joinedId` is the action so far. */
 export async function advanceCall(governed: GovernedCall, joinedId: string | undefined, deps: CallDeps): Promise<Step> {
@@ -44,7 +46,8 @@ export async function advanceCall(governed: GovernedCall, joinedId: string | und
     const ruling = isUnstarted ? governed.judge(found && currentAction(found.state.draft).payload) : undefined;
     if (ruling?.verdict === 'deny') return denyCall(found, governed, ruling, deps);
     const latest = equal.at(-1);
-    if (found === undefined && latest !== undefined && (await hidesLostClaim(latest, deps))) continue;
+    if (found === undefined && latest !== undefined && (await hidesLostClaim(latest, deps)))
+      return { answer: { status: 'stopped', message: RESTORED } };
     const repetition = (latest?.state.draft.call.repetition ?? -1) + 1;
     const stored = found ?? (ruling && (await createAction(governed, ruling, repetition, deps)));
     if (stored === undefined || stored === 'changed') continue;

@@ -46,7 +46,7 @@ export async function reportOutcome(
   const source = isHolder ? ({ kind: 'attempt', provider: undefined } as const) : ({ kind: 'witness' } as const);
   await recordOutcome(draftIdentity(state.draft), acted, source, `report/${source.kind}/${outcome}`, deps);
   if (isFinalStatus(status)) return { status: 'recorded', id };
-  // The caller does not wait for Temporal. Without the outcome, a copy restores the call as unknown.
+  // The caller does not wait for Temporal. A copy without an outcome restores its call as unknown.
   void endCopy(id, outcome, deps).catch(() => undefined);
   if (stored.execution !== NO_WORKFLOW || status !== 'executing')
     void endWorkflow(deps.client, state).catch(() => undefined);
