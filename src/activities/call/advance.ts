@@ -38,7 +38,7 @@ export async function advanceCall(governed: GovernedCall, joinedId: string | und
   const { store } = deps;
   for (let seenId = joinedId; ;) {
     const { stop } = await store.agentSessions.getStatus(sessionId);
-    const equal = await store.toolCalls.listEqual({ identity, callId, joinedId: seenId });
+    const equal = await store.toolCalls.listEqual(identity, callId, seenId);
     const found = await findAction(equal, governed, seenId, deps);
     const isUnstarted = found === undefined || ['pending', 'approved'].includes(found.state.draft.status);
     if (stop !== undefined && isUnstarted) return { answer: { status: 'stopped', message: explainStop(stop) } };

@@ -1,6 +1,5 @@
 import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../../contract/call/call.ts';
 import { describeCall } from '../../policy/call/answer.ts';
-import { getTool } from '../../policy/call/call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
 import { advanceCall } from './advance.ts';
@@ -14,16 +13,9 @@ export interface Calls {
   /** Finds or creates the action of a call, waits up to `waitSeconds`, and claims the action once it is approved. */
   govern(agent: string, call: ToolCall, options?: GovernOptions): Promise<CallAnswer>;
   report(agent: string, id: string, outcome: CallOutcome): Promise<OutcomeAnswer>;
-  /** Returns how an action of the agent stands, with the call that executes it. Claims nothing. */
-  read(agent: string, id: string, options?: ReadOptions): Promise<ReadCall | undefined>;
+  /** Returns how an action of the agent stands. Claims nothing. */
+  read(agent: string, id: string): Promise<CallAnswer | undefined>;
 }
-
-interface ReadOptions {
-  readonly waitSeconds?: number;
-  readonly signal?: AbortSignal | undefined;
-}
-
-type ReadCall = CallAnswer & Pick<ToolCall, 'session' | 'tool' | 'input'> & { readonly callId: string };
 
 // Changes by this process end a wait at once. Those of other processes are found after this time.
 const LOOK_EVERY_MS = 500;
@@ -43,20 +35,9 @@ export function createCalls(deps: CallDeps): Calls {
 
     report: (agent, id, outcome) => reportOutcome(agent, id, outcome, deps),
 
-    async read(agent, id, { waitSeconds = 0, signal } = {}) {
-      const endMs = performance.now() + waitSeconds * 1_000;
-      for (;;) {
-        const { state } = (await findCall(agent, id, deps.store)) ?? {};
-        if (state === undefined) return undefined;
-        const { request, call } = state.draft;
-        const answer = describeCall(state, call.callId, await readResult(state, deps.store));
-        const leftMs = endMs - performance.now();
-        if (answer.status !== 'waiting' || leftMs <= 0 || signal?.aborted === true) {
-          const session = call.sessionId.slice(agent.length + 1);
-          return { ...answer, session, tool: getTool(state.draft), input: request.action.payload, callId: call.callId };
-        }
-        await deps.store.toolCalls.waitForChange(id, Math.min(leftMs, LOOK_EVERY_MS), signal);
-      }
+    async read(agent, id) {
+      const { state } = (await findCall(agent, id, deps.store)) ?? {};
+      return state && describeCall(state, state.draft.call.callId, await readResult(state, deps.store));
     },
   };
 }

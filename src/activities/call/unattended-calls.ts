@@ -10,7 +10,7 @@ const PAGE = 200;
 export async function attendCalls(deps: OutcomeDeps): Promise<void> {
   const nowMs = Date.now();
   const [now, before] = [new Date(nowMs).toISOString(), new Date(nowMs - LEFT_AFTER_MS).toISOString()];
-  for (const { state } of await deps.store.toolCalls.listUnattended({ now, before, limit: PAGE })) {
+  for (const { state } of await deps.store.toolCalls.listUnattended(now, before, PAGE)) {
     if (state.draft.status === 'executing') await markOverdue(state, deps);
     else await startWorkflow(deps.client, state);
   }

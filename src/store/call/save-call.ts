@@ -24,7 +24,6 @@ export async function saveCall(
   if (status === before?.status) return;
   const { identity, repetition, sessionId, callId, folder, rule, because } = call;
   const columns = {
-    session: sessionId,
     callId,
     ended: isFinalStatus(status) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,

@@ -16,37 +16,19 @@ export interface StoredCall extends StoredRequest {
 /** The `execution` of a call without a workflow. */
 export const NO_WORKFLOW = '';
 
-/** The requests of tool calls. They are written like all requests. */
-export interface ToolCalls {
-  /** Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. */
-  listEqual(query: { identity: string; callId: string; joinedId: string | undefined }): Promise<StoredCall[]>;
-  /** Returns the actions of an identity about which people were asked, newest first. */
-  listAsked(identity: string, limit: number): Promise<StoredCall[]>;
-  /** Returns the actions that a session has requested or claimed, newest first. */
-  listForSession(sessionId: string, limit: number): Promise<StoredCall[]>;
-  /** Returns claimed calls whose report is overdue, and other open calls without a workflow that are older than `before`. */
-  listUnattended(query: { now: string; before: string; limit: number }): Promise<StoredCall[]>;
-  /** Returns those of the ids that have no claim. */
-  findUnclaimed(ids: readonly string[]): Promise<string[]>;
-  fitsBudget(agent: string, budget: BudgetUse): Promise<boolean>;
-  /** Stores a result that is too large for a receipt. The first one stays. */
-  saveResult(id: string, json: string): Promise<void>;
-  getResult(id: string): Promise<Json | undefined>;
-  /** Resolves when this process changes the call, after `ms`, or when `signal` aborts. */
-  waitForChange(id: string, ms: number, signal?: AbortSignal): Promise<void>;
-}
-
 // A literal condition, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`tool_calls.ended = 0`;
 
 type Row = Omit<StoredCall, 'state'> & { readonly state: string };
 
-export function createToolCalls(database: Database): ToolCalls {
+/** The requests of tool calls. They are written like all requests. */
+export function createToolCalls(database: Database) {
   const list = async (read: (db: Kysely<Tables>) => Promise<readonly Row[]>): Promise<StoredCall[]> =>
     (await database.read(read)).map((row) => ({ ...row, state: JSON.parse(row.state) as CallRequest }));
 
   return {
-    listEqual: ({ identity, callId, joinedId = '' }) =>
+    /** Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. */
+    listEqual: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
       list(async (db) => {
         // One statement, because each call waits for it. A tool that is repeated often has many ended actions.
         const { rows } = await sql<Row>`
@@ -60,7 +42,8 @@ export function createToolCalls(database: Database): ToolCalls {
         return rows;
       }),
 
-    listAsked: (identity, limit) =>
+    /** Returns the actions of an identity about which people have decided, newest first. */
+    listAsked: (identity: string, limit: number): Promise<StoredCall[]> =>
       list((db) =>
         selectCalls(db)
           .where('identity', '=', identity)
@@ -70,12 +53,8 @@ export function createToolCalls(database: Database): ToolCalls {
           .execute(),
       ),
 
-    listForSession: (sessionId, limit) =>
-      list((db) =>
-        selectCalls(db).where('session', '=', sessionId).orderBy('createdAt', 'desc').limit(limit).execute(),
-      ),
-
-    listUnattended: ({ now, before, limit }) =>
+    /** Returns claimed calls whose report is overdue, and other open calls from before `before` without a workflow. */
+    listUnattended: (now: string, before: string, limit: number): Promise<StoredCall[]> =>
       list((db) =>
         selectCalls(db)
           .where(OPEN)
@@ -89,7 +68,8 @@ export function createToolCalls(database: Database): ToolCalls {
           .execute(),
       ),
 
-    async findUnclaimed(ids) {
+    /** Returns those of the ids that have no claim. */
+    async findUnclaimed(ids: readonly string[]): Promise<string[]> {
       if (ids.length === 0) return [];
       const rows = await database.read((db) =>
         db.selectFrom('effect_claims').select('draftId').where('draftId', 'in', ids).execute(),
@@ -98,10 +78,11 @@ export function createToolCalls(database: Database): ToolCalls {
       return ids.filter((id) => !claimed.has(id));
     },
 
-    fitsBudget: (agent, budget) =>
+    fitsBudget: (agent: string, budget: BudgetUse): Promise<boolean> =>
       database.read((db) => fitsBudget(db, { agent, time: new Date().toISOString() }, budget)),
 
-    async saveResult(id, result) {
+    /** Stores a result that is too large for a receipt, as JSON. The first one stays. */
+    async saveResult(id: string, result: string): Promise<void> {
       await database.write((tx) =>
         tx
           .insertInto('call_results')
@@ -111,14 +92,15 @@ export function createToolCalls(database: Database): ToolCalls {
       );
     },
 
-    async getResult(id) {
+    async getResult(id: string): Promise<Json | undefined> {
       const row = await database.read((db) =>
         db.selectFrom('call_results').select('result').where('id', '=', id).executeTakeFirst(),
       );
       return row && (JSON.parse(row.result) as Json);
     },
 
-    waitForChange: (id, ms, signal) =>
+    /** Resolves when this process changes the call, after `ms`, or when `signal` aborts. */
+    waitForChange: (id: string, ms: number, signal?: AbortSignal): Promise<void> =>
       new Promise((resolve) => {
         const end = (): void => {
           clearTimeout(timer);

@@ -381,7 +381,6 @@ export const TABLES = {
     /** The digest that equal calls share. */
     identity: text,
     repetition: whole,
-    session: text,
     callId: text,
     ended: whole,
     /** The deadline of the report, while the call is running. */

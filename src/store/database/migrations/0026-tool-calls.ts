@@ -11,12 +11,11 @@ export const toolCalls: Migration = {
 // Valid in SQLite and PostgreSQL.
 const STATEMENTS = `
 create table tool_calls (
-  id text not null primary key, identity text not null, repetition bigint not null, session text not null,
-  call_id text not null, ended bigint not null, due_at text
+  id text not null primary key, identity text not null, repetition bigint not null, call_id text not null,
+  ended bigint not null, due_at text
 );
 create index tool_calls_by_identity on tool_calls (identity, repetition);
 create index tool_calls_by_call on tool_calls (identity, call_id);
-create index tool_calls_by_session on tool_calls (session, identity);
 create index tool_calls_open on tool_calls (identity) where ended = 0;
 create table call_results (id text not null primary key, result text not null);
 create table budget_uses (
