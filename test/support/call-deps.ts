@@ -8,7 +8,10 @@ export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'stor
   const { client, config, store } = mandate;
   return createCalls({
     ...config,
-    ...{ client, store, user: 'ana', trustNamespace: config.trustNamespace ?? false },
+    client,
+    store,
+    user: 'ana',
+    trustNamespace: config.trustNamespace ?? false,
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
     loadRules: rulesFile === undefined ? undefined : () => loadToolRules({ ...config, rulesFile }),
   });

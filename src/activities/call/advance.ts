@@ -135,7 +135,8 @@ async function takeStep(
     const isDue = (deferred?.untilMs ?? 0) <= Date.now() || (isNewlyJoined && deferred?.result === 'frozen');
     if (isDue) return claimAndAnswer(stored, governed, ruling, deps);
   } else if (status === 'executing' && Date.now() > getDueMs(state.draft)) {
-    return void (await markOverdue(state, deps));
+    await markOverdue(state, deps);
+    return undefined;
   } else if (status === 'executing' && call.holder === governed.holder) {
     const answer = await repeatClaim(stored, deps);
     return answer && { answer, stored };

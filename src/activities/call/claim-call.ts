@@ -114,7 +114,12 @@ export function toClaim({ requestId: id, createdAtMs, draft }: CallRequest, clai
   const toTime = (ms: number): string => new Date(ms).toISOString();
   const times = { createdAt: toTime(createdAtMs), expiresAt: toTime(draft.expiresAtMs) };
   return {
-    ...{ draftId: id, digest, kind: action.kind, run, agent, worker: agent },
+    draftId: id,
+    digest,
+    kind: action.kind,
+    run,
+    agent,
+    worker: agent,
     time: toTime(claimedMs),
     dueAt: toTime(claimedMs + timeoutSeconds * 1_000),
     signed: { draft: { id, ...action, agent, run, ...times, digest, keyId: UNSIGNED }, signature: '' },

@@ -114,7 +114,14 @@ export class GovernedCall {
       verdict: verdict === 'deny' ? verdict : isAllowed ? 'allow' : 'ask',
       budget,
       call: {
-        ...{ identity, sessionId, folder, callId, store, rule, because, question },
+        identity,
+        sessionId,
+        folder,
+        callId,
+        store,
+        rule,
+        because,
+        question,
         ...omitUndefined({ concern, rules }),
       },
     };
@@ -125,7 +132,13 @@ export class GovernedCall {
     const { agent, action, sessionId } = this;
     const { run = codingAgentSessionLedgerRun(sessionId), stage, timeoutSeconds = APPROVAL_TIMEOUT_SECONDS } = question;
     return {
-      ...{ draftId, action, agent, run, requester: question.requester, declared: [], approval: 'none' },
+      draftId,
+      action,
+      agent,
+      run,
+      requester: question.requester,
+      declared: [],
+      approval: 'none',
       ...omitUndefined({ stage }),
       ttlSeconds: Number(timeoutSeconds) + USABLE_SECONDS,
       timeoutSeconds: this.given.timeoutSeconds,

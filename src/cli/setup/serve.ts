@@ -119,7 +119,11 @@ export async function startApproverPage(
     const loadRules = (): LoadedRules => loadToolRules(config);
     const calls = createCalls({
       ...config,
-      ...{ client, store, loadRules, user, trustNamespace: isTrusted },
+      client,
+      store,
+      loadRules,
+      user,
+      trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
       checkRestore: () => stopEverythingIfRecordsLost({ workflows: client.workflow, store }),
     });

@@ -102,7 +102,10 @@ function toRoute({ path }: Operation): string {
 function guardAgentBody(maxSize: number): [MiddlewareHandler<Env>, MiddlewareHandler<Env>] {
   const message = `The request is larger than ${maxSize} bytes, so nothing was done. Send less data, or refer to it by a path or an address.`;
   return [
-    (context, next) => context.get('agent').then(next),
+    async (context, next) => {
+      await context.get('agent');
+      await next();
+    },
     bodyLimit({
       maxSize,
       async onError(context) {

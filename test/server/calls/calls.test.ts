@@ -215,20 +215,22 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     [
       'a late report',
       (id: string, attempt: string) => world.report(id, { attempt, outcome: 'happened', result: 7 }),
-      7,
+      { result: 7 },
     ],
-    ['a look-up', (id: string) => world.report(id, { outcome: 'happened', result: 8 }), 8],
-    ['a person', (id: string) => settle(id, 'happened'), undefined],
-  ])('lets %s settle an unknown outcome', async (_who, report, result) => {
+    ['a look-up', (id: string) => world.report(id, { outcome: 'happened', result: 8 }), { result: 8 }],
+    [
+      'a person',
+      (id: string) => settle(id, 'happened'),
+      { message: 'A person (ana) has confirmed that this call took effect.' },
+    ],
+  ])('lets %s settle an unknown outcome', async (_who, report, answer) => {
     const call = { ...aCall('ping'), repeatable: true, callId: 'a', attempt: randomUUID() };
     const id = idOf(await world.call(call));
     await world.report(id, { attempt: call.attempt, outcome: 'unknown', error: 'socket hang up' });
     expect(await execute({ ...call, callId: 'b' })).toMatchObject({ status: 'unknown', id });
 
     await report(id, call.attempt);
-    expect(await execute(call)).toMatchObject(
-      result === undefined ? { message: expect.stringContaining('ana') } : { result },
-    );
+    expect(await execute(call)).toMatchObject(answer);
     expect(await workflowOf(id).result()).toMatchObject({ status: 'completed' });
   });
 

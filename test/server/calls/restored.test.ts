@@ -128,7 +128,8 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     const connection = Connection.lazy({ address: world.mandate.address });
     const away = await restart(new Client({ connection, namespace: world.mandate.namespace }));
     await connection.close();
-    for (const call of [lost, fresh]) await expect(away.calls.govern('support', toAttempt(call))).rejects.toThrow();
+    for (const call of [lost, fresh])
+      await expect(away.calls.govern('support', toAttempt(call))).rejects.toBeInstanceOf(Error);
     const { store, calls } = await restart();
 
     expect(await calls.govern('support', toAttempt(fresh))).toMatchObject({ status: 'run' });

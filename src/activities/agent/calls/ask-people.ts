@@ -65,11 +65,16 @@ export async function askAboutCall(
   const agent = terms.request?.actingAgent ?? call.agent ?? call.client;
   const place = { folder: call.folder, ...omitUndefined({ run: terms.request?.run }) };
   const governed = {
-    ...{ session: call.session, tool: call.tool, attempt: randomUUID(), waitSeconds: terms.waitSeconds },
+    session: call.session,
+    tool: call.tool,
+    attempt: randomUUID(),
+    waitSeconds: terms.waitSeconds,
     input: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
     // A repeated call finds its request, even in a new session.
     key: digestOf({ ...place, input }),
-    ...{ repeatable: true, store: false, timeoutSeconds: 60 },
+    repeatable: true,
+    store: false,
+    timeoutSeconds: 60,
   } satisfies ToolCall;
   const earlier =
     (await findEarlierRequest({ sessionId, target: { tool: call.tool, ...place }, input }, terms, store, signal)) ??
@@ -98,7 +103,10 @@ function createOptions(
 ): GovernOptions {
   const sessionId = toSessionId(call);
   return {
-    ...{ signal, sessionId, onWaiting, folder: call.folder },
+    signal,
+    sessionId,
+    onWaiting,
+    folder: call.folder,
     target: { ...place, client: call.client },
     // Only the server can tell whether a budget has room.
     judgement: {
