@@ -114,7 +114,7 @@ export async function startApproverPage(
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
     cleanUps.push(() => metrics?.stop());
     const { createCalls } = await import('../../activities/call/calls.ts');
-    const { stopEverythingIfRecordsLost } = await import('../../activities/recovery/compare.ts');
+    const { guardAgainstLoss } = await import('../../activities/recovery/compare.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const loadRules = (): LoadedRules => loadToolRules(config);
     const calls = createCalls({
@@ -125,7 +125,7 @@ export async function startApproverPage(
       user,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
-      checkRestore: () => stopEverythingIfRecordsLost({ workflows: client.workflow, store }),
+      checkRestore: () => guardAgainstLoss({ workflows: client.workflow, store }),
     });
     const log = createPageLog(config.log);
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
