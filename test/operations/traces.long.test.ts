@@ -22,13 +22,15 @@ const TRACE = 'ab'.repeat(16);
 /** A collector that speaks OTLP over HTTP. */
 async function startCollector() {
   const spans: { name: string; traceId: Buffer }[] = [];
-  const server = createServer(async (request, response) => {
-    const { resourceSpans } = ExportTraceServiceRequest.decode(await buffer(request));
-    for (const { scopeSpans } of resourceSpans) for (const scope of scopeSpans) spans.push(...scope.spans);
-    response.end();
+  const server = createServer((request, response) => {
+    void buffer(request).then((body) => {
+      const { resourceSpans } = ExportTraceServiceRequest.decode(body);
+      for (const { scopeSpans } of resourceSpans) for (const scope of scopeSpans) spans.push(...scope.spans);
+      return response.end();
+    });
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     /** Returns the names in the trace that has a span of this name. */

@@ -7,7 +7,7 @@ import type { Cli } from '../cli/support/mandate-cli.ts';
 interface DevSession {
   readonly address: string;
   /** Returns a client of Temporal, by default without keys. */
-  client(keys?: string): Client;
+  readonly client: (keys?: string) => Client;
 }
 
 /** Runs `use` while `mandate dev` runs with these settings, and stops Mandate in order. */
@@ -23,7 +23,11 @@ export async function withDev<T>(
     const connection = await Connection.connect({ address });
     const client = (keys?: string): Client =>
       new Client({ connection, ...(keys !== undefined && { dataConverter: createDataConverter(keys) }) });
-    return await use({ address, client }).finally(() => connection.close());
+    try {
+      return await use({ address, client });
+    } finally {
+      await connection.close();
+    }
   } finally {
     dev.child.kill('SIGTERM');
     await dev.ended();
