@@ -116,7 +116,10 @@ export function govern<
   const Tool,
   Schema,
   Result,
+  // These two take the types that the caller has written, which no fixed type could.
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
   Context = { readonly context: unknown },
+  // oxlint-disable-next-line typescript/no-unnecessary-type-parameters
   Details = { readonly signal?: AbortSignal | undefined },
 >(
   tool: Tool & { parameters: Schema; execute: (input: Parsed<Schema>, context?: Context, details?: Details) => Result },
@@ -125,7 +128,7 @@ export function govern<
 /** Governs a plain function with one argument. */
 export function govern<Input, Result>(
   tool: (input: Input, context: ToolContext) => Result,
-  options?: GovernOptions<NoInfer<Input>, NoInfer<LastPart<Awaited<Result>>>>,
+  options?: GovernOptions<Input, NoInfer<LastPart<Awaited<Result>>>>,
 ): GovernedFunction<Input, Result>;
 /** Governs a tool of a framework, or each tool of a record or list. */
 export function govern<Tool extends object>(
@@ -589,7 +592,7 @@ async function findObstacle(call: Call, { edits, startWithinMs = 0 }: Answer): P
   const { issues = [] } = await validate(call.schema, JSON.parse(JSON.stringify(applyEdits(call.input, edits))));
   // The other arguments are parsed already, and may no longer look like input.
   const issue = issues.find(
-    ({ path: [step] = [] }) => step === undefined || String(field(step, 'key') ?? step) in edits,
+    ({ path: [step] = [] }) => step === undefined || ((field(step, 'key') ?? step) as PropertyKey) in edits,
   );
   return issue && `an approver's changes ${JSON.stringify(edits)} are invalid: ${issue.message}.`;
 }

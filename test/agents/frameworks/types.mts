@@ -70,6 +70,8 @@ typeOf(
   govern((input: Refund, { actionId }) => ({ refunded: typeOf(actionId).is<string>().length + input.amount })),
 ).is<Plain>();
 typeOf(await govern(() => 1, { session })()).is<number>();
+declare const findRefund: (input: Refund, actionId: string) => Promise<{ refunded: number } | undefined>;
+typeOf(govern((input: Refund, _) => execute(input), { session, lookUp: findRefund })).is<Plain>();
 const parts = govern(async function* count(_: Refund) {
   yield 'part' as string;
 });
