@@ -8,10 +8,10 @@ it('keeps the exact types of the tools of each framework', async () => {
   expect(await compileAgents(frameworks.project())).toBe('');
 });
 
-it.for(FRAMEWORKS.map((framework) => [framework, CI_CHECKS[framework]] as const))(
+it.for(FRAMEWORKS.map((framework) => [framework, CHECKS.get(CI_CHECKS[framework])] as const))(
   '%s %s',
-  async ([framework, title], context) => {
+  async ([framework], context) => {
     expect.hasAssertions();
-    await frameworks.check(framework, CHECKS[title], context);
+    await frameworks.check(framework, CI_CHECKS[framework], context);
   },
 );

@@ -53,7 +53,7 @@ const errorOf = async (call: Promise<unknown>): Promise<CallError> => {
 async function startServer(listener: RequestListener): Promise<string> {
   const server = createServer(listener);
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => void server.close().closeAllConnections());
+  onTestFinished(() => server.close().closeAllConnections());
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
@@ -74,7 +74,9 @@ describe('equal calls', () => {
   it('executes twenty at once one time, and gives each the result', async () => {
     const { call, spy } = aTool('ping', {}, () => ({ pong: 1 }));
 
-    expect(await Promise.all(Array.from({ length: 20 }, () => call({ n: 1 })))).toEqual(Array(20).fill({ pong: 1 }));
+    expect(await Promise.all(Array.from({ length: 20 }, () => call({ n: 1 })))).toEqual(
+      Array.from({ length: 20 }, () => ({ pong: 1 })),
+    );
     expect(spy).toHaveBeenCalledOnce();
   });
 
@@ -232,8 +234,8 @@ describe('errors of the tool', () => {
   });
 
   it('stores the last part of a stream, and does not know the outcome of one that is abandoned', async () => {
-    const count = govern(async function* ping(_: Input) {
-      yield* [1, 2];
+    const count = govern(async function* ping(input: Input) {
+      yield* [1, 2].map((part) => part * Number(input['n']));
     }, access());
     const read = async (input: Input, most = Infinity): Promise<number[]> => {
       const parts = [];
@@ -241,7 +243,7 @@ describe('errors of the tool', () => {
       return parts;
     };
 
-    expect([await read({ n: 1 }), await read({ n: 1 }), await read({ n: 2 }, 1)]).toEqual([[1, 2], [2], [1]]);
+    expect([await read({ n: 1 }), await read({ n: 1 }), await read({ n: 2 }, 1)]).toEqual([[1, 2], [2], [2]]);
     expect(await errorOf(read({ n: 2 }))).toMatchObject({ status: 'unknown' });
   });
 });

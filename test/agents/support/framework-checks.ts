@@ -22,11 +22,11 @@ interface Frameworks {
 }
 
 /** Installs the frameworks and starts Mandate for the tests of a file. */
-export function useFrameworks(): Frameworks {
+export function useFrameworks(useDatabase?: () => Promise<Record<string, string>>): Frameworks {
   let [project, world] = [] as unknown as [FrameworkProject, CallWorld];
   beforeAll(async () => {
     project = await createFrameworkProject();
-    world = await CallWorld.start({ rules: RULES });
+    world = await CallWorld.start({ rules: RULES, env: (await useDatabase?.()) ?? {} });
   });
   afterAll(async () => {
     await world.stop();
@@ -61,84 +61,93 @@ export const receiptOf = (amount: number): RegExp => new RegExp(String.raw`refun
 
 const UNKNOWN = 'not known whether';
 
-export const CHECKS = {
-  async 'pays an edited refund once across two kills, and tells the model of both'(agent, world) {
-    const waiting = await agent.start();
-    const id = await waiting.asked();
-    await waiting.kill();
-    await approve(world, id, { amount: 200 });
-    expect(await agent.run({ diesAfterReport: true })).toMatchObject({ isKilled: true });
-    const { told } = await agent.run();
+async function checkCrashes(agent: RefundAgent, world: CallWorld): Promise<void> {
+  const waiting = await agent.start();
+  const id = await waiting.asked();
+  await waiting.kill();
+  await approve(world, id, { amount: 200 });
+  expect(await agent.run({ diesAfterReport: true })).toMatchObject({ isKilled: true });
+  const { told } = await agent.run();
 
-    expect(agent.payments()).toEqual([`200 ${id}`]);
-    expect(told).toContain('already executed');
-    expect(told).toContain('An approver changed');
-    expect(told).toMatch(receiptOf(200));
-  },
+  expect(agent.payments()).toEqual([`200 ${id}`]);
+  expect(told).toContain('already executed');
+  expect(told).toContain('An approver changed');
+  expect(told).toMatch(receiptOf(200));
+}
 
-  async 'pauses, and pays once although it is resumed early and then twice'(agent, world) {
-    const first = await agent.start({ pause: true });
-    expect(await first.ended).toMatchObject({ isPaused: true, told: undefined });
-    const id = await first.asked();
-    const early = await agent.run({ pause: true, resume: true });
-    expect(early.isPaused ? 'Not executed yet' : early.told, early.error).toContain('Not executed yet');
-    expect(agent.payments()).toEqual([]);
+async function checkPause(agent: RefundAgent, world: CallWorld): Promise<void> {
+  const first = await agent.start({ pause: true });
+  expect(await first.ended).toMatchObject({ isPaused: true, told: undefined });
+  const id = await first.asked();
+  const early = await agent.run({ pause: true, resume: true });
+  // Some frameworks cannot pause a second time.
+  expect(early).toMatchObject(
+    early.isPaused ? { told: undefined } : { told: expect.stringContaining('Not executed yet') },
+  );
+  expect(agent.payments()).toEqual([]);
 
-    await approve(world, id);
-    const resumed = await agent.run({ pause: true, resume: true });
-    await agent.run({ pause: true, resume: true });
+  await approve(world, id);
+  const resumed = await agent.run({ pause: true, resume: true });
+  await agent.run({ pause: true, resume: true });
 
-    expect(resumed).toMatchObject({ isPaused: false, told: expect.stringMatching(receiptOf(250)) });
-    expect(agent.payments()).toEqual([`250 ${id}`]);
-  },
+  expect(resumed).toMatchObject({ isPaused: false, told: expect.stringMatching(receiptOf(250)) });
+  expect(agent.payments()).toEqual([`250 ${id}`]);
+}
 
-  async 'tells the model the reason of a rejection'(agent, { client }) {
-    const run = await agent.start();
-    await client.decide(await run.asked(), { by: 'ana', verdict: 'reject', reason: 'The order was delivered.' });
+async function checkRejection(agent: RefundAgent, { client }: CallWorld): Promise<void> {
+  const run = await agent.start();
+  await client.decide(await run.asked(), { by: 'ana', verdict: 'reject', reason: 'The order was delivered.' });
 
-    expect(await run.ended).toMatchObject({ told: expect.stringContaining('The order was delivered.') });
-    expect(agent.payments()).toEqual([]);
-  },
+  expect(await run.ended).toMatchObject({ told: expect.stringContaining('The order was delivered.') });
+  expect(agent.payments()).toEqual([]);
+}
 
-  async 'pays nothing if the run is aborted before the approval'(agent, world) {
-    const run = await agent.start();
-    const id = await run.asked();
-    await run.abort();
-    await approve(world, id);
+async function checkAbort(agent: RefundAgent, world: CallWorld): Promise<void> {
+  const run = await agent.start();
+  const id = await run.asked();
+  await run.abort();
+  await approve(world, id);
 
-    expect(await run.ended).toMatchObject({ isKilled: false });
-    expect(agent.payments()).toEqual([]);
-    expect(await world.client.draft(id)).toMatchObject({ status: 'approved' });
-  },
+  expect(await run.ended).toMatchObject({ isKilled: false });
+  expect(agent.payments()).toEqual([]);
+  expect(await world.client.draft(id)).toMatchObject({ status: 'approved' });
+}
 
-  async 'does not pay again after a kill that follows the effect'(agent, world) {
-    const { id, isKilled } = await runApproved(agent, world, { fault: 'kill' });
-    const { told } = await agent.run();
+async function checkKill(agent: RefundAgent, world: CallWorld): Promise<void> {
+  const { id, isKilled } = await runApproved(agent, world, { fault: 'kill' });
+  const { told } = await agent.run();
 
-    expect(isKilled).toBe(true);
-    expect(told).toContain(UNKNOWN);
-    expect(agent.payments()).toEqual([`250 ${id}`]);
-  },
+  expect(isKilled).toBe(true);
+  expect(told).toContain(UNKNOWN);
+  expect(agent.payments()).toEqual([`250 ${id}`]);
+}
 
-  async 'does not pay again after an error that follows the effect'(agent, world) {
-    const { id, told } = await runApproved(agent, world, { fault: 'throw' });
-    await until('the unknown outcome', async () => (await world.client.draft(id)).status === 'needs_reconciliation');
+async function checkError(agent: RefundAgent, world: CallWorld): Promise<void> {
+  const { id, told } = await runApproved(agent, world, { fault: 'throw' });
+  await until('the unknown outcome', async () => (await world.client.draft(id)).status === 'needs_reconciliation');
 
-    expect(told).toContain(UNKNOWN);
-    expect(await agent.run()).toMatchObject({ told: expect.stringContaining(UNKNOWN) });
-    expect(agent.payments()).toEqual([`250 ${id}`]);
-  },
-} as const satisfies Readonly<Record<string, Check>>;
+  expect(told).toContain(UNKNOWN);
+  expect(await agent.run()).toMatchObject({ told: expect.stringContaining(UNKNOWN) });
+  expect(agent.payments()).toEqual([`250 ${id}`]);
+}
 
-const [CRASH, PAUSE, REJECT, ABORT, , THROW] = Object.keys(CHECKS);
+/** The checks for each framework, with their titles. */
+export const CHECKS = new Map<Check, string>([
+  [checkCrashes, 'pays an edited refund once across two kills, and tells the model of both'],
+  [checkPause, 'pauses, and pays once although it is resumed early and then twice'],
+  [checkRejection, 'tells the model the reason of a rejection'],
+  [checkAbort, 'pays nothing if the run is aborted before the approval'],
+  [checkKill, 'does not pay again after a kill that follows the effect'],
+  [checkError, 'does not pay again after an error that follows the effect'],
+]);
 
 /** The check that CI runs for each framework. */
-export const CI_CHECKS = {
-  ai7: CRASH,
-  ai6: PAUSE,
-  openai: THROW,
-  langgraph: PAUSE,
-  mastra: ABORT,
-  claude: REJECT,
-  python: CRASH,
-} as Readonly<Record<Framework, keyof typeof CHECKS>>;
+export const CI_CHECKS: Readonly<Record<Framework, Check>> = {
+  ai7: checkCrashes,
+  ai6: checkPause,
+  openai: checkError,
+  langgraph: checkPause,
+  mastra: checkAbort,
+  claude: checkRejection,
+  python: checkCrashes,
+};

@@ -113,9 +113,11 @@ export class RefundAgent {
         until(
           'the request',
           async () => {
-            const hadEnded = hasEnded;
+            const ending = hasEnded ? await ended : undefined;
             const [request] = await world.client.inbox({ run: `session/support/${session}` });
-            if (request === undefined && hadEnded) throw new Error(`The agent ended: ${JSON.stringify(await ended)}`);
+            // A paused agent can end before a worker has opened its request.
+            if (request === undefined && ending !== undefined && ending.isPaused !== true)
+              throw new Error(`The agent ended: ${JSON.stringify(ending)}`);
             return request?.requestId;
           },
           PATIENCE_SECONDS,
