@@ -116,5 +116,5 @@ export const OWN_PROFILE: ServerProfile = {
 /** Returns the tools that the gateway offers. Clients would refuse "Waiting" from a tool with an output schema. */
 export function listOfferedTools(tools: readonly Tool[]): Tool[] {
   const others = tools.filter(({ name }) => name !== GATEWAY_CHECK.name);
-  return [...others.map(({ outputSchema: _, execution: _tasks, ...tool }) => tool), GATEWAY_CHECK];
+  return [...others.map(({ outputSchema: _schema, execution: _tasks, ...tool }) => tool), GATEWAY_CHECK];
 }

@@ -11,15 +11,16 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
   afterAll(() => mcp.workplace.remove());
 
   it('returns the result in the same call after Mandate was killed during the wait', async () => {
-    const { workplace, use, read, path, approve, findRequest } = mcp;
-    const [results] = await Promise.all([
-      workplace.session([use('files', 'move_file', { source: path('a.txt'), destination: path('c.txt') })]),
-      findRequest('files/move_file')
-        .then(() => workplace.killServer())
-        .then(() => approve('files/move_file')),
-    ]);
+    const { workplace, attend, use, read, path, approve, findRequest } = mcp;
+    const results = await attend(
+      [use('files', 'move_file', { source: path('a.txt'), destination: path('c.txt') })],
+      () =>
+        findRequest('files/move_file')
+          .then(() => workplace.killServer())
+          .then(() => approve('files/move_file')),
+    );
 
-    expect(results, workplace.output()).toEqual([expect.stringContaining('Successfully moved')]);
+    expect(results).toEqual([expect.stringContaining('Successfully moved')]);
     expect(read('c.txt')).toBe('old text');
   });
 
@@ -37,7 +38,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
       'mandate mcp wrap --undo',
     ]);
 
-    expect(results, workplace.output()).toEqual(
+    expect(results).toEqual(
       ['Waiting', 'Successfully wrote', 'change-guardrails', 'change-guardrails'].map((text) =>
         expect.stringContaining(text),
       ),
@@ -47,17 +48,16 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
   });
 
   it('uses a wrapped server over HTTP with a key', async () => {
-    const { workplace, use, read, path, approve, useHttp } = mcp;
+    const { workplace, attend, use, read, path, approve, useHttp } = mcp;
     writeFileSync(path('mandate.rules.yaml'), '');
     await workplace.startServer();
     useHttp(JSON.parse(await workplace.mandate('keys', 'create', 'laptop', '--json')) as { key: string; url: string });
 
-    const [results] = await Promise.all([
-      workplace.session([use('files', 'write_file', { path: path('f.txt'), content: 'remote' })]),
+    const results = await attend([use('files', 'write_file', { path: path('f.txt'), content: 'remote' })], () =>
       approve('files/write_file'),
-    ]);
+    );
 
-    expect(results, workplace.output()).toEqual([expect.stringContaining('Successfully wrote')]);
+    expect(results).toEqual([expect.stringContaining('Successfully wrote')]);
     expect(read('f.txt')).toBe('remote');
   });
 });

@@ -41,8 +41,10 @@ export async function connect(server: McpServer, folder: string, redact: Redact,
 
 function createTransport({ launch, baseEnv }: McpServer, folder: string, onError: (text: string) => void): Transport {
   if ('url' in launch) {
+    // Older servers speak only SSE.
+    // oxlint-disable-next-line typescript/no-deprecated
     const Remote = launch.isSse === true ? SSEClientTransport : StreamableHTTPClientTransport;
-    return new Remote(new URL(launch.url), { requestInit: { headers: launch.headers } }) as Transport;
+    return new Remote(new URL(launch.url), { requestInit: { headers: launch.headers } });
   }
   const transport = new StdioClientTransport({
     command: launch.command,

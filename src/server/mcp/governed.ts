@@ -77,7 +77,7 @@ export async function governCall(
         ? 'has not executed this call now'
         : 'has sent this call, but cannot record its outcome';
     return refuse(
-      `Mandate ${state}: ${errorMessage(error)} Make exactly the same call again later; it is never executed twice.`,
+      `Mandate ${state}: ${errorMessage(error).replace(/[.]$/, '')}. Make exactly the same call again later; it is never executed twice.`,
     );
   } finally {
     clearInterval(timer);

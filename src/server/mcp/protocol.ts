@@ -1,3 +1,5 @@
+// Only the SDK's low-level server can offer the tools of another server. It is marked as deprecated for other uses.
+/* oxlint-disable typescript/no-deprecated */
 import { randomUUID } from 'node:crypto';
 import { CLIENT_INFO_META_KEY, Server } from '@modelcontextprotocol/server';
 import type {
@@ -103,6 +105,7 @@ function passOn(
   // The client may have gone, or its version of the protocol may lack the notification.
   const notify = (notification: Notification): void => void server.notification(notification).catch(() => undefined);
   upstream.on('notification', notify);
+  // oxlint-disable-next-line unicorn/prefer-add-event-listener
   server.onclose = () => void upstream.off('notification', notify);
 }
 
@@ -122,7 +125,7 @@ async function callTool(name: string, given: unknown, exchange: Exchange): Promi
     const next = 'This call was not sent. Continue with other work, and tell the person who runs you.';
     if (error instanceof ServerUnavailable) return refuse(`${error.message} ${next}`);
     gateway.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
-    return refuse(`Mandate cannot check this call: ${errorMessage(error)} ${next}`);
+    return refuse(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}. ${next}`);
   }
 }
 

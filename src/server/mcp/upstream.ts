@@ -115,6 +115,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
     this.closing.signal.throwIfAborted();
     return connect(this.server, this.folder, this.redact, this.closing.signal).then((client) => {
       this.started = client;
+      // oxlint-disable-next-line unicorn/prefer-add-event-listener
       client.onclose = () => this.reset(client);
       client.fallbackNotificationHandler = (notification) => {
         if (notification.method === 'notifications/tools/list_changed') this.connection = undefined;

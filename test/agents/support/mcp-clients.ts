@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
+import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { CLIENT_FORMATS } from '../../../src/cli/mcp/clients.ts';
 import type { Entry } from '../../../src/cli/mcp/clients.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
@@ -53,6 +54,8 @@ interface McpClient {
 /** A project with hooks, whose server `files` is wrapped. Mandate is not running. */
 export interface McpWorkplace {
   readonly workplace: Workplace;
+  /** Runs a session while a person acts. The person gives up when the session ends. */
+  readonly attend: (steps: readonly Step[], person: () => Promise<unknown>) => Promise<readonly string[]>;
   readonly use: (server: string, tool: string, input: object) => Step;
   readonly path: (name: string) => string;
   readonly read: (name: string) => string;
@@ -106,9 +109,12 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
   if (id === 'codex')
     for (const [server, entry] of readEntries(place, read(name))) setServer(server, { ...entry, required: true });
 
+  let results: readonly string[] | undefined;
   const findRequest = (title: string): Promise<string> =>
     until(`a request about ${title}`, async () => {
-      await workplace.waitForServer();
+      if (results !== undefined)
+        throw new Error(`The session ended early:\n${[...results, workplace.output()].join('\n')}`);
+      if (findRunningHookServer(join(project, '..', 'data', 'judge')) === undefined) return undefined;
       const inbox = JSON.parse(await workplace.mandate('inbox', '--json')) as { requestId: string; title: string }[];
       return inbox.find((each) => each.title.startsWith(title))?.requestId;
     });
@@ -117,6 +123,11 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
     path,
     read,
     findRequest,
+    async attend(steps, person) {
+      const session = workplace.session(steps).then((told) => (results = told));
+      const [told] = await Promise.all([session, person()]).finally(() => (results = undefined));
+      return told;
+    },
     use: (server, tool, input) => ({ ...DIALECTS[id].name(server, tool), input }),
     approve: async (title) => void (await workplace.mandate('approve', await findRequest(title))),
     useHttp: ({ key, url }) =>

@@ -151,10 +151,7 @@ export class Project {
 
   connectOverHttp(path: string, key: string, options: ClientOptions = {}): Promise<Session> {
     const requestInit = { headers: { Authorization: `Bearer ${key}` } };
-    return this.open(
-      new StreamableHTTPClientTransport(new URL(path, this.world.page), { requestInit }) as Transport,
-      options,
-    );
+    return this.open(new StreamableHTTPClientTransport(new URL(path, this.world.page), { requestInit }), options);
   }
 
   async remove(): Promise<void> {
