@@ -123,8 +123,19 @@ export function emptyAgent(agent: AgentRecord): AgentRecord {
   const { spec, phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct } = agent;
   const { plan: _plan, task: _task, ...stage } = spec.stage;
   return {
-    ...{ phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct },
-    ...{ findings: [], baseline: {}, lastErrors: [], acknowledged: [] },
+    phase,
+    status,
+    requestId,
+    plansMade,
+    hasRecovered,
+    isStruck,
+    hasWorked,
+    artifacts,
+    conduct,
+    findings: [],
+    baseline: {},
+    lastErrors: [],
+    acknowledged: [],
     ...omitUndefined({ usage: agent.usage, revocation: agent.revocation }),
     spec: { ...spec, inputs: {}, names: {}, stage: { ...stage, agent: { ...stage.agent, objective: REMOVED } } },
   };

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createBackup } from '../../src/cli/operations/create-backup.ts';
 import { restoreBackup } from '../../src/cli/operations/restore-backup.ts';
+import type { Restored } from '../../src/cli/operations/restore-backup.ts';
 import { readConfig } from '../../src/config/config.ts';
 import type { Config } from '../../src/config/config.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
@@ -19,6 +20,7 @@ import { aGate, aRunRequest } from '../support/pipelines.ts';
 import { RunOnStore } from '../support/run-on-store.ts';
 
 const THEN = '2020-03-01T10:00:00.000Z';
+const RESTORED = { ledger: { intact: true }, held: { runs: 1, actions: 1 } };
 const FILES = { 'draft-key.json': 'key', 'artifacts/sha256/abc': 'bytes', 'mcp/claude/files.json': '{}' };
 
 let root: string;
@@ -37,7 +39,11 @@ const locationOf = ({ databaseUrl: url, dataFolder }: Config): StoreLocation =>
 
 async function withStore<T>(config: Config, work: (store: Store) => Promise<T>): Promise<T> {
   const store = await openStore(locationOf(config));
-  return work(store).finally(() => store.close());
+  try {
+    return await work(store);
+  } finally {
+    await store.close();
+  }
 }
 
 async function fill(config: Config): Promise<void> {
@@ -63,14 +69,12 @@ async function fill(config: Config): Promise<void> {
   });
 }
 
-async function expectRestored(source: Config, target: Config): Promise<void> {
+/** Backs up and restores, and checks the files and rows of the target. */
+async function roundTrip(source: Config, target: Config): Promise<Restored> {
   const { ledger, createdAt } = await createBackup(source, folder);
   const since = await withStore(source, (store) => store.pruning.getDefaultsSince());
 
-  expect(await restoreBackup(target, folder, 'olga')).toMatchObject({
-    ledger: { intact: true },
-    held: { runs: 1, actions: 1 },
-  });
+  const restored = await restoreBackup(target, folder, 'olga');
 
   for (const [name, content] of Object.entries(FILES))
     expect(await readFile(join(target.dataFolder, name), 'utf8')).toBe(content);
@@ -95,6 +99,7 @@ async function expectRestored(source: Config, target: Config): Promise<void> {
     });
     expect(await store.pruning.getDefaultsSince()).toBe(since);
   });
+  return restored;
 }
 
 describeOnEachDatabase('a backup', (fresh) => {
@@ -102,7 +107,9 @@ describeOnEachDatabase('a backup', (fresh) => {
     const source = configOf('source', urlOf((await fresh()).location));
     await fill(source);
 
-    await expectRestored(source, configOf('target', urlOf((await fresh({ isEmpty: true })).location)));
+    expect(await roundTrip(source, configOf('target', urlOf((await fresh({ isEmpty: true })).location)))).toMatchObject(
+      RESTORED,
+    );
   });
 
   it('is made before a migration, and migrated by the restore', async () => {
@@ -135,7 +142,9 @@ describeOnPostgresql('a restore', (fresh) => {
   it('moves SQLite to a migrated database', async () => {
     await fill(configOf('source'));
 
-    await expectRestored(configOf('source'), configOf('target', urlOf((await fresh()).location)));
+    expect(await roundTrip(configOf('source'), configOf('target', urlOf((await fresh()).location)))).toMatchObject(
+      RESTORED,
+    );
   });
 
   it('is refused while a process uses the database', async () => {
@@ -184,7 +193,7 @@ it('refuses a damaged or newer backup, and creates nothing', async () => {
   for (const [type, name, change] of changes) {
     const before = await readFile(join(folder, name));
     await change(join(folder, name));
-    await expect(restoreBackup(configOf('target'), folder, 'olga'), name).rejects.toMatchObject({ type });
+    await expect(restoreBackup(configOf('target'), folder, 'olga')).rejects.toMatchObject({ type });
     await writeFile(join(folder, name), before);
   }
 

@@ -23,13 +23,15 @@ it('continues after a lost data folder, and repeats no effect that happened afte
   );
   const withServer = async (work: (mandate: Mandate, client: Client) => Promise<void>): Promise<void> => {
     const dev = cli.start(['dev']);
+    let connection: Connection | undefined;
     try {
       await dev.sees(/Ready\. Stop with Ctrl-C/);
       const { address = '' } = (await findDevServer(readConfig({ MANDATE_DATA: cli.folder }))) ?? {};
-      const connection = await Connection.connect({ address });
+      connection = await Connection.connect({ address });
       const client = new Client({ connection });
-      await work(createMandate(client), client).finally(() => connection.close());
+      await work(createMandate(client), client);
     } finally {
+      await connection?.close();
       dev.child.kill('SIGTERM');
       await dev.ended();
     }

@@ -34,11 +34,18 @@ function pruneIn(days: number, store: Store, retention: Retention = {}, isDryRun
   return prune(store, { dataFolder, retention }, request);
 }
 
+interface RunSettings {
+  readonly ends?: boolean;
+  readonly content?: string;
+  readonly agent?: Partial<AgentRecord>;
+  readonly atMs?: number;
+}
+
 /** Adds a run with an agent, a workspace and an artifact. Returns the artifact's digest. */
 async function addRun(
   store: Store,
   run: string,
-  { ends = true, content = run, agent = {} as Partial<AgentRecord>, atMs = Date.now() } = {},
+  { ends = true, content = run, agent = {}, atMs = Date.now() }: RunSettings = {},
 ): Promise<string> {
   const onStore = new RunOnStore(store, run);
   await onStore.open(aRunRequest([aGate({ title: SECRET })], { description: SECRET }), atMs);
@@ -103,7 +110,7 @@ describeOnEachDatabase('retention', (fresh) => {
 
     expect([exists(digest), await workspaces()]).toEqual([false, []]);
     for (const table of Object.keys(TABLES).filter((name) => name !== 'ledger'))
-      expect(JSON.stringify(await database.query(`select * from ${table}`)), table).not.toContain(SECRET);
+      expect(JSON.stringify({ table, rows: await database.query(`select * from ${table}`) })).not.toContain(SECRET);
     expect(await store.claims.get(done)).toEqual(claim);
     expect(await request.item()).toMatchObject({ status: 'rejected', kind: 'refund', votes: [{ by: 'ana' }] });
     expect(await store.runs.getState('nightly:1')).toMatchObject({ status: 'completed' });
@@ -111,7 +118,7 @@ describeOnEachDatabase('retention', (fresh) => {
     expect(await store.ledger.listEntries({ type: 'data.pruned' })).toHaveLength(3);
     const cookie = await world.signIn('ana');
     for (const path of [`/requests/${request.requestId}`, '/inbox', '/agents/packer', '/agents/worker-1', '/ledger'])
-      expect((await world.get(path, cookie)).status, path).toBe(200);
+      expect([path, (await world.get(path, cookie)).status]).toEqual([path, 200]);
     const again = { from: 'ask', of: 'nightly:1', requester: 'gus' };
     await expect(new RunOnStore(store, 'again').open(again as never)).rejects.toThrow(/retention removed/);
   });

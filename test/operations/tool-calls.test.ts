@@ -47,7 +47,8 @@ it('runs a call that was open in a restored backup only after a confirmation', a
   const { id = '' } = await world.call(call);
   await world.client.decide(id, { by: 'ana', verdict: 'approve' });
   const database = await openDatabase({ file: join(folder, 'mandate.db') });
-  await holdOpenWork(database, new Date().toISOString(), 'olga').finally(() => database.close());
+  await holdOpenWork(database, new Date().toISOString(), 'olga');
+  await database.close();
   for (const orderId of ['1', '2', '3'])
     await store.globalStops.resumeNextStep({ orderId, by: 'ana', reason: 'restored', time: new Date().toISOString() });
 

@@ -16,8 +16,19 @@ export interface PeriodOptions {
 }
 
 const COLUMNS = [
-  ...['type', 'person', 'kind', 'approved', 'rejected', 'expired', 'approvedByTimeout'],
-  ...['medianSeconds', 'longestSeconds', 'id', 'title', 'since', 'detail'],
+  'type',
+  'person',
+  'kind',
+  'approved',
+  'rejected',
+  'expired',
+  'approvedByTimeout',
+  'medianSeconds',
+  'longestSeconds',
+  'id',
+  'title',
+  'since',
+  'detail',
 ];
 
 export async function printPeriodReport({ format, json, ...period }: PeriodOptions): Promise<void> {

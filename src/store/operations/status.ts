@@ -38,7 +38,7 @@ export interface Status {
 interface Row {
   readonly part: string;
   readonly label: string | null;
-  readonly count: number;
+  readonly count: number | string;
   readonly oldest: string | null;
 }
 
