@@ -92,8 +92,8 @@ export function createStandingApprovals(database: Database) {
               .whereRef('uses', '<', 'maxUses'),
           )
           .$if(after !== undefined, (query) =>
-            query.where(({ eb, refTuple, tuple }) =>
-              eb(refTuple('expiresAt', 'id'), '>', tuple(after?.expiresAt ?? '', after?.id ?? '')),
+            query.where((eb) =>
+              eb(eb.refTuple('expiresAt', 'id'), '>', eb.tuple(after?.expiresAt ?? '', after?.id ?? '')),
             ),
           )
           .orderBy('expiresAt')
