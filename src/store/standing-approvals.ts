@@ -16,7 +16,7 @@ export interface StandingApprovalWithdrawal {
   readonly time: string;
 }
 
-interface ListQuery {
+export interface ListQuery {
   readonly liveAt?: string;
   readonly limit?: number;
   /** The last one of the previous page. */
