@@ -40,7 +40,7 @@ export async function grantIn(
 ): Promise<StandingApproval> {
   const { id } = mandate;
   const state = { requestId: id, workflowId: `approval/${id}`, createdAtMs: 0 };
-  const happened = { ...createEmptyChanges(), mandates: [granted(mandate)] };
+  const happened = { ...createEmptyChanges(), standingApprovals: [granted(mandate)] };
   await requests.upsertRequest({ id, call: id, execution: id, given: '', nowMs: 0 }, () => ({
     state,
     changes: happened,
