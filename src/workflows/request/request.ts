@@ -1,5 +1,10 @@
 import { allHandlersFinished, CancellationScope, condition, workflowInfo } from '@temporalio/workflow';
-import type { NextRequestStep, RequestMessage, RequestProgress } from '../../contract/approval/request-progress.ts';
+import type {
+  EffectStep,
+  NextRequestStep,
+  RequestMessage,
+  RequestProgress,
+} from '../../contract/approval/request-progress.ts';
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import type { ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
@@ -99,19 +104,22 @@ export class Request {
   /** Starts the step in the background, if it is an effect that is due and no attempt is running. */
   dispatchOnce(next: NextRequestStep): void {
     if (next.do === 'wait' || next.do === 'end' || next.atMs > Date.now()) return;
-    this.attempt ??= dispatchOnce(next, this.progress.version).then((answer) => {
-      this.attempt = undefined;
-      if ('version' in answer) return this.apply(answer);
-      this.progress = { ...this.progress, version: Math.max(this.progress.version, answer.seen) };
-      this.hasLostClaim ||= answer.hasClaimed;
-      this.messages.add('lost', answer.lost);
-    });
+    this.attempt ??= this.runAttempt(next);
   }
 
   /** Removes the request from its run. Returns false if messages have arrived in the meantime. */
   async close(): Promise<boolean> {
     await this.shown.remove();
     return !this.hasMessages && allHandlersFinished();
+  }
+
+  private async runAttempt(step: EffectStep): Promise<void> {
+    const answer = await dispatchOnce(step, this.progress.version);
+    this.attempt = undefined;
+    if ('version' in answer) return this.apply(answer);
+    this.progress = { ...this.progress, version: Math.max(this.progress.version, answer.seen) };
+    this.hasLostClaim ||= answer.hasClaimed;
+    this.messages.add('lost', answer.lost);
   }
 
   private get known(): { readonly seen: number; readonly shownOn?: string } {
