@@ -31,7 +31,7 @@ from typing import Any, Callable, Iterable, TypeVar
 __all__ = ["CallError", "NothingHappened", "get_action_id", "govern"]
 
 _Tool = TypeVar("_Tool", bound=Callable[..., Any])
-_MAX_CALL_BYTES = 256 * 1024
+_MAX_CALL_BYTES = 250_000
 _MAX_RESULT_BYTES = 15 * 1024 * 1024
 # Proxies close connections that stay silent for 30 seconds.
 _POLL_SECONDS = 25

@@ -433,7 +433,7 @@ interface Answer {
   readonly isRunning?: boolean;
 }
 
-const MAX_CALL_BYTES = 256 * 1_024;
+const MAX_CALL_BYTES = 250_000;
 const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 // Proxies close connections that stay silent for 30 seconds.
 const POLL_SECONDS = 25;

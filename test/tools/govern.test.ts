@@ -40,7 +40,12 @@ function aTool(name: 'ping' | 'refund', options: GovernOptions<Input> = {}, run:
   return { call: govern((input: Input, context) => spy(input, context), all), spy, asked };
 }
 
-const approve = (id: string, more: object = {}) => world.client.decide(id, { by: 'ana', verdict: 'approve', ...more });
+async function approve(id: string, more: object = {}): Promise<void> {
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', ...more });
+  // A busy worker applies the decision after the answer.
+  await until('the approval', async () => (await world.client.request(id)).status === 'approved');
+}
+
 const errorOf = async (call: Promise<unknown>): Promise<CallError> => {
   const error = await call.then(
     (result) => ({ result }),
@@ -258,7 +263,7 @@ describe('bad input', () => {
     ['an address without a scheme', { url: 'localhost' }, {}, /MANDATE_URL/],
     ['no session', { session: undefined }, {}, /no session/],
     ['a session that is too long', { session: 's'.repeat(300) }, {}, /session/],
-    ['arguments above the limit', {}, { text: 'x'.repeat(3_000_000) }, /limit is 262144/],
+    ['arguments above the limit', {}, { text: 'x'.repeat(3_000_000) }, /limit is 250000/],
     ['a BigInt', {}, { amount: 1n }, /not JSON \(amount is a BigInt\)/],
     ['NaN', {}, { amount: Number.NaN }, /not JSON \(amount is NaN\)/],
     ['a Set', {}, { orders: new Set(['A-1']) }, /not JSON \(orders is a Set\)/],

@@ -44,8 +44,9 @@ export function useFrameworks(useDatabase?: () => Promise<Record<string, string>
 }
 
 export async function approve({ client }: CallWorld, id: string, edits?: { amount: number }): Promise<void> {
-  const answer = await client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
-  expect(answer).toMatchObject({ outcome: 'accepted' });
+  await client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
+  // A busy worker applies the decision after the answer.
+  await until('the approval', async () => (await client.request(id)).status === 'approved');
 }
 
 /** Starts a run, and approves its call while it waits. */

@@ -122,8 +122,12 @@ describe('a tool call', () => {
     const input = { path: 'cart.ts', oldText: 'tax = 19', newText: 'tax = 7' };
     const send = async (tool: string, more: object = {}): Promise<string> =>
       (await calls.govern('support', ToolCall.parse({ session: 'chat 1', tool, input, ...more }))).id ?? '';
-    const approve = (id: string) =>
-      until('the approval', async () => (await cli.run(['approve', id, '--as', 'ana'])).exitCode === 0);
+    const client = createMandate(mandate.client);
+    const approve = async (id: string): Promise<void> => {
+      await until('the request', async () => (await client.inbox()).some(({ requestId }) => requestId === id));
+      await client.decide(id, { by: 'ana', verdict: 'approve' });
+      await until('the approval', async () => (await client.request(id)).status === 'approved');
+    };
     const [done, waiting] = [await send('lint'), await send('edit')];
     await approve(done);
     await approve(waiting);
