@@ -1,4 +1,5 @@
 import type { Client } from '@temporalio/client';
+import { defaultDataConverter } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { createRequestActivities } from '../../src/activities/index.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
@@ -136,6 +137,7 @@ export class RequestOnStore {
           }),
     }));
     return {
+      options: { loadedDataConverter: defaultDataConverter },
       workflow: {
         getHandle: (workflowId: string) => ({
           fetchHistory: async () => ({ events }),
