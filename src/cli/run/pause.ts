@@ -5,7 +5,7 @@ import type { Reader } from '../../client/reader.ts';
 import type { RunStopProgress } from '../../contract/global-stop.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { findRunningWork, toPauseTarget } from '../../policy/pause.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls, toSafeText } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { parseLimitTarget } from '../dispatch/limits-show.ts';
 import type { ChoiceOptions } from '../dispatch/limits-show.ts';
@@ -25,7 +25,10 @@ export function changePause(
   target: PauseTarget,
   { as, reason }: OrderOptions,
 ): Promise<PauseOutcome> {
-  const options = reason === undefined ? {} : { reason: parseReason(reason) };
+  // An emergency stop is never refused for its reason, which may be a pasted alert.
+  const line =
+    command === 'stop-all' ? toSafeText(reason?.replaceAll(/\s+/g, ' ').trim() ?? '', 490) || undefined : reason;
+  const options = line === undefined ? {} : { reason: parseReason(line) };
   return giveOrder(command, as, (orders) => orders[change](target, options));
 }
 
