@@ -25,8 +25,8 @@ afterEach(async () => {
 
 it('stops everything without a worker, and keeps the reason of a second order', async () => {
   const env = { MANDATE_TRUST_NAMESPACE: 'yes' };
-  const first = await cli.run(['stop-all', '--as', 'ada'], { env });
-  const second = await cli.json(['stop-all', '--as', 'ada', '--reason', 'an alert\n'.repeat(99)], env);
+  const first = await cli.run(['stop-all', '--as', 'ada', '--reason', 'an alert\n'.repeat(99)], { env });
+  const second = await cli.json(['stop-all', '--as', 'ada', '--reason', 'test'], env);
   const listed = await cli.run(['paused'], { env });
 
   expect(first).toMatchObject({ exitCode: 0, stdout: expect.stringMatching(/^Everything is stopped: runs/) });
