@@ -25,7 +25,7 @@ afterEach(async () => {
 
 it('stops everything without a worker, and keeps the reason of a second order', async () => {
   const env = { MANDATE_TRUST_NAMESPACE: 'yes' };
-  const first = await cli.run(['stop-all', '--as', 'ada', '--reason', 'an alert\n'.repeat(99)], { env });
+  const first = await cli.run(['stop-all', '--as', 'ada'], { env });
   const second = await cli.json(['stop-all', '--as', 'ada', '--reason', 'test'], env);
   const listed = await cli.run(['paused'], { env });
 
@@ -36,6 +36,7 @@ it('stops everything without a worker, and keeps the reason of a second order', 
     still: ['decisions', 'effects', 'runs'],
   });
   expect(listed.stdout).toMatch(/^everything \(decisions, effects, runs\) +ada +.* test +mandate start-again$/m);
+  expect(await cli.run(['stop-all', '--reason', 'an alert\n'.repeat(99)], { env })).toMatchObject({ exitCode: 0 });
 });
 
 it('pauses each scope and lists how to resume it', async () => {
