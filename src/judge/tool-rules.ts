@@ -57,7 +57,8 @@ function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefi
 
 /** Returns the text that explains a denied call to the model. */
 export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
-  return `Denied by rule ${rule}: ${because.replace(/[.?]$/, '')}. Nothing was executed. Do not try to do the same in another way.`;
+  const sentence = /[.?!]$/.test(because) ? because : `${because}.`;
+  return `Denied by rule ${rule}: ${sentence} Nothing was executed. Do not try to do the same in another way.`;
 }
 
 /** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
