@@ -145,7 +145,7 @@ describe('changing', () => {
       );
     project.write('mandate.rules.yaml', 'alow: []\n');
     for (const tool of ['balance', 'note'])
-      expect(await session.call(tool)).toEqual(saying('did you mean allow?', true));
+      expect(await session.call(tool)).toEqual(saying('did you mean allow', true));
     expect(project.calls()).toEqual(['pay cy 60']);
   });
 

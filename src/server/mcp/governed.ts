@@ -68,8 +68,8 @@ export async function governCall(
   // Some clients wait longer while they receive progress.
   const timer = setInterval(() => exchange.onProgress({ progress: 0, message: 'Waiting for Mandate' }), PROGRESS_MS);
   try {
-    const { result, isFinal } = await advance(call, open, exchange, continuation?.waits ?? true);
-    if (isFinal && !signal.aborted) openCalls.markAnswered(open);
+    const { result, isFinal, isRejected } = await advance(call, open, exchange, continuation?.waits ?? true);
+    if (isFinal && !signal.aborted) openCalls.markAnswered(open, isRejected && session.id);
     return result;
   } catch (error) {
     const state =
@@ -89,6 +89,7 @@ interface Reply {
   readonly result: CallToolResult;
   /** Whether the next equal call is a new one. */
   readonly isFinal: boolean;
+  readonly isRejected?: true;
 }
 
 async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<Reply> {
@@ -205,6 +206,7 @@ function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, exchange: Excha
     case 'denied':
       return { result: refuse(answer.message), isFinal: answer.id === undefined };
     case 'rejected':
+      return { result: refuse(answer.message), isFinal: true, isRejected: true };
     case 'conflict':
       return { result: refuse(answer.message), isFinal: true };
   }

@@ -23,6 +23,8 @@ export interface OpenCall {
   attempt?: string | undefined;
   isSent?: boolean;
   isAnswered?: boolean;
+  /** The session that has received a rejection. Its equal calls receive it too, so that people are not asked again. */
+  rejectedIn?: string | undefined;
   changedMs: number;
 }
 
@@ -53,7 +55,7 @@ export class OpenCalls {
     const digest = digestOf([given.scope, given.tool, given.input]);
     const equal = [...this.calls.values()].filter((call) => call.digest === digest);
     return (
-      equal.find(({ message }) => message === given.message) ??
+      equal.find(({ message, rejectedIn }) => message === given.message || rejectedIn === given.session) ??
       equal.find((call) => call.isAnswered !== true && this.awaited.get(call)?.aborted !== false) ?? {
         ...given,
         key: sha256Hex(`${digest} ${given.message}`).slice(0, 32),
@@ -69,6 +71,8 @@ export class OpenCalls {
 
   /** Assigns a call to a message. Returns a function that ends the wait. */
   hold(call: OpenCall, message: string, signal: AbortSignal): () => void {
+    // People may have lifted the rejection.
+    if (call.rejectedIn !== undefined) Object.assign(call, { isAnswered: false, rejectedIn: undefined });
     this.update(call, { message });
     this.awaited.set(call, signal);
     return () => {
@@ -82,8 +86,8 @@ export class OpenCalls {
   }
 
   /** Saves the mark only after the answer is sent: a crash in between then repeats an answer, never a call. */
-  markAnswered(call: OpenCall): void {
-    call.isAnswered = true;
+  markAnswered(call: OpenCall, rejectedIn: string | undefined): void {
+    Object.assign(call, { isAnswered: true, rejectedIn });
     setImmediate(() => {
       try {
         this.update(call, {});
@@ -95,7 +99,8 @@ export class OpenCalls {
 
   private removeExpired(): void {
     for (const call of this.calls.values()) {
-      if (Date.now() - call.changedMs < KEPT_MS[call.isAnswered === true ? 'answered' : 'open']) continue;
+      const isOver = call.isAnswered === true && call.rejectedIn === undefined;
+      if (Date.now() - call.changedMs < (isOver ? KEPT_MS.answered : KEPT_MS.open)) continue;
       this.calls.delete(call.key);
       rmSync(this.getFile(call), { force: true });
     }
