@@ -45,7 +45,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   pause: [[NOTHING], 'InvalidInput'],
   resume: [[{ scope: 'run', run: 'gone' }, { by: 'ada' }], 'UnknownRun'],
   pauses: [[], []],
-  limits: [[], []],
+  limits: [[], expect.arrayContaining([expect.objectContaining({ layer: 'cooldown', state: 'off' })])],
   standingApprovals: [[], []],
   standstill: [[], { runs: [] }],
   draft: [['gone'], 'UnknownRequest'],

@@ -12,16 +12,20 @@ const { schedules, ...methods } = createMandate({ url: 'http://127.0.0.1', token
 type Method = (...given: readonly unknown[]) => unknown;
 const named = Object.entries({ ...methods, ...schedules } as unknown as Record<string, Method>);
 
+const STREAMS = ['follow', 'ledger'];
 const DECISION = { verdict: 'approve', digest: `sha256:${'a'.repeat(64)}` } as const;
 
 describe('a client of the API', () => {
-  it.each(named.filter(([name]) => name !== 'follow'))('rejects invalid arguments of %s', async (_name, method) => {
-    for (const given of [[], [null, null], ['id', {}]]) {
-      const answered = method(...given);
-      expect(answered).toBeInstanceOf(Promise);
-      await expect(answered).rejects.toBeInstanceOf(Error);
-    }
-  });
+  it.each(named.filter(([name]) => !STREAMS.includes(name)))(
+    'rejects invalid arguments of %s',
+    async (_name, method) => {
+      for (const given of [[], [null, null], ['id', {}]]) {
+        const answered = method(...given);
+        expect(answered).toBeInstanceOf(Promise);
+        await expect(answered).rejects.toBeInstanceOf(Error);
+      }
+    },
+  );
 
   it('rejects a malformed token and a malformed address', async () => {
     await expect(methods.decide('r1', DECISION)).rejects.toMatchObject({ type: 'InvalidInput' });
