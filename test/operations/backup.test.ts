@@ -212,3 +212,23 @@ it('writes into no folder with files, and leaves nothing after an error', async 
 
   expect(await readdir(root)).toEqual(['source']);
 });
+
+it('holds a run that continues a restored one', async () => {
+  await fill(configOf('source'));
+  const { createdAt } = await createBackup(configOf('source'), folder);
+  await restoreBackup(configOf('target'), folder, 'olga');
+
+  await withStore(configOf('target'), async (store) => {
+    for (const orderId of ['1', '2', '3'])
+      await store.globalStops.resumeNextStep({
+        orderId,
+        by: 'olga',
+        reason: 'restored',
+        time: new Date().toISOString(),
+      });
+    await new RunOnStore(store, 'waiting').end({ 'stages[0]': { status: 'completed' } });
+    await new RunOnStore(store, 'again').open({ from: 'ask', of: 'waiting', requester: 'gus' } as never);
+
+    expect(await store.runs.get('again')).toMatchObject({ restoredFrom: createdAt });
+  });
+});

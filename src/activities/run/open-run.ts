@@ -178,7 +178,9 @@ async function inheritEarlierRun(
   await outputs.copyToRun({ ...runs, stages: before.map(({ name }) => name) });
   await rejections.copyToRun(runs);
   await githubRuns.copyToRun(runs, fresh.startedAt);
-  return run;
+  // The earlier run may have executed these stages' actions after a restored backup.
+  const { restoredFrom } = continuation.earlier;
+  return restoredFrom === undefined ? run : { ...run, restoredFrom };
 }
 
 /** Returns the new run with the earlier stages. Throws if it cannot start at this stage. */

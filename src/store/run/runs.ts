@@ -121,7 +121,12 @@ async function saveRun(
     const made = { id, workflowId, execution, request: JSON.stringify(request), pipeline, startedAt };
     await tx
       .insertInto('runs')
-      .values({ ...made, ...columns, requesterProven: run.isRequesterProven ? 1 : 0 })
+      .values({
+        ...made,
+        ...columns,
+        requesterProven: run.isRequesterProven ? 1 : 0,
+        restoredFrom: run.restoredFrom ?? null,
+      })
       .execute();
     await insertMissingItems(
       tx,
