@@ -17,7 +17,7 @@ import { anAgentInput, openedAgent } from '../support/agent-record.ts';
 import { describeOnEachDatabase, openFresh } from '../support/databases.ts';
 import { executeAction } from '../support/executed-action.ts';
 import { PageWorld } from '../support/page-world.ts';
-import { aGate, aRunRequest } from '../support/pipelines.ts';
+import { aGate, anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { openOn } from '../support/requests.ts';
 import { RunOnStore } from '../support/run-on-store.ts';
 
@@ -147,6 +147,33 @@ describeOnEachDatabase('retention', (fresh) => {
       true,
     ]);
     expect(await waiting.item()).toMatchObject({ title: SECRET });
+  });
+
+  it('keeps the ended requests of a run that stays', async () => {
+    const store = await openFresh(fresh);
+    const now = new Date().toISOString();
+    const times = { proposed: now, executed: now, outcome: { receipt: { id: 7 } } };
+    await addRun(store, 'undelivered', { agent: { coding: CODING } });
+    await addRun(store, 'ended');
+    const kept = await executeAction(store, { run: 'undelivered', title: SECRET }, times);
+    await executeAction(store, { run: 'ended' }, times);
+
+    expect((await pruneIn(10_000, store)).counts).toMatchObject({ runs: 1, requests: 1 });
+
+    expect(JSON.stringify(await store.requests.get(kept))).toContain(SECRET);
+  });
+
+  it('keeps the workspace of a run whose end was restored from Temporal', async () => {
+    const store = await openFresh(fresh);
+    await new RunOnStore(store, 'restored').open(aRunRequest([anAgentStage()]));
+    const caller = { id: 'restored', seen: Infinity, call: 'restore/first', nowMs: Date.now() };
+    await store.runs.upsert(caller, (run) => {
+      if (run === undefined) throw new Error('The run was not opened.');
+      return { run: { ...run, status: 'completed', endedAt: new Date().toISOString() }, facts: [], answer: null };
+    });
+    await mkdir(join(dataFolder, 'workspaces', 'restored', 'work'), { recursive: true });
+
+    expect(await pruneIn(10_000, store)).toMatchObject({ counts: { workspaces: 0, runs: 0 }, kept: { count: 1 } });
   });
 
   it('spares the data of an earlier release until its retention is set', async () => {

@@ -158,7 +158,7 @@ async function tryRecordingRunEnd(workflow: CompletedWorkflow, { store }: Recove
   const made = admitted.ok ? createRunRecord({ runId, workflowId, execution }, admitted, startedAt) : undefined;
   const known = existing ?? made;
   if (known === undefined) return false;
-  // The workflow's result is final, so it applies to any version.
+  // The workflow's result is final, so it applies to any version. Retention recognizes the run by this call.
   const caller = { id: runId, seen: Infinity, call: `restore/${execution}`, nowMs: endedMs };
   await store.runs.upsert(caller, (current) => {
     const changing = new RunLifecycle(current ?? known, endedMs, newId);

@@ -17,14 +17,23 @@ export interface Place {
   readonly time: string;
 }
 
+export interface DueRequest extends Place {
+  /** Null if the request belongs to no run, for example to a session. */
+  readonly run: string | null;
+}
+
 const START: Place = { id: '', time: '' };
 const NO_ANSWER = { lastCall: '', lastAnswer: 'null' };
 
 /** Returns ended requests whose decision and outcome are due, unless their run is open. */
-export async function listDueRequests(db: Kysely<Tables>, { from, before }: Period, after = START): Promise<Place[]> {
+export async function listDueRequests(
+  db: Kysely<Tables>,
+  { from, before }: Period,
+  after = START,
+): Promise<DueRequest[]> {
   // Literal conditions, because databases do not use a partial index for parameters.
-  const { rows } = await sql<Place>`
-    select id, created_at as time from requests
+  const { rows } = await sql<DueRequest>`
+    select id, created_at as time, (select runs.id from runs where runs.id = requests.run) as run from requests
     where ended = 1 and pruned_at is null and created_at >= ${from} and created_at < ${before}
       and (created_at, id) > (${after.time}, ${after.id}) and coalesce(decided_at, '') < ${before}
       and coalesce((select settled_at from effect_claims where draft_id = requests.id), '') < ${before}
@@ -50,6 +59,15 @@ export async function findUnfinishedRuns(db: Kysely<Tables>, runs: readonly stri
   const agents = await db.selectFrom('agents').select('state').where('run', 'in', runs).execute();
   for (const agent of agents.map(({ state }) => JSON.parse(state) as AgentRecord))
     if (agent.coding !== undefined && !(await isDelivered(db, agent))) unfinished.add(agent.spec.runId);
+  // The database lacks what the agents of a run did if its end was restored from Temporal.
+  const restored = await db
+    .selectFrom('runs')
+    .select(['id', 'state'])
+    .where('id', 'in', runs)
+    .where('lastCall', 'like', 'restore/%')
+    .execute();
+  for (const { id, state } of restored)
+    if ((JSON.parse(state) as Pick<RunRecord, 'stages'>).stages.some(({ kind }) => kind !== 'gate')) unfinished.add(id);
   return unfinished;
 }
 

@@ -11,7 +11,7 @@ import {
   listDueRuns,
   listOwnArtifacts,
 } from './prune-content.ts';
-import type { Place } from './prune-content.ts';
+import type { DueRequest, Place } from './prune-content.ts';
 
 export interface PruneOptions {
   readonly isDryRun: boolean;
@@ -104,9 +104,14 @@ export function createPruning(database: Database) {
 
     async pruneRequests(period: Period, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {
       let count = 0;
-      for await (const page of readPages<Place>((last) => database.read((db) => listDueRequests(db, period, last)))) {
+      for await (const page of readPages<DueRequest>((last) =>
+        database.read((db) => listDueRequests(db, period, last)),
+      )) {
         signal?.throwIfAborted();
-        const ids = page.map(({ id }) => id);
+        const runs = page.flatMap(({ run }) => (run === null ? [] : [run]));
+        const kept = await database.read((db) => findUnfinishedRuns(db, runs));
+        const ids = page.filter(({ run }) => run === null || !kept.has(run)).map(({ id }) => id);
+        if (ids.length === 0) continue;
         if (!isDryRun) await database.write((tx) => emptyRequests(tx, ids, new Date(nowMs).toISOString()));
         count += ids.length;
       }
