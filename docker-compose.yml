@@ -317,6 +317,10 @@ services:
       - backups:/backups
       - artifacts:/var/lib/mandate/artifacts
       - registries:/var/lib/mandate/registries
+    # Not on mandate-migrate, because a backup before an upgrade must have the earlier schema.
+    depends_on:
+      postgresql:
+        condition: service_healthy
 
 networks:
   codec:

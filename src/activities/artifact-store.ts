@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { createHash, randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { createReadStream } from 'node:fs';
-import { copyFile, mkdir, open, rename, rm, stat } from 'node:fs/promises';
+import { copyFile, lchown, mkdir, open, rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { createFailure } from '../failures.ts';
 import type { AgentUser } from './agent/agent-user.ts';
@@ -30,6 +30,11 @@ export function createArtifactStore(folder: string): ArtifactStore {
       // Other users can read a file if they know its digest, but cannot list the folder.
       await mkdir(path.dirname(staging), { recursive: true, mode: 0o711 });
       await mkdir(path.join(folder, 'sha256'), { recursive: true, mode: 0o711 });
+      if (process.getuid?.() === 0) {
+        // Backups list the folder as the owner of its parent. Some file systems refuse a change of the owner.
+        const { uid, gid } = await stat(folder);
+        await lchown(path.join(folder, 'sha256'), uid, gid).catch(() => undefined);
+      }
       try {
         // Copied before hashing, because the agent may still be writing to the file.
         await (readAsUser === undefined ? copyFile(file, staging) : copyFileReadingAsUser(readAsUser, file, staging));

@@ -61,8 +61,12 @@ describe('docker-compose.yml', () => {
 
   it('builds the image once, in the service that all roles wait for', () => {
     expect(services.filter(([, { build }]) => build !== undefined).map(([name]) => name)).toEqual(['mandate-migrate']);
-    for (const [, { depends_on }] of roles.filter(([, { build }]) => build === undefined))
+    for (const [, { depends_on }] of roles.filter(([name]) => !['mandate-migrate', 'mandate-backup'].includes(name)))
       expect(depends_on).toHaveProperty('mandate-migrate');
+  });
+
+  it('backs up without migrating first', () => {
+    expect(Object.keys(compose.services['mandate-backup']?.depends_on ?? {})).toEqual(['postgresql']);
   });
 
   it.each(['mandate-worker', 'mandate-page'])('gives the command line the channels of %s', (name) => {

@@ -1,8 +1,9 @@
 import { existsSync } from 'node:fs';
-import { mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
+import { chown, mkdir, mkdtemp, readdir, readFile, rm, stat, symlink, truncate, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import { createBackup } from '../../src/cli/operations/create-backup.ts';
 import { restoreBackup } from '../../src/cli/operations/restore-backup.ts';
 import type { Restored } from '../../src/cli/operations/restore-backup.ts';
@@ -231,4 +232,14 @@ it('holds a run that continues a restored one', async () => {
 
     expect(await store.runs.get('again')).toMatchObject({ restoredFrom: createdAt });
   });
+});
+
+it.runIf(process.getuid?.() === 0)('lets the owner of the artifacts list what root has stored', async () => {
+  await mkdir(join(root, 'artifacts'));
+  await chown(join(root, 'artifacts'), 1_000, 1_000);
+  await writeFile(join(root, 'file'), 'bytes');
+
+  await createArtifactStore(join(root, 'artifacts')).storeFile(join(root, 'file'));
+
+  expect(await stat(join(root, 'artifacts', 'sha256'))).toMatchObject({ uid: 1_000, gid: 1_000 });
 });
