@@ -243,3 +243,31 @@ it.runIf(process.getuid?.() === 0)('lets the owner of the artifacts list what ro
 
   expect(await stat(join(root, 'artifacts', 'sha256'))).toMatchObject({ uid: 1_000, gid: 1_000 });
 });
+
+it('fails for a link whose target is missing', async () => {
+  const source = configOf('source');
+  await fill(source);
+  await rm(join(source.dataFolder, 'artifacts'), { recursive: true });
+  await symlink(join(root, 'unmounted'), join(source.dataFolder, 'artifacts'));
+
+  await expect(createBackup(source, folder)).rejects.toMatchObject({ type: 'BackupFailed' });
+});
+
+it('removes the files of a failed restore, replaces a damaged artifact and names what it keeps', async () => {
+  await fill(configOf('source'));
+  await createBackup(configOf('source'), folder);
+  const target = configOf('target');
+  const inTarget = (name: string): string => join(target.dataFolder, name);
+  // A folder in place of the journal makes the last step fail.
+  await mkdir(inTarget('mandate.db-wal'), { recursive: true, mode: 0o700 });
+  await writeFile(inTarget('draft-key.json'), 'newer');
+
+  await expect(restoreBackup(target, folder, 'olga')).rejects.toMatchObject({ type: 'RestoreFailed' });
+  expect(Object.keys(FILES).filter((name) => existsSync(inTarget(name)))).toEqual(['draft-key.json']);
+
+  await rm(inTarget('mandate.db-wal'), { recursive: true });
+  await writeFile(inTarget('artifacts/sha256/abc'), 'by');
+  expect(await restoreBackup(target, folder, 'olga')).toMatchObject({ kept: ['draft-key.json'] });
+  expect(await readFile(inTarget('artifacts/sha256/abc'), 'utf8')).toBe('bytes');
+  expect(await readFile(inTarget('draft-key.json'), 'utf8')).toBe('newer');
+});

@@ -14,6 +14,7 @@ import type { Manifest } from './manifest.ts';
 import type { Restored } from './restore-backup.ts';
 
 const EXIT_CODES = 'Exit codes: 0 done, 1 failed, or done with a broken ledger';
+const MAX_LISTED = 10;
 
 export function addBackupCommand(program: Command): void {
   program
@@ -52,7 +53,7 @@ export function addRestoreCommand(program: Command): void {
     .command('restore')
     .description('restore a backup into an empty installation')
     .argument('<folder>', 'folder from: mandate backup')
-    .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held}')
+    .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held, kept}')
     .addHelpText(
       'after',
       `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`,
@@ -60,13 +61,14 @@ export function addRestoreCommand(program: Command): void {
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const { restoreBackup } = await import('./restore-backup.ts');
       const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));
-      const { createdAt, ledger, held } = restored;
+      const { createdAt, ledger, held, kept } = restored;
       printAnswer(json, restored, () =>
         formatTwoColumns([
           ['restored', `the backup of ${createdAt}`],
           ['ledger', describeLedger(ledger)],
           ['open runs', String(held.runs)],
           ['open actions', String(held.actions)],
+          ['existing files kept', describeKeptFiles(kept)],
         ]),
       );
       if (!json) for (const line of listNextSteps(restored)) printToStderr(line);
@@ -88,6 +90,11 @@ function resolveFolder(given: string): string {
 function describeLedger({ intact, entries, head }: Manifest['ledger']): string {
   if (!intact) return `BROKEN after ${entries} entries; find the cause with: mandate ledger verify`;
   return `intact, ${entries} entries${head === undefined ? '' : `, head ${head}`}`;
+}
+
+function describeKeptFiles(names: readonly string[]): string {
+  const more = names.length > MAX_LISTED ? ` and ${names.length - MAX_LISTED} more` : '';
+  return names.length === 0 ? 'none' : `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
 }
 
 function listNextSteps({ temporal }: Restored): string[] {

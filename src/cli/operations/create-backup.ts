@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { chmod, mkdir, open, opendir, readdir, realpath, rm, stat } from 'node:fs/promises';
+import { chmod, lstat, mkdir, open, opendir, readdir, realpath, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import { digestFile } from '../../activities/artifact-store.ts';
@@ -139,6 +139,13 @@ async function* copyFolder(from: string, to: string, prefix = ''): AsyncGenerato
     } catch (error) {
       // A running server deletes files.
       if (getErrorCode(error) !== 'ENOENT') throw error;
+      await requireNoLink(path.join(from, name));
     }
   }
+}
+
+/** Throws if a missing file is a link, whose disk may not be mounted. */
+async function requireNoLink(file: string): Promise<void> {
+  const entry = await lstat(file).catch(() => undefined);
+  if (entry?.isSymbolicLink()) throw new Error(`the target of the link ${file} does not exist`);
 }

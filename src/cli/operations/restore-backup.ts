@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import path from 'node:path';
+import { digestFile } from '../../activities/artifact-store.ts';
 import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { findDevServer } from '../../dev/environment.ts';
@@ -21,6 +22,8 @@ import type { Manifest } from './manifest.ts';
 export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'ledger'> {
   /** What was open in the backup. */
   readonly held: { readonly runs: number; readonly actions: number };
+  /** Files of the data folder that stayed in place of the backup's, without artifacts. */
+  readonly kept: readonly string[];
 }
 
 /**
@@ -39,9 +42,12 @@ export async function restoreBackup(config: Config, folder: string, by: string):
       await requireUnused(config, target);
       const staging = path.join(dataFolder, '.restoring');
       await rm(staging, { recursive: true, force: true });
+      const created: string[] = [];
       try {
-        return await install({ folder, manifest, staging, dataFolder, target, by });
+        return await install({ folder, manifest, staging, dataFolder, target, by, created });
       } catch (cause) {
+        // The restore of another backup would keep these files.
+        for (const file of created) await rm(file, { force: true });
         if (cause instanceof CommandError) throw cause;
         const message = `The restore of ${folder} failed: ${describeCopyError(cause)}. Existing data is unchanged.`;
         throw new CommandError('RestoreFailed', message, {
@@ -91,9 +97,19 @@ interface Installation {
   /** PostgreSQL. Default: the SQLite file in the data folder. */
   readonly target: Database | undefined;
   readonly by: string;
+  /** Receives each file that the restore adds to the data folder. */
+  readonly created: string[];
 }
 
-async function install({ folder, manifest, staging, dataFolder, target, by }: Installation): Promise<Restored> {
+async function install({
+  folder,
+  manifest,
+  staging,
+  dataFolder,
+  target,
+  by,
+  created,
+}: Installation): Promise<Restored> {
   const { createdAt, temporal, ledger } = manifest;
   const staged = path.join(staging, DATABASE);
   await copyDurably(path.join(folder, DATA, DATABASE), staged);
@@ -103,19 +119,27 @@ async function install({ folder, manifest, staging, dataFolder, target, by }: In
     await migrate(snapshot);
     return holdOpenWork(snapshot, createdAt, by);
   });
+  const kept: string[] = [];
   for await (const { name } of listFiles(folder)) {
-    const file = path.join(dataFolder, name);
-    // Files that survived are at least as new as the backup. So is a Temporal database, which knows later outcomes.
-    if (name === DATABASE || existsSync(file)) continue;
-    if (name === TEMPORAL_DATABASE) await removeJournal(file);
-    await copyDurably(path.join(folder, DATA, name), file);
+    if (name === DATABASE) continue;
+    const [copy, file] = [path.join(folder, DATA, name), path.join(dataFolder, name)];
+    if (!existsSync(file)) {
+      if (name === TEMPORAL_DATABASE) await removeJournal(file);
+      await copyDurably(copy, file);
+      created.push(file);
+    } else if (name.startsWith('artifacts/sha256/')) {
+      if ((await digestFile(file)) !== `sha256:${path.basename(name)}`) await copyDurably(copy, file);
+    } else {
+      // Files that survived are at least as new as the backup. So is a Temporal database, which knows later outcomes.
+      kept.push(name);
+    }
   }
   if (target !== undefined) await withSnapshot(staged, (snapshot) => loadSnapshot(snapshot, target));
   else {
     await removeJournal(path.join(dataFolder, DATABASE));
     await rename(staged, path.join(dataFolder, DATABASE));
   }
-  return { createdAt, temporal, ledger, held };
+  return { createdAt, temporal, ledger, held, kept };
 }
 
 /** SQLite would apply the journal of a lost database to the restored one. */
