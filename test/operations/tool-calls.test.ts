@@ -31,6 +31,21 @@ it('prunes the arguments and the large result of a call, which is still not exec
   expect(await world.call(call)).toMatchObject({ id, status: 'done' });
 });
 
+it('compares the arguments of a pruned call with a key', async () => {
+  const { store, folder } = world.mandate;
+  const call = { session: 'keyed', tool: 'search', input: { query: SECRET }, key: 'order-7' };
+  const attempt = randomUUID();
+  const { id = '' } = await world.call({ ...call, attempt });
+  await world.report(id, { attempt, outcome: 'happened' });
+
+  const nowMs = Date.now() + 500 * 86_400_000;
+  await prune(store, { dataFolder: folder, retention: {} }, { parts: ['rows'], by: 'olga', isDryRun: false, nowMs });
+
+  expect(JSON.stringify(await store.requests.get(id))).not.toContain(SECRET);
+  expect(await world.call(call)).toMatchObject({ id, status: 'done' });
+  expect(await world.call({ ...call, input: {} })).toMatchObject({ id, status: 'conflict' });
+});
+
 it('warns once when a budget is used to 80 %', async () => {
   const counts: number[] = [];
   for (let number = 1; number <= 9; number += 1) {

@@ -73,8 +73,10 @@ async function findAction(
 
 function isConflict({ draft }: CallRequest, { given }: GovernedCall): boolean {
   if (given.key === undefined || (isFinalStatus(draft.status) && draft.status !== 'completed')) return false;
-  const digest = digestOf(given.input);
-  return [draft.request.action, currentAction(draft)].every(({ payload }) => digestOf(payload) !== digest);
+  // Retention removes the payloads, and keeps the digests.
+  return [draft.request.action, currentAction(draft)].every(
+    (action) => !draft.digests.includes(digestOf({ ...action, payload: given.input })),
+  );
 }
 
 /** Records a denial. An open action stays, because a mistake in the rules file must not undo people's decisions. */
