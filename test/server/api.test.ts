@@ -418,3 +418,12 @@ it('reports an unreachable server', async () => {
 
   await expect(nobody.runs()).rejects.toMatchObject({ type: 'Unavailable' });
 });
+
+it('records who exports the ledger by the API', async () => {
+  const answer = await fetch(`${url}/api/ledger/export`, { headers: header(ada) });
+
+  expect(await answer.text()).toContain('data.exported');
+  expect((await mandate.store.ledger.listEntries({ type: 'data.exported' })).at(-1)).toMatchObject({
+    body: { by: 'ada', via: 'api', what: 'ledger', run: null },
+  });
+});
