@@ -6,7 +6,7 @@ import { built } from './support/built.ts';
 const WIDTH = 80;
 
 const VERBS =
-  /^(add|allow|apply|approve|cancel|change|check|create|deactivate|delete|find|follow|link|list|manage|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|test|update|validate|verify)\b/;
+  /^(add|allow|apply|approve|cancel|change|check|create|deactivate|decrypt|delete|find|follow|govern|link|list|manage|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|test|update|validate|verify)\b/;
 
 const texts = await helpOutputsByArguments();
 const commands = Object.keys(texts).filter((words) => words.endsWith(' --help'));

@@ -20,7 +20,7 @@ interface McpOptions extends Omit<TargetOptions, 'for'> {
 export function addMcpCommands(program: Command): void {
   program
     .command('mcp')
-    .description('govern the tools of an MCP server, or let agents ask for approval')
+    .description('govern an MCP server, or let agents ask for approval')
     .option('--for <server>', 'stand in front of this command, URL or wrapped server')
     .option('--name <name>', 'name the server in rules and requests (default: from its command or URL)')
     .addOption(createRepeatableOption('--env <name>', 'pass this variable to the command'))
@@ -38,7 +38,7 @@ export function addMcpCommands(program: Command): void {
     )
     .action(runPipe)
     .command('wrap')
-    .description("put the MCP servers in this project's settings behind Mandate")
+    .description("govern the MCP servers in this project's settings")
     .option('--yes', 'start the servers and change the settings without asking')
     .option('--undo', 'restore the settings')
     .addHelpText(

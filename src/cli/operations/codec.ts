@@ -21,7 +21,7 @@ const COMPOSE_INTERFACE = 'http://127.0.0.1:8080';
 export function addCodecCommand(program: Command): void {
   program
     .command('codec')
-    .description("decrypt payloads for Temporal's interface and command line")
+    .description("decrypt payloads for Temporal's own tools")
     .option('--listen <host:port>', 'listen on this address and port', '127.0.0.1:8888')
     .addOption(
       createRepeatableOption('--origin <url>', "allow Temporal's interface at this address (default: the local one)"),
