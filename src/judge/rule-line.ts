@@ -67,6 +67,16 @@ export function completeTerms(terms: LineTerms | undefined, approvers: readonly 
   return { ...(approvers !== undefined && { approvers: toApprovers(approvers) }), ...terms };
 }
 
+/** Fills the gaps of a line's terms from another line. A quorum stays with the approvers for whom it was written. */
+export function mergeTerms(first: LineTerms = {}, second: LineTerms = {}): LineTerms {
+  const { approvers: _approvers, quorum: _quorum, ...others } = second;
+  return { ...(namesPeople(first) ? others : second), ...first };
+}
+
+export function namesPeople({ approvers, quorum }: LineTerms): boolean {
+  return approvers !== undefined || quorum !== undefined;
+}
+
 /** Returns the line as people and models read it, such as `refund when input.amount > 1000`. */
 export function describeLine({ text, when }: RuleLine): string {
   return when === undefined ? text : `${text} when ${when}`;

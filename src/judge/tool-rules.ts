@@ -1,5 +1,13 @@
 import { evaluate } from './conditions.ts';
-import { applyCondition, completeTerms, describeLine, explainLine, matchesTool, measureBudget } from './rule-line.ts';
+import {
+  applyCondition,
+  completeTerms,
+  describeLine,
+  explainLine,
+  matchesTool,
+  measureBudget,
+  mergeTerms,
+} from './rule-line.ts';
 import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
 import type { LoadedRules } from './rule-set.ts';
 import type { Permission } from './rules.ts';
@@ -25,13 +33,13 @@ export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJ
   }
   const line = findLine(call, rules.lines);
   const asking =
-    line?.verdict === 'allow' && line.terms === undefined
+    line?.verdict === 'allow'
       ? findLine(
           call,
           rules.lines.filter(({ verdict }) => verdict === 'ask'),
         )
-      : line;
-  const terms = completeTerms(asking?.terms, rules.approvers);
+      : undefined;
+  const terms = completeTerms(mergeTerms(line?.terms, asking?.terms), rules.approvers);
   if (line === undefined)
     return { verdict: 'unmatched', rule: '', because: 'no line of the rules file matches this call', terms };
   const judgement: ToolJudgement = {
@@ -72,7 +80,7 @@ export function refuseEdit(call: ToolCall, edited: ToolCall['input'], loaded: Lo
 }
 
 /** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */
-function satisfies(asked: LineTerms, needed: LineTerms): boolean {
+export function satisfies(asked: LineTerms, needed: LineTerms): boolean {
   const listNames = ({ approvers }: LineTerms): string[] => approvers?.map((each) => JSON.stringify(each)) ?? [''];
   const allowed = listNames(needed);
   return (asked.quorum ?? 1) >= (needed.quorum ?? 1) && listNames(asked).every((name) => allowed.includes(name));

@@ -48,6 +48,18 @@ describe('a call of a tool', () => {
     });
   });
 
+  it('keeps the approvers of the ask line if the allow line sets only a deadline', () => {
+    const rules = parseCodingAgentRules(
+      'rules.yaml',
+      'allow:\n  - { tool: pay, budget: { max: 1, per: 1h }, deadline: 1h }\nask:\n  - { tool: pay, approvers: [bo, cy], quorum: 2 }\n',
+    );
+    expect(judgeTool({ tool: 'pay', input: {} }, { rules }).terms).toEqual({
+      approvers: [{ id: 'bo' }, { id: 'cy' }],
+      quorum: 2,
+      timeoutSeconds: 3_600,
+    });
+  });
+
   it('asks for a negative amount', () => {
     expect(refund(-5).verdict).toBe('ask');
     expect(refund(-5).budget).toBeUndefined();

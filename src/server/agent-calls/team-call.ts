@@ -4,7 +4,7 @@ import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
 import { CLIENTS } from '../../judge/hook/message.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
-import { completeTerms } from '../../judge/rule-line.ts';
+import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
@@ -41,7 +41,7 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules = { rules: DEF
     ...asked,
     // The hook's budget would let the call pass the approvers of the server's line.
     ...(own?.terms === undefined && budget !== undefined && { budget }),
-    terms: completeTerms(own?.terms ?? terms, rules.approvers ?? call.approvers),
+    terms: completeTerms(mergeTerms(own?.terms, terms), rules.approvers ?? call.approvers),
   };
   return { decision, rules };
 }
