@@ -123,7 +123,9 @@ describe('changing', () => {
 
     expect(approved).toEqual(saying('pay ada 9 done\nMandate: an approver has changed these arguments: {"amount":9}'));
     expect(rejected).toEqual(saying('because I say so', true));
-    expect((await session.call('delete_account', { to: 'bob' })).text).toContain('Not executed');
+    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    expect(await session.call('delete_account', { to: 'bob' })).toEqual(saying('because I say so', true));
+    expect(await world.listRequests('bob')).toEqual([]);
     expect(project.calls()).toEqual(['pay ada 9']);
   });
 
@@ -147,6 +149,40 @@ describe('changing', () => {
     for (const tool of ['balance', 'note'])
       expect(await session.call(tool)).toEqual(saying('did you mean allow', true));
     expect(project.calls()).toEqual(['pay cy 60']);
+  });
+
+  it('asks the approvers of a built-in rule, and denies if the line of the tool names others', async () => {
+    const rule = 'wait: 1s\nask:\n  - { rule: deploy, approvers: [bo, cy], quorum: 2 }\n';
+    const project = world.addProject(rule);
+    project.write('tools.json', JSON.stringify([{ name: 'deploy', inputSchema: { type: 'object' } }]));
+    const session = await project.connect();
+
+    const waiting = await session.call('deploy', { to: 'kim' });
+    expect((await world.cli.run(['inbox', findRequestId(waiting)])).stdout).toMatch(/\bbo\b.*\bcy\b/s);
+    project.write('mandate.rules.yaml', `${rule}  - { tool: bank/deploy, approvers: [ana] }\n`);
+    expect(await session.call('deploy', { to: 'lou' })).toEqual(saying('each has its own approvers', true));
+    expect(project.calls()).toEqual([]);
+  });
+
+  it('judges edits by the built-in rules, and a waiting call by the current rules', async () => {
+    const project = world.addProject('extends: built-in\nask:\n  - { tool: bank/note, editable: [sql, path] }\n');
+    const session = await project.connect();
+
+    for (const [to, edit, rule] of [
+      ['max', 'sql=DROP TABLE users', 'drop-data'],
+      ['ned', 'path=mandate.rules.yaml', 'change-guardrails'],
+    ] as const) {
+      const [edited] = await Promise.all([
+        session.call('note', { to, sql: 'SELECT 1', path: 'a.md' }),
+        world.decide(to, 'approve', '--edit', edit),
+      ]);
+      expect(edited).toEqual(saying(`Denied by rule ${rule}`, true));
+    }
+    const waiting = session.call('note', { to: 'oda' });
+    await world.findRequest('oda');
+    project.write('mandate.rules.yaml', 'deny:\n  - tool: bank/note\n');
+    expect(await waiting).toEqual(saying('Denied by rule bank/note', true));
+    expect(project.calls()).toEqual([]);
   });
 
   it('continues a waiting call by its id, or when another session repeats it', async () => {

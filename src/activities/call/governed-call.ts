@@ -26,8 +26,8 @@ export interface GovernOptions {
   readonly signal?: AbortSignal | undefined;
   /** Replaces the server's rules file. */
   readonly rules?: LoadedRules | undefined;
-  /** Replaces the judgement by the rules. */
-  readonly judgement?: ToolJudgement | undefined;
+  /** Replaces the judgement by the rules. Called until the claim, with the edits of approvers. */
+  readonly judge?: ((input: JsonObject) => ToolJudgement) | undefined;
   /** Why people must decide, even if a line or a standing approval allows the call. */
   readonly concern?: string | undefined;
   /** Replaces fields of the request to people. Its `context` is added to the usual one. */
@@ -85,8 +85,8 @@ export class GovernedCall {
   judge(input: JsonObject = this.given.input): Ruling {
     const { options, deps, agent, sessionId, identity, callId } = this;
     const { tool, store } = this.given;
-    const loaded = options.rules ?? (options.judgement ? undefined : deps.loadRules?.()) ?? { rules: DEFAULT_RULES };
-    const { verdict, rule, terms, budget, ...judgement } = options.judgement ?? judgeTool({ tool, input }, loaded);
+    const loaded = options.rules ?? (options.judge ? undefined : deps.loadRules?.()) ?? { rules: DEFAULT_RULES };
+    const { verdict, rule, terms, budget, ...judgement } = options.judge?.(input) ?? judgeTool({ tool, input }, loaded);
     const { allowNone, where } = minimumRuleForCall(deps.approvalRules, this.action);
     const required =
       verdict === 'allow' && !allowNone ? `an approval is required by ${where.join(' and ')}` : undefined;

@@ -32,7 +32,7 @@ export interface GovernedCall {
   readonly tool: string;
   readonly input: JsonObject;
   readonly rules: LoadedRules;
-  readonly judgement: ToolJudgement;
+  readonly judge: (input: JsonObject) => ToolJudgement;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;
   readonly title?: string;
@@ -98,7 +98,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
   await executions.get(open.key)?.catch(() => undefined);
   if (open.attempt !== undefined)
     await report(open, { outcome: 'unknown', error: 'Mandate was interrupted during the call.' }, exchange);
-  const { tool, input, rules, judgement, concern, title } = call;
+  const { tool, input, rules, judge, concern, title } = call;
   const attempt = randomUUID();
   const waitSeconds = waits ? Math.min(rules.rules.waitSeconds, exchange.patienceSeconds) : 0;
   const answer = await calls.govern(
@@ -117,7 +117,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
     },
     {
       signal,
-      judgement,
+      judge,
       rules,
       folder: session.folder,
       concern,

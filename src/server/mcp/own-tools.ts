@@ -5,6 +5,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { REQUEST_APPROVAL } from '../../contract/mcp.ts';
 import { Text, toValidTitle } from '../../contract/text.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
+import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { getScope, governCall } from './governed.ts';
 import type { Continuation, Execution } from './governed.ts';
@@ -30,18 +31,19 @@ export async function requestApproval(
     return { outcome: 'happened', result: say(`Approved by ${approvers}. You may do exactly this, once.`) };
   };
   const rules = exchange.session.loadRules();
-  const byLine = judgeTool({ tool: TOOL, input }, rules);
-  // A line can choose the approvers, but cannot approve in their place.
-  const judgement = ['ask', 'deny'].includes(byLine.verdict)
-    ? byLine
-    : ({
-        verdict: 'ask',
-        rule: REQUEST_APPROVAL.name,
-        because: 'the agent asks for an approval',
-        terms: byLine.terms,
-      } as const);
+  const judge = (current: JsonObject): ToolJudgement => {
+    const byLine = judgeTool({ tool: TOOL, input: current }, exchange.session.loadRules());
+    // A line can choose the approvers, but cannot approve in their place.
+    if (['ask', 'deny'].includes(byLine.verdict)) return byLine;
+    return {
+      verdict: 'ask',
+      rule: REQUEST_APPROVAL.name,
+      because: 'the agent asks for an approval',
+      terms: byLine.terms,
+    };
+  };
   return governCall(
-    { tool: TOOL, input, rules, judgement, definition: '', title: toValidTitle(data.action), execute },
+    { tool: TOOL, input, rules, judge, definition: '', title: toValidTitle(data.action), execute },
     exchange,
     continuation,
   );

@@ -6,7 +6,7 @@ import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import { CHANGED_TOOL, governCall } from './governed.ts';
 import type { Continuation, Execution } from './governed.ts';
 import { admitReading, describeFailure, isTimeout, read } from './reading.ts';
-import { isReadingTool, judgeServerCall } from './judgement.ts';
+import { createJudge, isReadingTool } from './judgement.ts';
 import type { ToolUse } from './judgement.ts';
 import { limitTime, refuse } from './session.ts';
 import type { Exchange } from './session.ts';
@@ -41,8 +41,9 @@ export async function callServerTool(
     );
   const isReading = isReadingTool(definition);
   const concern = upstream.describeChange(definition, known);
-  const rules = exchange.session.loadRules();
-  const judgement = judgeServerCall(server, { name, input, isReading }, exchange.session, rules);
+  const tool = `${server.name}/${name}`;
+  const judge = createJudge(server, { name, input, isReading }, exchange.session);
+  const judgement = judge(input);
   if (
     isReading &&
     judgement.verdict === 'allow' &&
@@ -69,10 +70,10 @@ export async function callServerTool(
     return isReading && execution.outcome === 'unknown' ? { ...execution, outcome: 'failed' } : execution;
   };
   const call = {
-    tool: `${server.name}/${name}`,
+    tool,
     input,
-    rules,
-    judgement,
+    rules: exchange.session.loadRules(),
+    judge,
     concern,
     definition: sha256Hex(formatDefinition(definition)),
     execute,

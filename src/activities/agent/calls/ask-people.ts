@@ -109,13 +109,13 @@ function createOptions(
     folder: call.folder,
     target: { ...place, client: call.client },
     // Only the server can tell whether a budget has room.
-    judgement: {
+    judge: () => ({
       verdict: budget ? 'allow' : 'ask',
       rule,
       because: redactSecrets(because),
       terms: {},
       ...omitUndefined({ budget }),
-    },
+    }),
     isDecidedFor: (state) => {
       const result = readDecision(state);
       return result === undefined || appliesToSession(result, sessionId);
