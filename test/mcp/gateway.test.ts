@@ -1,3 +1,4 @@
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createMcpHandler, McpServer } from '@modelcontextprotocol/server';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
@@ -15,6 +16,10 @@ const saying = (text: string, isError = false): object => ({ text: expect.string
 let world: McpWorld;
 beforeAll(async () => {
   world = await McpWorld.open();
+  writeFileSync(
+    join(world.cli.folder, 'mandate.config.yaml'),
+    'approvals:\n  rules:\n    tool:ruled/*: { quorum: 1 }\n',
+  );
   await world.start();
 });
 afterEach(() => world.removeProjects());
@@ -95,6 +100,19 @@ describe('reading', () => {
     }
     expect(project.calls()).toEqual([]);
     expect(await session.call('pay')).toEqual(done('pay  0'));
+  });
+
+  it('holds a reading call whose tool is paused or has an approval rule', async () => {
+    const project = world.addProject('wait: 1s\n');
+    const session = await project.connect([...FOR_BANK, '--name', 'paused']);
+    await world.cli.json(['pause', '--tool', 'tool:paused/balance', '--reason', 'audit']);
+    expect(await session.call('balance')).toEqual(saying('Waiting'));
+
+    const ruled = await project.connect([...FOR_BANK, '--name', 'ruled']);
+    expect(await ruled.call('balance')).toEqual(saying('waits for approval'));
+    expect(project.calls()).toEqual([]);
+    await world.cli.json(['resume', '--tool', 'tool:paused/balance']);
+    expect(await session.call('balance')).toEqual(done('balance  0'));
   });
 
   it('names the cause if the server cannot start', async () => {

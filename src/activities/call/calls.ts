@@ -1,4 +1,5 @@
 import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../../contract/call/call.ts';
+import { listMatchingNames, toToolSubject } from '../../contract/dispatch/subject.ts';
 import { describeCall } from '../../policy/call/answer.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import { validateActionSize } from '../dispatch/admission.ts';
@@ -15,6 +16,8 @@ export interface Calls {
   report(agent: string, id: string, outcome: CallOutcome): Promise<OutcomeAnswer>;
   /** Returns how an action of the agent stands. Claims nothing. */
   read(agent: string, id: string): Promise<CallAnswer | undefined>;
+  /** Returns whether an approval rule of the operator names a tool. */
+  hasApprovalRule(tool: string): boolean;
 }
 
 // Changes by this process end a wait at once. Those of other processes are found after this time.
@@ -34,6 +37,8 @@ export function createCalls(deps: CallDeps): Calls {
     },
 
     report: (agent, id, outcome) => reportOutcome(agent, id, outcome, deps),
+
+    hasApprovalRule: (tool) => listMatchingNames(Object.keys(deps.approvalRules), toToolSubject(tool)).length > 0,
 
     async read(agent, id) {
       const { state } = (await findCall(agent, id, deps.store)) ?? {};

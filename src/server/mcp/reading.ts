@@ -4,6 +4,7 @@ import { ProtocolError, SdkError, SdkErrorCode } from '@modelcontextprotocol/cli
 import type { RequestMethod, ResultTypeMap } from '@modelcontextprotocol/client';
 import { explainStop } from '../../activities/agent/calls/explain.ts';
 import type { CallOutcome } from '../../contract/dispatch/limits.ts';
+import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import { errorMessage } from '../../contract/text.ts';
 import {
   breakerRefusesUntilMs,
@@ -12,6 +13,7 @@ import {
   reopenAfterExpiredProbe,
   admitCall,
 } from '../../policy/dispatch/breaker.ts';
+import { pauseKey } from '../../policy/pause.ts';
 import { ServerUnavailable } from './connect.ts';
 import { limitTime } from './session.ts';
 import type { Exchange } from './session.ts';
@@ -50,13 +52,22 @@ export async function read<Method extends RequestMethod>(
   }
 }
 
-/** Throws {@link NotRead} during a global stop, or if the agent is revoked. Otherwise counts the call in its session. */
-export async function admitReading({ session, agent }: Exchange): Promise<void> {
+/**
+ * Counts a reading call in its session. Returns false instead if its tool is paused. Throws {@link NotRead} during a
+ * global stop, or if the agent is revoked.
+ */
+export async function admitReading({ session, agent }: Exchange, tool?: string): Promise<boolean> {
   const { store, allowedCalls } = session.gateway;
   const sessionId = `${agent}/${session.id}`;
-  const { stop } = await store.agentSessions.getStatus(sessionId);
+  const pauseKeys = (tool === undefined ? [] : [toToolSubject(tool), tool]).flatMap((name) => [
+    pauseKey({ scope: 'tool', tool: name }),
+    pauseKey({ scope: 'tool', tool: name, agent }),
+  ]);
+  const { stop, isPaused } = await store.agentSessions.getStatus(sessionId, pauseKeys);
   if (stop !== undefined) throw new NotRead(explainStop(stop));
+  if (isPaused) return false;
   allowedCalls.count({ sessionId, folder: session.folder });
+  return true;
 }
 
 /** Returns a sentence about a request that got no answer. */

@@ -49,11 +49,11 @@ export async function callServerTool(
     judgement.verdict === 'allow' &&
     judgement.budget === undefined &&
     concern === undefined &&
-    continuation === undefined
-  ) {
-    await admitReading(exchange);
+    continuation === undefined &&
+    !exchange.session.gateway.calls.hasApprovalRule(tool) &&
+    (await admitReading(exchange, tool))
+  )
     return read({ method: 'tools/call', params: { name, arguments: input } }, name, upstream, exchange);
-  }
   const execute = async (approved: JsonObject): Promise<Execution> => {
     let client: Client;
     try {

@@ -23,6 +23,8 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
 export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
   readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
+  /** Set if one of the given pauses exists. */
+  readonly isPaused?: true;
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
   /** Whether other requests of the session are still open. */
@@ -83,7 +85,8 @@ export function createCodingAgentSessions(database: Database) {
       );
     },
 
-    getStatus: (sessionId: string): Promise<SessionStatus> => database.read((db) => readSessionStatus(db, sessionId)),
+    getStatus: (sessionId: string, pauseKeys: readonly string[] = []): Promise<SessionStatus> =>
+      database.read((db) => readSessionStatus(db, sessionId, pauseKeys)),
 
     /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
     beginWait: (session: string, requestId: string, waitsUntil: string): Promise<void> =>
@@ -173,24 +176,34 @@ async function addSessionCallCounts(tx: Transaction<Tables>, rows: readonly Tabl
 }
 
 interface StatusRow {
-  readonly kind: 'stop' | 'decided' | 'open';
+  readonly kind: 'stop' | 'pause' | 'decided' | 'open';
   readonly id: string;
   readonly by: string | null;
   readonly reason: string | null;
 }
 
 /** Uses one statement, because every call of an agent waits for it. */
-async function readSessionStatus(db: Kysely<Tables>, sessionId: string): Promise<SessionStatus> {
+async function readSessionStatus(
+  db: Kysely<Tables>,
+  sessionId: string,
+  pauseKeys: readonly string[],
+): Promise<SessionStatus> {
+  const pauses =
+    pauseKeys.length === 0
+      ? sql``
+      : sql`union all select 'pause', what, null, null from pauses where what in (${sql.join(pauseKeys)})`;
   const client = sessionId.slice(0, sessionId.indexOf('/'));
   const { rows } = await sql<StatusRow>`
     select 'stop' as kind, ${EVERYTHING} as id, "by", reason from pauses where what = 'runs'
     union all select 'stop', agent, revoked_by, revoked_because from trust
       where agent in (${client}, ${sessionId}) and revoked_at is not null
     union all select case when decided_at is null then 'open' else 'decided' end, request_id, null, null
-      from awaited_requests left join requests on requests.id = request_id where session = ${sessionId}`.execute(db);
+      from awaited_requests left join requests on requests.id = request_id where session = ${sessionId}
+    ${pauses}`.execute(db);
   const stop = rows.find(({ kind }) => kind === 'stop');
   return {
     ...(stop !== undefined && { stop: { what: stop.id, by: stop.by, reason: stop.reason ?? '' } }),
+    ...(rows.some(({ kind }) => kind === 'pause') && { isPaused: true }),
     decided: rows.flatMap(({ kind, id }) => (kind === 'decided' ? [id] : [])),
     isWaiting: rows.some(({ kind }) => kind === 'open'),
   };
