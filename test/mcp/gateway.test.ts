@@ -269,6 +269,7 @@ describe('changing', () => {
 
       const first = await pay();
       expect([first, await pay()]).toEqual([1, 2].map(() => saying('It is not known whether this call took effect')));
+      expect((await Promise.all([pay(), pay()])).map(findRequestId)).toEqual([1, 2].map(() => findRequestId(first)));
       expect(await world.listUnknown()).toContain(findRequestId(first));
       await world.cli.json([
         'reconcile',

@@ -127,6 +127,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
   );
   if (answer.status !== 'run') {
     if (answer.id !== undefined) openCalls.update(open, { requestId: answer.id });
+    if (answer.status === 'unknown') openCalls.update(open, { isUnknown: true });
     return toReply(answer, exchange);
   }
   const obstacle = findObstacle(call, open);
@@ -176,6 +177,7 @@ async function settle(
 
 async function report(open: OpenCall, outcome: CallOutcome, { agent, session }: Exchange): Promise<void> {
   const { calls, openCalls } = session.gateway;
+  if (outcome.outcome === 'unknown') openCalls.update(open, { isUnknown: true });
   await calls.report(agent, open.requestId ?? '', { ...outcome, attempt: open.attempt });
   openCalls.update(open, { attempt: undefined });
 }

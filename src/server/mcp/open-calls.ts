@@ -22,6 +22,8 @@ export interface OpenCall {
   /** Set from before the call is sent until its outcome is reported. */
   attempt?: string | undefined;
   isSent?: boolean;
+  /** Set from an unknown outcome until a client has received its settlement. */
+  isUnknown?: boolean;
   isAnswered?: boolean;
   /** The session that has received a rejection. Its equal calls receive it too, so that people are not asked again. */
   rejectedIn?: string | undefined;
@@ -45,7 +47,10 @@ export class OpenCalls {
     this.folder = getMcpPath(dataFolder, 'calls');
     for (const name of existsSync(this.folder) ? readdirSync(this.folder) : []) {
       const call = name.endsWith('.json') ? (readJson(join(this.folder, name)) as OpenCall | undefined) : undefined;
-      if (call !== undefined) this.calls.set(call.key, call);
+      if (call === undefined) continue;
+      // Mandate has died during this call.
+      if (call.attempt !== undefined && call.isAnswered !== true) call.isUnknown = true;
+      this.calls.set(call.key, call);
     }
   }
 
@@ -56,6 +61,7 @@ export class OpenCalls {
     const equal = [...this.calls.values()].filter((call) => call.digest === digest);
     return (
       equal.find(({ message, rejectedIn }) => message === given.message || rejectedIn === given.session) ??
+      equal.find(({ isUnknown }) => isUnknown === true) ??
       equal.find((call) => call.isAnswered !== true && this.awaited.get(call)?.aborted !== false) ?? {
         ...given,
         key: sha256Hex(`${digest} ${given.message}`).slice(0, 32),
@@ -80,14 +86,17 @@ export class OpenCalls {
     };
   }
 
-  update(call: OpenCall, changes: Partial<Pick<OpenCall, 'message' | 'requestId' | 'attempt' | 'isSent'>>): void {
+  update(
+    call: OpenCall,
+    changes: Partial<Pick<OpenCall, 'message' | 'requestId' | 'attempt' | 'isSent' | 'isUnknown'>>,
+  ): void {
     this.calls.set(call.key, Object.assign(call, changes, { changedMs: Date.now() }));
     saveJson(this.getFile(call), call);
   }
 
   /** Saves the mark only after the answer is sent: a crash in between then repeats an answer, never a call. */
   markAnswered(call: OpenCall, rejectedIn: string | undefined): void {
-    Object.assign(call, { isAnswered: true, rejectedIn });
+    Object.assign(call, { isAnswered: true, isUnknown: false, rejectedIn });
     setImmediate(() => {
       try {
         this.update(call, {});
@@ -99,6 +108,7 @@ export class OpenCalls {
 
   private removeExpired(): void {
     for (const call of this.calls.values()) {
+      if (call.isUnknown === true) continue;
       const isOver = call.isAnswered === true && call.rejectedIn === undefined;
       if (Date.now() - call.changedMs < (isOver ? KEPT_MS.answered : KEPT_MS.open)) continue;
       this.calls.delete(call.key);
