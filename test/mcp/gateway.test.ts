@@ -288,14 +288,27 @@ describe('changing', () => {
     },
   );
 
+  it("passes on a tool's error without a refund, unless it reports a lost answer", async () => {
+    const project = world.addProject(
+      'wait: 1s\nallow:\n  - { tool: erring/pay, budget: { max: 1, per: 1h } }\n  - tool: erring/note\n',
+    );
+    const session = await project.connect([...FOR_BANK, '--name', 'erring']);
+
+    expect(await session.call('pay', { error: 'Insufficient funds' })).toEqual({
+      text: 'Insufficient funds',
+      isError: true,
+    });
+    expect(await session.call('pay', { to: 'pia' })).toEqual(saying('Waiting'));
+    for (const error of ['fetch failed', 'Server disconnected', 'MCP error -32602: Output validation error'])
+      expect(await session.call('note', { error })).toEqual(saying('It is not known whether this call took effect'));
+  });
+
   it('tells the model about a call that the server refuses, or that is too large', async () => {
     const project = world.addProject(ALLOWED);
     const session = await project.connect();
 
     expect(await session.call('pay', { fault: 'invalid' })).toEqual(saying('no such account', true));
-    expect(await session.call('pay', { fault: 'declined' })).toEqual(
-      saying('did not take effect: Insufficient funds', true),
-    );
+    expect(await session.call('pay', { error: 'Unknown tool: pay' })).toEqual(saying('did not take effect', true));
     expect(await session.call('pay', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not executed', true));
     expect(project.calls()).toEqual([]);
   });

@@ -21,9 +21,14 @@ const REFUSALS: readonly number[] = [
   ProtocolErrorCode.InvalidParams,
 ];
 const REFUSING_STATUSES: readonly unknown[] = [400, 401, 403, 404, 405, 413, 429];
+// Some servers send these refusals as the result of the tool.
+const REFUSING_TEXT =
+  /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
+// Servers check a result after the tool has run, but report it with the code for invalid arguments.
+const INVALID_OUTPUT = /output validation|output schema|structured content|invalid (?:tools\/call )?result/i;
 // A tool that reports such an error has lost the answer of the system behind it.
 const LOST_ANSWER =
-  /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|connection (?:was )?(?:reset|closed|lost)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
+  /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|fetch failed|disconnected|network error|broken pipe|unexpected EOF|other side closed|connection (?:was )?(?:reset|closed|lost|aborted|terminated|error)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
 
 /** Passes on a call that only reads, and governs all others. */
 export async function callServerTool(
@@ -98,13 +103,16 @@ async function send(
     );
     if (result.isError !== true) return { outcome: 'happened', result };
     const error = result.content.flatMap((part) => (part.type === 'text' ? [part.text] : [])).join('\n');
-    return { outcome: LOST_ANSWER.test(error) ? 'unknown' : 'failed', error };
+    if (REFUSING_TEXT.test(error)) return { outcome: 'failed', error };
+    if (LOST_ANSWER.test(error) || INVALID_OUTPUT.test(error)) return { outcome: 'unknown', error };
+    // The tool has run, and only its server knows how far it got.
+    return { outcome: 'happened', result };
   } catch (error) {
     if (ending.aborted) return { outcome: 'unknown', error: 'Mandate was stopped during the call.' };
     const isAnswer = error instanceof ProtocolError;
     if (!isAnswer && !isTimeout(error)) upstream.reset(client);
     const isRefused = isAnswer
-      ? REFUSALS.includes(error.code)
+      ? REFUSALS.includes(error.code) && !INVALID_OUTPUT.test(error.message)
       : findNotSentCode(error) !== undefined || REFUSING_STATUSES.includes((error as { status?: unknown }).status);
     const text = describeFailure(error, upstream, exchange);
     return isRefused
