@@ -146,6 +146,16 @@ describe('mandate mcp --for', () => {
     );
   });
 
+  it('redacts a secret that starts with a slash, the user of an address, and the password of a proxy', () => {
+    const env = { AWS_SECRET: '/k8Zq+1x', REMOTE: 'https://tok-1234@git.example', TOKEN_FILE: '/run/token' };
+    const proxies = { HTTPS_PROXY: 'http://me:pw-1234@proxy.example', http_proxy: 'me:pw-5678@proxy.example:3128' };
+    const redact = createRedactor({ command: 'x', args: [], env }, proxies);
+
+    expect(redact('/k8Zq+1x tok-1234 pw-1234 pw-5678 /run/token')).toBe(
+      '[redacted AWS_SECRET] [redacted url user] [redacted password] [redacted password] /run/token',
+    );
+  });
+
   it('redacts credentials from variables, options and addresses, and leaves settings alone', () => {
     const args = [
       '--api-key',

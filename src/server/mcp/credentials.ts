@@ -1,12 +1,14 @@
-import type { Launch } from '../../contract/mcp.ts';
+import type { Launch, McpServer } from '../../contract/mcp.ts';
 
 const CREDENTIAL_NAME =
   /token|secret|pass|pwd|key|auth|credential|cookie|login|signature|dsn|(?:^|[_-])(?:pat|pin|sig)$/i;
 const SETTING_NAME =
   /(?:region|zone|host|port|project|model|mode|level|env|user|name|email|id|org|repo|branch|version|type|accept|agent|options|toolsets?|dir|path|file)$/i;
 // Paths, addresses and switches appear in results for good reasons.
-const PLAIN_VALUE =
-  /^(?:[/~]|\.\.?\/|[a-z]:[\\/]|[a-z][\w+.-]*:\/\/)|^(?:true|false|none|null|auto|oauth|basic|bearer)$/i;
+const PLAIN_VALUE = /^[a-z][\w+.-]*:\/\/|^(?:true|false|none|null|auto|oauth|basic|bearer)$/i;
+const PATH_VALUE = /^(?:[/~]|\.\.?\/|[a-z]:[\\/])/i;
+// A secret in Base64 can start with a slash too.
+const PATH_NAME = /(?:file|path|dir|directory|directories|folder|root|home|config|workspace|cwd|cache|sock|socket)s?$/i;
 const WORD = /^[a-z]{1,15}$/;
 const SHORTEST = { named: 4, other: 8 };
 
@@ -16,9 +18,9 @@ type Named = readonly [name: string, value: string];
 export type Redact = <Value>(value: Value) => Value;
 
 /** Returns a function that replaces the credentials of a server, wherever they are in its settings. */
-export function createRedactor(launch: Launch): Redact {
+export function createRedactor(launch: Launch, baseEnv: McpServer['baseEnv'] = {}): Redact {
   const names = new Map<string, string>();
-  for (const [name, value] of listValues(launch).filter(isCredential)) {
+  for (const [name, value] of [...listValues(launch), ...listProxyParts(baseEnv)].filter(isCredential)) {
     // Servers also print them inside JSON and inside addresses.
     const forms = [value, JSON.stringify(value).slice(1, -1), encodeURIComponent(value.toWellFormed())];
     for (const form of forms) names.set(form, name);
@@ -37,7 +39,9 @@ export function createRedactor(launch: Launch): Redact {
 
 function isCredential([name, value]: Named): boolean {
   if (/^(?:password|webhook)$/.test(name)) return value.length >= SHORTEST.named;
-  if (PLAIN_VALUE.test(value)) return false;
+  // A user such as `postgres` is also an ordinary word of results.
+  if (name === 'url user') return value.length >= SHORTEST.named && !WORD.test(value);
+  if (PLAIN_VALUE.test(value) || (PATH_VALUE.test(value) && PATH_NAME.test(name))) return false;
   if (CREDENTIAL_NAME.test(name)) return value.length >= SHORTEST.named;
   return value.length >= SHORTEST.other && !SETTING_NAME.test(name) && !WORD.test(value);
 }
@@ -58,14 +62,23 @@ function listValues(launch: Launch): Named[] {
   return [...withoutScheme, ...webhooks, ...[...words, ...named.map(([, value]) => value)].flatMap(listUrlParts)];
 }
 
+/** A proxy may be written without a scheme. */
+function listProxyParts(env: McpServer['baseEnv']): Named[] {
+  return Object.entries(env).flatMap(([name, value]) =>
+    listUrlParts(/_proxy$/i.test(name) && !value.includes('://') ? `http://${value}` : value),
+  );
+}
+
 function listUrlParts(text: string): Named[] {
   const address = /[a-z][\w+.-]*:\/\/.*/i.exec(text)?.[0] ?? '';
   if (!URL.canParse(address)) return [];
-  const { password, searchParams } = new URL(address);
-  const decoded = new URLSearchParams(`p=${password.replaceAll('+', '%2B')}`).get('p') ?? '';
+  const { username, password, searchParams } = new URL(address);
+  const decode = (part: string): string => new URLSearchParams(`p=${part.replaceAll('+', '%2B')}`).get('p') ?? '';
   return [
+    ['url user', username],
+    ['url user', decode(username)],
     ['password', password],
-    ['password', decoded],
+    ['password', decode(password)],
     ...[...searchParams].filter(([name]) => CREDENTIAL_NAME.test(name)),
   ];
 }

@@ -35,7 +35,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
     this.server = server;
     this.folder = folder;
     this.dataFolder = dataFolder;
-    this.redact = createRedactor(server.launch);
+    this.redact = createRedactor(server.launch, server.baseEnv);
   }
 
   /** Rejects with {@link ServerUnavailable}. */
