@@ -1,5 +1,5 @@
-import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { createMcpHandler, McpServer } from '@modelcontextprotocol/server';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { findRunningHookServer, postToServer } from '../../src/cli/agent/hook-server.ts';
@@ -15,11 +15,7 @@ const saying = (text: string, isError = false): object => ({ text: expect.string
 
 let world: McpWorld;
 beforeAll(async () => {
-  world = await McpWorld.open();
-  writeFileSync(
-    join(world.cli.folder, 'mandate.config.yaml'),
-    'approvals:\n  rules:\n    tool:ruled/*: { quorum: 1 }\n',
-  );
+  world = await McpWorld.open({ MANDATE_CONFIG: fileURLToPath(new URL('fixtures/config.yaml', import.meta.url)) });
   await world.start();
 });
 afterEach(() => world.removeProjects());
