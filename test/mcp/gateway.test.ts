@@ -179,12 +179,14 @@ describe('changing', () => {
   });
 
   it('judges edits by the built-in rules, and a waiting call by the current rules', async () => {
-    const project = world.addProject('extends: built-in\nask:\n  - { tool: bank/note, editable: [sql, path] }\n');
+    const project = world.addProject(
+      'deny:\n  - rule: drop-data\nask:\n  - { tool: bank/note, editable: [sql, path] }\n',
+    );
     const session = await project.connect();
 
     for (const [to, edit, rule] of [
       ['max', 'sql=DROP TABLE users', 'drop-data'],
-      ['ned', 'path=mandate.rules.yaml', 'change-guardrails'],
+      ['nils', 'path=mandate.rules.yaml', 'change-guardrails'],
     ] as const) {
       const [edited] = await Promise.all([
         session.call('note', { to, sql: 'SELECT 1', path: 'a.md' }),
