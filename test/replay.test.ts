@@ -63,7 +63,7 @@ describe('every path through the workflows', () => {
     const { resolve } = createRequire(import.meta.url);
     const extended = await bundleWorkflows({
       failureConverterPath: resolve('../src/workflows/shared/failure-converter.cjs'),
-      workflowInterceptorModules: [resolve('@temporalio/interceptors-opentelemetry/lib/workflow-interceptors')],
+      workflowInterceptorModules: [resolve('../src/workflows/shared/trace-headers.cjs')],
     });
 
     expect(await replay(extended, new Map(files.map((file) => [file, read(file)])))).toEqual(results);

@@ -1,4 +1,5 @@
 import { createRequire } from 'node:module';
+import { fileURLToPath } from 'node:url';
 import { context, propagation, SpanKind, SpanStatusCode } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { envDetectorSync, Resource } from '@opentelemetry/resources';
@@ -36,7 +37,7 @@ export function startTraces(): Promise<Traces> {
 }
 
 async function createTraces(): Promise<Traces> {
-  const workflowInterceptors = findWorkflowInterceptors();
+  requireInterceptors();
   const { OpenTelemetryPlugin } = await import('@temporalio/interceptors-opentelemetry');
   const resource = new Resource({ 'service.name': 'mandate' }).merge(envDetectorSync.detect());
   const spanProcessor = new BatchSpanProcessor(new OTLPTraceExporter({ timeoutMillis: FLUSH_MS }));
@@ -49,7 +50,7 @@ async function createTraces(): Promise<Traces> {
   const tracer = provider.getTracer('mandate');
   return {
     plugin: new OpenTelemetryPlugin({ resource, spanProcessor }),
-    workflowInterceptors,
+    workflowInterceptors: fileURLToPath(new URL('workflows/shared/trace-headers.cjs', CODE_FOLDER)),
     traceRequest({ method, headers }, answer) {
       const caller = propagation.extract(context.active(), Object.fromEntries(headers));
       return tracer.startActiveSpan(method, { kind: SpanKind.SERVER }, caller, async (span) => {
@@ -73,10 +74,10 @@ async function createTraces(): Promise<Traces> {
 }
 
 /** The package requires exactly the version of Temporal's SDK, so it cannot be a dependency with a range. */
-function findWorkflowInterceptors(): string {
+function requireInterceptors(): void {
   const require = createRequire(CODE_FOLDER);
   try {
-    return require.resolve(`${PACKAGE}/lib/workflow-interceptors`);
+    require.resolve(PACKAGE);
   } catch (cause) {
     const { version } = require('@temporalio/common/package.json') as { version: string };
     throw new BadConfiguration(

@@ -74,14 +74,9 @@ it('follows a run and a tool call to their effects', async () => {
   });
 
   expect(collector.traceOf('StartWorkflow:governedRun')).toEqual(
-    expect.arrayContaining([
-      'RunWorkflow:governedRun',
-      'RunWorkflow:agentRun',
-      'RunWorkflow:action',
-      'RunActivity:carryOut',
-    ]),
+    expect.arrayContaining(['RunActivity:openRun', 'StartWorkflow:action', 'RunActivity:carryOut']),
   );
   expect(collector.traceOf('POST /api/calls')).toEqual(
-    expect.arrayContaining(['RunWorkflow:action', expect.stringMatching(/^POST .*\/outcome$/)]),
+    expect.arrayContaining(['RunActivity:open', expect.stringMatching(/^POST .*\/outcome$/)]),
   );
 });
