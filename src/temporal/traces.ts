@@ -4,14 +4,15 @@ import { context, propagation, SpanKind, SpanStatusCode } from '@opentelemetry/a
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
 import { envDetectorSync, Resource } from '@opentelemetry/resources';
 import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace-node';
-import type { OpenTelemetryPlugin } from '@temporalio/interceptors-opentelemetry';
+import type { ClientPlugin } from '@temporalio/client';
+import type { WorkerPlugin } from '@temporalio/worker';
 import { CODE_FOLDER } from '../code-folder.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 
 /** The traces of this process. */
 export interface Traces {
   /** Temporal's interceptors, for clients and workers. */
-  readonly plugin: OpenTelemetryPlugin;
+  readonly plugin: ClientPlugin & WorkerPlugin;
   /** The file of the interceptors that run in the workflows' bundle. */
   readonly workflowInterceptors: string;
   /** Runs `answer` in a span that continues the trace in the request's headers. */
@@ -48,8 +49,16 @@ async function createTraces(): Promise<Traces> {
   });
   provider.register();
   const tracer = provider.getTracer('mandate');
+  const temporal = new OpenTelemetryPlugin({ resource, spanProcessor });
   return {
-    plugin: new OpenTelemetryPlugin({ resource, spanProcessor }),
+    plugin: {
+      name: temporal.name,
+      configureClient: (options) => temporal.configureClient(options),
+      configureWorker(options) {
+        const { interceptors } = temporal.configureWorker(options);
+        return { ...options, interceptors: { ...interceptors, workflowModules: [] } };
+      },
+    },
     workflowInterceptors: fileURLToPath(new URL('workflows/shared/trace-headers.cjs', CODE_FOLDER)),
     traceRequest({ method, headers }, answer) {
       const caller = propagation.extract(context.active(), Object.fromEntries(headers));
