@@ -6,10 +6,10 @@ import { startProductionServer } from '../support/production-server.ts';
 
 const Colour = defineSearchAttributeKey('Colour', 'KEYWORD');
 
-// Building its two programs takes minutes the first time.
+// Building its two programs can take half an hour beside the other tests, the first time.
 test(
   "Temporal's production server on PostgreSQL takes our search attributes and lists a workflow by them",
-  { timeout: 600_000 },
+  { timeout: 2_700_000 },
   async () => {
     const server = await startProductionServer();
     const connection = await Connection.connect({ address: server.address });

@@ -21,7 +21,7 @@ describeOnPostgresql("Mandate on Temporal's production server", (fresh) => {
     await registerSearchAttributes(connection, server.namespace, SEARCH_ATTRIBUTES);
     await connection.close();
     receiver = await startReceiver();
-  }, 900_000);
+  }, 2_700_000);
   afterAll(async () => {
     await receiver.close();
     await server.stop();
