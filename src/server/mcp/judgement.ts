@@ -14,6 +14,8 @@ import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeTool, satisfies } from '../../judge/tool-rules.ts';
 import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import type { Session } from './session.ts';
+import type { Context } from '../../judge/context.ts';
+import { isPlainMcpCall } from '../../judge/mcp.ts';
 
 // Some servers declare every tool as reading.
 const CHANGING_VERB =
@@ -22,6 +24,8 @@ const CHANGING_VERB =
 const READING_START =
   /^(?:get|list|search|read|find|describe|show|view|fetch|retrieve|count)\b(?!.*\b(?:and|or|then)\b)/;
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
+
+const CONTEXTS = new WeakMap<Session, Context>();
 
 export interface ToolUse {
   readonly name: string;
@@ -74,8 +78,11 @@ function judgeServerCall(
   if (byLine.verdict === 'deny') return byLine;
   const guarded = 'command' in server.launch ? describeGuardedPath(input, isReading, session) : undefined;
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
-  const context = createLocalContext(session.folder, true);
-  const byRule = judgeCall({ tool: `mcp__${server.name}__${name}`, input }, context, loaded.rules);
+  const tool = `mcp__${server.name}__${name}`;
+  // Only commands depend on the branch, which is all of a session's context that changes.
+  const context = (isPlainMcpCall(tool, input) && CONTEXTS.get(session)) || createLocalContext(session.folder, true);
+  CONTEXTS.set(session, context);
+  const byRule = judgeCall({ tool, input }, context, loaded.rules);
   const { verdict, rule, because, budget, isIrreversible } = byRule;
   if (verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
     const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;
