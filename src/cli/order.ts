@@ -75,11 +75,7 @@ interface ShownAnswer {
 }
 
 /** Prints the answer to an order, or `document` for a command with its own JSON, and sets the exit code. */
-export function printOrderAnswer(
-  json: boolean | undefined,
-  answer: ShownAnswer,
-  document: object = answer,
-): void {
+export function printOrderAnswer(json: boolean | undefined, answer: ShownAnswer, document: object = answer): void {
   const { runId, status, message, goesOn = [] } = answer;
   const isStatusMissing = status !== undefined && !message.startsWith(`Run ${runId} `);
   const lines = [

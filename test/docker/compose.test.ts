@@ -113,8 +113,9 @@ describe('docker-compose.yml', () => {
     const config = readConfig(Object.fromEntries(given) as Record<string, string>);
 
     // The role that reads mail and the codec have no database.
-    const database =
-      /mail|codec/.test(name) ? /^none$/ : /^postgres:\/\/mandate:[0-9a-f]{48}@postgresql:5432\/mandate$/;
+    const database = /mail|codec/.test(name)
+      ? /^none$/
+      : /^postgres:\/\/mandate:[0-9a-f]{48}@postgresql:5432\/mandate$/;
     expect(config.databaseUrl ?? 'none').toMatch(database);
   });
 

@@ -27,7 +27,9 @@ export interface ReplySource {
     readonly via: string;
     readonly judged: ReplyJudgement;
     /** Returns the reply to the sender, if there is one. `answer` is that of the request to a decision. */
-    readonly replyTo: (answer: DecisionAnswer | undefined) => Promise<AnswerToSender | undefined> | AnswerToSender | undefined;
+    readonly replyTo: (
+      answer: DecisionAnswer | undefined,
+    ) => Promise<AnswerToSender | undefined> | AnswerToSender | undefined;
   }>;
   send(reply: AnswerToSender): Promise<void>;
 }

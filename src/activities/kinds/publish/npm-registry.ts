@@ -42,7 +42,9 @@ export function createNpmRegistry(registry: NpmAccess, signal: AbortSignal): Reg
 
   return {
     explainRefusal: async (publication) =>
-      validateScope(publication, registry) ?? validateSize(publication, registry) ?? (await validatePackageManifest(publication, registry.url)),
+      validateScope(publication, registry) ??
+      validateSize(publication, registry) ??
+      (await validatePackageManifest(publication, registry.url)),
 
     async describeSettings({ bytes, name, version }) {
       const { tag } = readPublishConfig(await readManifestFromTarball(bytes), registry.url);
@@ -207,7 +209,7 @@ function toPackageUrlPath(name: string): string {
 
 function validateScope({ name }: Publication, { name: registry, scopes }: NpmAccess): string | undefined {
   if (scopes.length === 0 || scopes.some((scope) => name.startsWith(`${scope}/`))) return undefined;
-    return `The executor may not publish ${name} to npm:${registry}, only packages of ${scopes.join(', ')}. To allow it, change MANDATE_NPM_REGISTRIES.`;
+  return `The executor may not publish ${name} to npm:${registry}, only packages of ${scopes.join(', ')}. To allow it, change MANDATE_NPM_REGISTRIES.`;
 }
 
 function validateSize({ name, bytes }: Publication, { name: registry }: NpmAccess): string | undefined {
