@@ -22,7 +22,8 @@ export function addLedgerChangeStreamRoute(app: Page, { store }: Pick<ServerOpti
 
   app.get('/events', (context) =>
     streamSSE(context, async (stream) => {
-      let last = await readSharedPosition();
+      // The first look always counts as a change: the page was rendered before it connected.
+      let last: number | undefined = -1;
       let saidAtMs = Date.now();
       // The page reconnects afterwards, which checks its session again.
       for (const endAtMs = saidAtMs + STREAM_MS; !stream.aborted && Date.now() < endAtMs;) {

@@ -258,6 +258,15 @@ describeOnSqlite('the security of the page', (fresh) => {
     ]);
   });
 
+  it('announces a change to each page that connects, which may have missed one', async () => {
+    const world = await open();
+    const { body } = await world.get('/events', await world.signIn('ana'));
+    const events = body!.pipeThrough(new TextDecoderStream()).getReader();
+
+    expect((await events.read()).value).toMatch(/^event: changed$/m);
+    await events.cancel();
+  });
+
   it('closes the stream of changes after 15 minutes', async () => {
     const world = await open();
     const ana = await world.signIn('ana');

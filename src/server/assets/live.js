@@ -12,12 +12,6 @@ setInterval(() => {
 // press.
 const live = document.querySelector('[data-live]') && new EventSource('/events');
 live?.addEventListener('changed', () => void update());
-// Changes during a lost connection were not announced.
-let wasOpen = false;
-live?.addEventListener('open', () => {
-  if (wasOpen) void update();
-  wasOpen = true;
-});
 
 const deadline = document.querySelector('[data-version]')?.dataset.deadline;
 const leftMs = Date.parse(deadline) - Date.now();

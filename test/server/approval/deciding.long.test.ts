@@ -65,7 +65,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
       await page.mouse.click(x, y);
       await page.getByRole('heading', { name: 'Second' }).waitFor();
-      await page.waitForFunction("document.getAnimations()[0]?.playState === 'paused'");
+      await until('the pause', () => page.evaluate("document.getAnimations()[0]?.playState === 'paused'"));
       await page.mouse.click(x, y);
       const option = page.getByRole('checkbox', { name: /rest of this session/ });
       const ticks = [await option.isChecked()];
