@@ -1,4 +1,4 @@
-# PostgreSQL, the Temporal server with its UI, and Mandate with a process for each role. docs/operations.md tells how to
+# PostgreSQL, the Temporal server with its UI, and Mandate with a process for each role. docs/operations/deploy.md tells how to
 # use it. First: deploy/make-secrets.sh. Then: docker compose up --detach --build
 name: mandate
 
@@ -20,7 +20,7 @@ x-mandate: &mandate
     mandate-migrate:
       condition: service_completed_successfully
 
-# Each process has these ports in its own container: docs/monitoring.md.
+# Each process has these ports in its own container: docs/operations/monitoring.md.
 x-monitoring: &monitoring
   MANDATE_METRICS: 0.0.0.0:9464
   MANDATE_HEALTH: 0.0.0.0:8321
@@ -233,7 +233,7 @@ services:
       - artifacts:/var/lib/mandate/artifacts
       - workspaces:/var/lib/mandate/workspaces
 
-  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/page.md.
+  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/guides/page.md.
   mandate-page:
     <<: *mandate
     command: [serve, --listen, '0.0.0.0:8320']
@@ -306,7 +306,7 @@ services:
       - *pipelines
       - artifacts:/var/lib/mandate/artifacts:ro
 
-  # Needs no running worker: docker compose run --rm mandate-backup backup /backups/NAME. See docs/backups.md.
+  # Needs no running worker: docker compose run --rm mandate-backup backup /backups/NAME. See docs/operations/backups.md.
   mandate-backup:
     <<: *mandate
     profiles: [cli]

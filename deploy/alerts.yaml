@@ -1,4 +1,4 @@
-# Alerts for Prometheus: docs/monitoring.md. Each worker reports the same open work, so the rules take the maximum.
+# Alerts for Prometheus: docs/operations/monitoring.md. Each worker reports the same open work, so the rules take the maximum.
 groups:
   - name: mandate
     rules:

@@ -2,7 +2,7 @@ import { ApplicationFailure } from '@temporalio/common';
 import type { z } from 'zod';
 import { summarizeIssues } from './contract/issues.ts';
 
-/** All failure types. docs/errors.md describes what each means and what to do. */
+/** All failure types. docs/reference/errors.md describes what each means and what to do. */
 export const FAILURES = {
   /** The input does not match its schema. Nothing was started or changed. */
   InvalidInput: { retryable: false },

@@ -1,4 +1,4 @@
-# Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/channels.md.
+# Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/guides/notifications.md.
 #
 #   1. The reviewer fetches the pull request into a local clone, reads its diff, and votes.
 #   2. A person sees the vote and decides, on a phone, in Slack or on the page.
@@ -8,7 +8,7 @@
 #   mandate run examples/pull-request/pipeline.yaml -i clone=/srv/shop -i number=7 -i base=main \
 #     -i sha=COMMIT -i owner=ana
 #
-# Replace review.mjs with your own reviewer: any program that speaks the agent protocol (docs/agent-protocol.md).
+# Replace review.mjs with your own reviewer: any program that speaks the agent protocol (docs/reference/agent-protocol.md).
 name: pull-request
 description: Reviews a pull request and asks a person whether it may be merged.
 

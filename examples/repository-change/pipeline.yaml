@@ -10,7 +10,7 @@
 #   git clone . /tmp/site
 #   mandate run examples/repository-change/pipeline.yaml -i repository=/tmp/site -i branch=main -i old=colour -i new=color
 #
-# The writer here replaces a word. In its place goes any program that speaks the agent protocol (docs/agent-protocol.md).
+# The writer here replaces a word. In its place goes any program that speaks the agent protocol (docs/reference/agent-protocol.md).
 name: repository-change
 description: Changes a repository after a plan, a review and a person's word.
 

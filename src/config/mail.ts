@@ -101,6 +101,6 @@ export interface MailSettings {
 function incompleteMailError(feature: string, needed: Readonly<Record<string, string | undefined>>): BadConfiguration {
   const missing = Object.entries(needed).flatMap(([name, value]) => (value === undefined ? [name] : []));
   return new BadConfiguration(
-    `${feature} is only partly configured; missing: ${missing.join(', ')}. Set all of ${Object.keys(needed).join(', ')}, or none; see docs/mail.md.`,
+    `${feature} is only partly configured; missing: ${missing.join(', ')}. Set all of ${Object.keys(needed).join(', ')}, or none; see docs/guides/notifications.md.`,
   );
 }

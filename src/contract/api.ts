@@ -59,7 +59,10 @@ const createPageSchema = <Row extends z.ZodType>(row: Row) =>
   z.object({ rows: z.array(row).readonly(), next: z.string().exactOptional() });
 
 /** Required, because a user ID sent over HTTP proves nothing. */
-const proof = z.string({ error: 'the proof must be made with a personal token; see docs/api.md' }).min(1).max(1_000);
+const proof = z
+  .string({ error: 'the proof must be made with a personal token; see docs/reference/api.md' })
+  .min(1)
+  .max(1_000);
 
 // The caller is the requester.
 const BY_CALLER = { requester: true } as const;

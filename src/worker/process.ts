@@ -129,7 +129,7 @@ async function openStoreForRoles(
 function resolveRoles(roles: readonly Role[], { mail }: Config): readonly Role[] {
   if (!roles.includes('mail') || readIncomingMailSettings(mail) !== undefined) return roles;
   if (roles.length === 1) {
-    throw new NotReady('The role mail has no mailbox to read. Set MANDATE_IMAP_URL; see docs/mail.md.');
+    throw new NotReady('The role mail has no mailbox to read. Set MANDATE_IMAP_URL; see docs/guides/notifications.md.');
   }
   return roles.filter((role) => role !== 'mail');
 }

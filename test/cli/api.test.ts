@@ -146,8 +146,8 @@ describe('with MANDATE_URL and without Temporal and database', () => {
   });
 });
 
-it('runs the commands in docs/api.md', async () => {
-  const page = await readFile(new URL('../../docs/api.md', import.meta.url), 'utf8');
+it('runs the commands in docs/reference/api.md', async () => {
+  const page = await readFile(new URL('../../docs/reference/api.md', import.meta.url), 'utf8');
   const commands = [...page.matchAll(/```sh\n(.*?)```/gs)]
     .map(([, text = '']) => text)
     .filter((text) => /curl/.test(text));

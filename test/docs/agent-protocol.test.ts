@@ -2,7 +2,7 @@ import { readFile } from 'node:fs/promises';
 import { expect, it } from 'vitest';
 import { AgentEvent, AgentPacket } from '../../src/contract/agent/protocol.ts';
 
-const page = await readFile(new URL('../../docs/agent-protocol.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/agent-protocol.md', import.meta.url), 'utf8');
 const [packetExample = '', eventExamples = ''] = [...page.matchAll(/```js\n(\{.*?)```/gs)].map(([, text = '']) =>
   text.replaceAll(/\/\/ .*$/gm, ''),
 );

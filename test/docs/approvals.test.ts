@@ -7,7 +7,7 @@ import { ApprovalRule, OnTimeout } from '../../src/contract/approval/terms.ts';
 import { MinimumApprovalRules, WrittenRule } from '../../src/policy/approval/approval-rules.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/approvals.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/guides/approvals.md', import.meta.url), 'utf8');
 const tables = tablesOf(page);
 
 interface Schema {

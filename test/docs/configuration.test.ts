@@ -9,7 +9,7 @@ const DOCS = new URL('../../docs/', import.meta.url);
 const OPTIONAL = ['operators', 'auditors', 'hardening'];
 const SECTIONS = [...Object.keys(getDefaultFileSettings()), ...OPTIONAL];
 
-const pages = (await readdir(DOCS)).filter((name) => name.endsWith('.md'));
+const pages = (await readdir(DOCS, { recursive: true })).filter((name) => name.endsWith('.md'));
 const examples = await Promise.all(
   pages.map(async (page) => {
     const text = await readFile(new URL(page, DOCS), 'utf8');
@@ -18,8 +18,10 @@ const examples = await Promise.all(
 );
 const configurations = examples.flat().filter(({ yaml }) => SECTIONS.some((name) => yaml.startsWith(`${name}:`)));
 
-it('the page about operations shows every section of the configuration file', () => {
-  const shown = configurations.filter(({ page }) => page === 'operations.md').flatMap(({ yaml }) => sectionsOf(yaml));
+it('the page about settings shows every section of the configuration file', () => {
+  const shown = configurations
+    .filter(({ page }) => page.endsWith('settings.md'))
+    .flatMap(({ yaml }) => sectionsOf(yaml));
 
   expect(shown.toSorted()).toEqual([...new Set(SECTIONS)].toSorted());
 });

@@ -5,7 +5,7 @@ import { Refusal } from '../../src/contract/approval/terms.ts';
 import { FAILURES } from '../../src/failures.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/errors.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/errors.md', import.meta.url), 'utf8');
 const tables = tablesOf(page);
 
 // A type that is missing here, or too many, does not compile.

@@ -9,7 +9,7 @@ import { BASE_LADDER } from '../../src/policy/enforcement/ladder.ts';
 import { EnforcementSettings } from '../../src/policy/enforcement/settings.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/handlers.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/guides/enforcement.md', import.meta.url), 'utf8');
 
 function blockIn(language: string): string {
   return new RegExp(`\`\`\`${language}\n(.*?)\`\`\``, 's').exec(page)?.[1] ?? '';

@@ -5,7 +5,7 @@ import type { Action } from '../../src/contract/action.ts';
 import { BuiltInKind } from '../../src/contract/dispatch/kinds.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/kinds.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/kinds.md', import.meta.url), 'utf8');
 
 describe('the page about kinds', () => {
   it('lists every built-in kind', () => {

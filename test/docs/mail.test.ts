@@ -4,7 +4,7 @@ import { MAIL_VARIABLES } from '../../src/config/mail.ts';
 import { ReplyRefusal } from '../../src/contract/reply.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const tables = tablesOf(await readFile(new URL('../../docs/mail.md', import.meta.url), 'utf8'));
+const tables = tablesOf(await readFile(new URL('../../docs/guides/notifications.md', import.meta.url), 'utf8'));
 
 describe('the page about mail', () => {
   it('lists every setting', () => {

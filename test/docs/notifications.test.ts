@@ -11,7 +11,7 @@ import { aNotification, sendOver } from '../support/notifications.ts';
 import { until } from '../support/until.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const page = await readFile(new URL('../../docs/notifications.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/guides/notifications.md', import.meta.url), 'utf8');
 const SECRET = `whsec_${'a'.repeat(32)}`;
 
 it('the page about notifications lists every class', () => {

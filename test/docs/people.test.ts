@@ -4,7 +4,7 @@ import { createProof } from '../../src/activities/approval/decision-proof.ts';
 import type { ProvenDecision } from '../../src/contract/approval/proof.ts';
 import { parsePersonalToken, parseTokenProof, textToSign } from '../../src/policy/approval/token.ts';
 
-const page = await readFile(new URL('../../docs/people.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/operations/people.md', import.meta.url), 'utf8');
 
 describe('the page about people', () => {
   it('gives others an example of a proof that is one', () => {

@@ -36,7 +36,7 @@ const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
 
 describe('the page about pipelines', () => {
   it.each(SECTIONS)('lists every field of "%s" with its default', async (title, part) => {
-    const tables = tablesOf(await readFile(new URL('../../docs/pipelines.md', import.meta.url), 'utf8'));
+    const tables = tablesOf(await readFile(new URL('../../docs/reference/pipelines.md', import.meta.url), 'utf8'));
 
     const listed = tables.get(title)?.map(([field, , standard]) => [field, standard]);
 
@@ -49,7 +49,7 @@ describe('the page about pipelines', () => {
 });
 
 it('the page about pipelines lists every field of an approval', async () => {
-  const page = await readFile(new URL('../../docs/pipelines.md', import.meta.url), 'utf8');
+  const page = await readFile(new URL('../../docs/reference/pipelines.md', import.meta.url), 'utf8');
 
   const [, section = ''] = /## Approval\n([^#]*)/.exec(page.replaceAll(/\]\([^)]*\)/g, ']')) ?? [];
   const fields = Object.keys(schema.$defs['ApprovalSettings']?.properties ?? {});

@@ -27,7 +27,7 @@ it('fires each alert at its time, by promtool', async () => {
   const alerts = await names(ALERTS, /(?<=alert: )\w+/g);
   expect({ exitCode, all }).toMatchObject({ exitCode: 0 });
   expect(await names(fileOf('alerts.yaml'), /(?<=- alertname: )\w+/g)).toEqual(alerts);
-  expect(await names(fileOf('../../docs/monitoring.md'), /(?<=`)Mandate[A-Z]\w+/g)).toEqual(alerts);
+  expect(await names(fileOf('../../docs/operations/monitoring.md'), /(?<=`)Mandate[A-Z]\w+/g)).toEqual(alerts);
 });
 
 describeOnPostgresql('a process for each role', (fresh) => {
@@ -91,7 +91,7 @@ describeOnPostgresql('a process for each role', (fresh) => {
     const texts = [
       dashboard,
       await readFile(ALERTS, 'utf8'),
-      await readFile(fileOf('../../docs/monitoring.md'), 'utf8'),
+      await readFile(fileOf('../../docs/operations/monitoring.md'), 'utf8'),
     ];
     for (const name of new Set(texts.join().match(/\b(?:mandate|temporal)_[a-z_]+/g)))
       await shows(`{__name__=~"${name}(_count)?"}`);

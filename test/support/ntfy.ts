@@ -22,7 +22,7 @@ export interface PhoneMessage {
   }[];
 }
 
-/** A real ntfy server, set up as `docs/channels.md` says. */
+/** A real ntfy server, set up as `docs/guides/notifications.md` says. */
 export interface Ntfy {
   readonly url: string;
   readonly token: string;
@@ -45,7 +45,7 @@ export async function startNtfy(): Promise<Ntfy> {
   const [port = 0] = await findFreePorts(1);
   const url = `http://127.0.0.1:${port}`;
   const config = path.join(folder, 'server.yml');
-  const manual = await readFile(new URL('../../docs/channels.md', import.meta.url), 'utf8');
+  const manual = await readFile(new URL('../../docs/guides/notifications.md', import.meta.url), 'utf8');
   const [, documented = ''] = /```yaml\n(base-url: .*?)```/s.exec(manual) ?? [];
   const local = documented
     .replaceAll('/var/lib/ntfy', folder)

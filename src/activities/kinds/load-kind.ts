@@ -21,7 +21,7 @@ export async function loadKind({
   readonly module: string;
 }): Promise<LoadedKind> {
   const createLoadError = (why: string, cause?: unknown): Error =>
-    new Error(`The kind ${name} cannot be loaded from ${module} (see docs/kinds.md): ${why}`, { cause });
+    new Error(`The kind ${name} cannot be loaded from ${module} (see docs/reference/kinds.md): ${why}`, { cause });
   let exported: unknown;
   try {
     exported = (await importUserModule(module))['kind'];

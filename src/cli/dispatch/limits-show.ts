@@ -17,7 +17,7 @@ export async function printLimits({ json = false, ...options }: ChoiceOptions & 
   printAnswer(json, { configured: hardening !== undefined, layers }, () => limitsText(layers));
   if (!json && hardening === undefined) {
     printToStderr(
-      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that MANDATE_CONFIG names; see docs/limits.md.',
+      'No limits are configured, so actions run as often as they are approved. Actions still wait while they are paused, or while an external service asks for a delay. To set limits, add the section "hardening" to the file that MANDATE_CONFIG names; see docs/operations/rate-limits.md.',
     );
   }
 }

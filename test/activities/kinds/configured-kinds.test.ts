@@ -11,7 +11,7 @@ import type { Mandate } from '../../support/mandate.ts';
 import { createUserProject } from '../../support/user-project.ts';
 import type { UserProject } from '../../support/user-project.ts';
 
-const page = await readFile(new URL('../../../docs/kinds.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../../docs/reference/kinds.md', import.meta.url), 'utf8');
 const TOKEN = 'desk-token';
 
 let project: UserProject;

@@ -136,6 +136,6 @@ function diagnose({ name }: Client, transcript: Transcript, exit: ProcessExit | 
   const printed = stray === undefined ? '' : ` Its output is not JSON: ${toSafeText(stray, 200)}.`;
   return createTurnFailure(
     'ended_without_done',
-    `${name} ended without a result.${printed} Check that the program is the client itself, in a tested version (docs/adapters.md).`,
+    `${name} ended without a result.${printed} Check that the program is the client itself, in a tested version (docs/guides/agents-in-pipelines.md).`,
   );
 }

@@ -33,7 +33,7 @@ export function readEventLine(line: Line): EventLine {
     const finding = repairMalformedFinding(value);
     if (finding !== undefined) return { kind: 'event', event: finding };
     return createRefusedEventLine(
-      `the output line is not an event (see docs/agent-protocol.md): ${summarizeIssues(parsed.error, value)}`,
+      `the output line is not an event (see docs/reference/agent-protocol.md): ${summarizeIssues(parsed.error, value)}`,
     );
   } catch (error) {
     if (error instanceof InvalidJson) {

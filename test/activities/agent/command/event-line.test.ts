@@ -29,7 +29,7 @@ describe('a line from an agent', () => {
     ['{"type":"heartbeat","type":"done"}', 'duplicate field "type"'],
     ['{"type":"done"}\0', 'the output line is not JSON (write logs to standard error instead): '],
     [Buffer.from([0x22, 0xff, 0x22]), 'the output line is not valid UTF-8'],
-    ['[]', 'the output line is not an event (see docs/agent-protocol.md): must be an object, given []'],
+    ['[]', 'the output line is not an event (see docs/reference/agent-protocol.md): must be an object, given []'],
     [
       '{"type":"exec"}',
       'type: the type of an event must be one of heartbeat, output, plan, proposal, error, confidence, finding, done, given "exec"',
