@@ -3,7 +3,7 @@ import type { PropsWithChildren } from 'hono/jsx';
 import { ICONS } from '../assets.ts';
 import type { Clock } from './clock.ts';
 import { Icon } from './icon.tsx';
-import type { Html } from './icon.tsx';
+import type { Html, IconName } from './icon.tsx';
 
 /** The person who views a page, and the data of its frame. */
 export interface Viewer {
@@ -17,6 +17,8 @@ export interface Viewer {
   readonly clock: Clock;
   /** The numbers of requests that this person can decide, of all open requests, and of unknown outcomes. */
   readonly counts: { readonly requests: number; readonly all: number; readonly unknown: number };
+  /** Entries without content, which the navigation leaves out. */
+  readonly emptyPlaces?: readonly Place[];
   /** Whether something is still stopped by a global stop. */
   readonly isStopped: boolean;
   /** Whether the global stop prevents decisions. */
@@ -24,7 +26,7 @@ export interface Viewer {
 }
 
 export type Place =
-  'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
+  'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
 
 interface FrameProps {
   readonly title: string;
@@ -38,37 +40,43 @@ interface FrameProps {
 /** Shows a page with its navigation. */
 export function Frame({ title, place, viewer, top, notice, children }: PropsWithChildren<FrameProps>): Html {
   const { person, counts } = viewer;
-  const link = (name: Place, href: string, count = 0): Html => (
-    <a href={href} aria-current={place === name ? 'page' : undefined}>
-      {name} {count > 0 && <span class="count">{count}</span>}
-    </a>
-  );
+  const link = (name: Place, href: string, icon: IconName, count = 0): Html | false =>
+    (name === place || viewer.emptyPlaces?.includes(name) !== true) && (
+      <a href={href} aria-current={place === name ? 'page' : undefined}>
+        <Icon name={icon} /> {name} {count > 0 && <span class="count">{count}</span>}
+      </a>
+    );
   return (
     <Document title={title}>
       <nav class="nav" id="menu" popover="auto" aria-label="Main" data-waiting={counts.requests}>
         <a class="nav-brand" href="/">
-          Mandate
+          <Icon name="shield" /> Mandate
         </a>
         <button class="nav-close" type="button" popovertarget="menu">
           Close
         </button>
-        {link('Inbox', '/inbox', counts.requests)}
-        {link('Runs', '/runs')}
-        {link('Agents', '/agents')}
-        {link('Standing approvals', '/mandates')}
-        {link('Limits', '/limits')}
-        {link('Unknown outcomes', '/unknown', counts.unknown)}
-        {link('Ledger', '/ledger')}
-        {link('Status', '/status')}
+        {link('Overview', '/overview', 'chart')}
+        {link('Inbox', '/inbox', 'inbox', counts.requests)}
+        {(counts.unknown > 0 || place === 'Unknown outcomes') &&
+          link('Unknown outcomes', '/unknown', 'question', counts.unknown)}
+        {link('Agents', '/agents', 'agent')}
+        {link('Runs', '/runs', 'play')}
+        {link('Standing approvals', '/mandates', 'item')}
+        {link('Limits', '/limits', 'gauge')}
+        {link('Ledger', '/ledger', 'ledger')}
+        {link('Status', '/status', 'pulse')}
+        <hr />
         {viewer.isOperator && (
           <a class="nav-stop" href="/stop">
             <Icon name="stop" /> {viewer.isStopped ? 'Everything is stopped' : 'Stop everything'}
           </a>
         )}
         <button class="nav-keys" type="button" popovertarget="keys">
-          Keys <kbd>?</kbd>
+          <Icon name="keys" /> Keys <kbd>?</kbd>
         </button>
-        <a href="/me">{person}</a>
+        <a href="/me">
+          <Icon name="person" /> {person}
+        </a>
       </nav>
       <main id="main">
         {viewer.isStopped && title !== 'Everything is stopped' && (

@@ -1,0 +1,21 @@
+import { listKindNames } from '../../contract/dispatch/kinds.ts';
+import type { ServerOptions } from '../routes.ts';
+import type { Place } from './frame.tsx';
+
+/** Returns the entries of the navigation whose pages have nothing to show. */
+export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'store' | 'limits'>): Promise<Place[]> {
+  const now = new Date().toISOString();
+  const [runs, standing, hasLimits] = await Promise.all([
+    store.runs.listRuns({ limit: 1 }),
+    store.standingApprovals.list({ liveAt: now, limit: 1 }),
+    Object.keys(limits ?? {}).length > 0 ||
+      store.limits
+        .listActiveLimits({ limits: undefined, perAgent: undefined, tools: listKindNames(), now })
+        .then((pauses) => pauses.length > 0),
+  ]);
+  const empty: Place[] = [];
+  if (runs.length === 0) empty.push('Runs');
+  if (standing.length === 0) empty.push('Standing approvals');
+  if (!hasLimits) empty.push('Limits');
+  return empty;
+}
