@@ -20,6 +20,7 @@ import { ASSETS } from './assets.ts';
 import { Clock } from './frame/clock.ts';
 import { addLedgerChangeStreamRoute } from './events.ts';
 import type { Viewer } from './frame/frame.tsx';
+import { findEmptyPlaces } from './frame/places.ts';
 import { addGithubWebhook } from './github-events.ts';
 import { addInboxRoutes } from './approval/inbox-routes.tsx';
 import { addLedgerRoutes } from './record/ledger-routes.tsx';
@@ -78,6 +79,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       contentSecurityPolicy: {
         defaultSrc: ["'none'"],
         styleSrc: ["'self'"],
+        fontSrc: ["'self'"],
         scriptSrc: ["'self'"],
         connectSrc: ["'self'"],
         formAction: ["'self'"],
@@ -92,7 +94,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   app.get('/assets/:name', (context) => {
     const asset = ownValue(ASSETS, context.req.param('name'));
     if (asset === undefined) return context.notFound();
-    return context.body(asset.content, 200, { 'Content-Type': asset.type, 'Cache-Control': 'public, max-age=300' });
+    return context.body(asset.content, 200, { 'Content-Type': asset.type, 'Cache-Control': asset.cache });
   });
   addHealthRoutes(app, readReadiness);
   app.get('/health', async (context) => {
@@ -226,9 +228,10 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   }
 
   async function createViewer(context: Context<Env>, { person, formToken }: Session, role: Role): Promise<Viewer> {
-    const [{ mine, all, unknown }, globalStop] = await Promise.all([
+    const [{ mine, all, unknown }, globalStop, emptyPlaces] = await Promise.all([
       store.requests.countLists(person),
       store.globalStops.getGlobalStop(),
+      findEmptyPlaces(options),
     ]);
     return {
       person,
@@ -237,6 +240,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       formToken,
       clock: new Clock(Date.now(), getCookie(context, 'zone')),
       counts: { requests: mine, all, unknown },
+      emptyPlaces,
       isStopped: globalStop !== undefined,
       areDecisionsStopped: globalStop?.still.includes('decisions') === true,
     };

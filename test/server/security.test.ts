@@ -40,7 +40,7 @@ describeOnSqlite('the security of the page', (fresh) => {
   it.each([
     [
       'content-security-policy',
-      /^default-src 'none'; style-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'$/,
+      /^default-src 'none'; style-src 'self'; font-src 'self'; script-src 'self'; connect-src 'self'; form-action 'self'; frame-ancestors 'none'; base-uri 'none'$/,
     ],
     ['strict-transport-security', /^max-age=31536000; includeSubDomains$/],
     ['x-content-type-options', /^nosniff$/],
