@@ -1,4 +1,4 @@
-# Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/guides/notifications.md.
+# Reviews a pull request, then asks a person. The run is a commit status that can block the merge: see docs/guides/github.md.
 #
 #   1. The reviewer fetches the pull request into a local clone, reads its diff, and votes.
 #   2. A person sees the vote and decides, on a phone, in Slack or on the page.

@@ -1,47 +1,64 @@
-import { readdir, readFile } from 'node:fs/promises';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const inDocs = (await readdir(path.join(ROOT, 'docs'), { recursive: true })).map((name) => path.join('docs', name));
-const pages = ['README.md', 'CONTRIBUTING.md', 'CHANGELOG.md', ...inDocs.filter((name) => name.endsWith('.md'))];
+const pages = [...readdirSync(ROOT), ...['docs', 'examples', 'deploy'].flatMap(filesIn)].filter(
+  (name) => name.endsWith('.md') && !name.includes('node_modules'),
+);
 
-describe('the documents', () => {
-  it.each(pages)('have only working links in %s', async (page) => {
-    const broken: string[] = [];
-
-    for (const link of linksOf(await readFile(path.join(ROOT, page), 'utf8'))) {
-      const [file = '', anchor] = link.split('#');
-      const target = path.join(ROOT, file === '' ? page : path.join(path.dirname(page), file));
-      const headings = await headingsOf(target);
-      if (headings === undefined || (anchor !== undefined && !headings.includes(anchor))) broken.push(link);
-    }
-
-    expect(broken).toEqual([]);
+it.each(pages)('%s has only working links and anchors', (page) => {
+  const broken = linksOf(page).filter((link) => {
+    const [file = '', anchor] = link.split('#');
+    const target = file === '' ? page : path.join(path.dirname(page), file);
+    return !existsSync(path.join(ROOT, target)) || (anchor !== undefined && !anchorsOf(target).includes(anchor));
   });
+
+  expect(broken).toEqual([]);
 });
 
-function linksOf(markdown: string): string[] {
-  const links = [...markdown.matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
+it('the README links to every page of the manual', () => {
+  const linked = linksOf('README.md').map((link) => path.normalize(link.replace(/#.*/, '')));
+  const manual = pages.filter((page) => page.startsWith('docs') && !page.includes('decisions'));
+
+  expect(manual.filter((page) => !linked.includes(page))).toEqual([]);
+});
+
+it('messages, comments and examples name only pages that exist', () => {
+  const files = [...['src', 'examples', 'deploy'].flatMap(filesIn), 'docker-compose.yml'];
+  const texts = files.filter((name) => /\.(tsx?|mjs|py|ya?ml)$/.test(name) && !name.includes('node_modules')).map(read);
+  const named = texts.flatMap((text) => text.match(/(?<![\w/])docs\/[\w/-]+\.md/g) ?? []);
+
+  expect(named).toContain('docs/reference/kinds.md');
+  expect(named.filter((page) => !existsSync(path.join(ROOT, page)))).toEqual([]);
+});
+
+function filesIn(folder: string): string[] {
+  return readdirSync(path.join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((name) =>
+    path.join(folder, name),
+  );
+}
+
+function read(file: string): string {
+  return readFileSync(path.join(ROOT, file), 'utf8');
+}
+
+/** Returns a page without its code blocks, whose comments look like headings. */
+function proseOf(page: string): string {
+  return read(page).replaceAll(/^ *```.*?^ *```/gms, '');
+}
+
+function linksOf(page: string): string[] {
+  const links = [...proseOf(page).matchAll(/\]\(([^)\s]+)\)/g)].map(([, link = '']) => link);
   return links.filter((link) => !/^(https?|mailto):/.test(link));
 }
 
-/** The anchors of a page, none of a folder; undefined when it is not there. */
-async function headingsOf(file: string): Promise<string[] | undefined> {
-  try {
-    const headings = (await readFile(file, 'utf8')).split('\n').filter((line) => line.startsWith('#'));
-    return headings.map((line) =>
-      line
-        .replace(/^#+ /, '')
-        .toLowerCase()
-        .replaceAll(/[^\w -]/g, '')
-        .replaceAll(' ', '-'),
-    );
-  } catch (error) {
-    const code = error instanceof Error && 'code' in error ? error.code : undefined;
-    if (code === 'EISDIR') return [];
-    if (code === 'ENOENT') return undefined;
-    throw error;
-  }
+function anchorsOf(page: string): string[] {
+  return [...proseOf(page).matchAll(/^#+ (.*)$/gm)].map(([, heading = '']) =>
+    heading
+      .toLowerCase()
+      .replaceAll(/[^\w -]/g, '')
+      .replaceAll(' ', '-'),
+  );
 }

@@ -4,8 +4,10 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { expect, it } from 'vitest';
+import { parse } from 'yaml';
 import { createWebhookChannel } from '../../src/activities/notification/webhook-channel.ts';
 import { NotificationClass } from '../../src/contract/notification.ts';
+import { ReplyRefusal } from '../../src/contract/reply.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { aNotification, sendOver } from '../support/notifications.ts';
 import { until } from '../support/until.ts';
@@ -16,6 +18,16 @@ const SECRET = `whsec_${'a'.repeat(32)}`;
 
 it('the page about notifications lists every class', () => {
   expect(firstCells(tablesOf(page).get('Classes'))).toEqual(NotificationClass.options);
+});
+
+it('lists every reason for which an answer by mail is refused', () => {
+  expect(firstCells(tablesOf(page).get('Refused answers')).sort()).toEqual(ReplyRefusal.options.toSorted());
+});
+
+it('sets up an ntfy server that keeps its messages and tells phones apart behind a proxy', () => {
+  const settings = [...page.matchAll(/```yaml\n([^`]*)```/g)].map(([, text = '']) => parse(text) as unknown);
+
+  expect(settings).toContainEqual(expect.objectContaining({ 'cache-file': expect.any(String), 'behind-proxy': true }));
 });
 
 it('its receiver accepts signed deliveries, each once', async () => {

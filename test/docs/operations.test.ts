@@ -1,25 +1,22 @@
 import { readFile } from 'node:fs/promises';
-import { describe, expect, it } from 'vitest';
+import { expect, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { BadConfiguration } from '../../src/config/configuration-errors.ts';
 import { TASK_QUEUES } from '../../src/contract/ids.ts';
 import { firstCells, tablesOf } from './tables.ts';
 
-const tables = await readTables('operations');
+it('the page about settings lists every environment variable once', async () => {
+  const tables = await readTables('reference/settings');
+  const names = [...tables.values()].flatMap(firstCells).filter((name) => /^[A-Z_]+$/.test(name));
 
-describe('the page about operations', () => {
-  it('lists every environment variable, with those of the page about mail', async () => {
-    const mail = (await readTables('mail')).get('Set it up');
+  expect(names.sort()).toEqual(knownVariables().sort());
+});
 
-    expect([...firstCells(tables.get('Settings')), ...firstCells(mail)].sort()).toEqual(knownVariables().sort());
-  });
+it('the page about deployment lists every role with its task queue', async () => {
+  const listed = (await readTables('operations/deploy')).get('Roles')?.map(([role, queue]) => [role, queue]);
 
-  it('lists every role with its task queue', () => {
-    const listed = tables.get('Roles')?.map(([role, queue]) => [role, queue]);
-
-    const queues = Object.entries(TASK_QUEUES).map(([role, queue]) => [`\`${role}\``, `\`${queue}\``]);
-    expect(listed).toEqual([...queues, ['`mail`', 'none']]);
-  });
+  const queues = Object.entries(TASK_QUEUES).map(([role, queue]) => [`\`${role}\``, `\`${queue}\``]);
+  expect(listed).toEqual([...queues, ['`mail`', 'none']]);
 });
 
 async function readTables(page: string): Promise<Map<string, string[][]>> {

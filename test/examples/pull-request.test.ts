@@ -24,7 +24,7 @@ beforeAll(async () => {
   execFileSync('git', ['init', '--quiet', '--initial-branch', 'main', origin]);
   await commit('price.txt', '5');
   execFileSync('git', ['clone', '--quiet', origin, clone]);
-  const manual = await readFile(path.join(ROOT, 'docs', 'guides', 'notifications.md'), 'utf8');
+  const manual = await readFile(path.join(ROOT, 'docs', 'guides', 'github.md'), 'utf8');
   const [, config = ''] = /```yaml\n( *page: .*?)```/s.exec(manual) ?? [];
   const local = config
     .replace('/srv/shop', clone)

@@ -4,10 +4,10 @@ import { createProof } from '../../src/activities/approval/decision-proof.ts';
 import type { ProvenDecision } from '../../src/contract/approval/proof.ts';
 import { parsePersonalToken, parseTokenProof, textToSign } from '../../src/policy/approval/token.ts';
 
-const page = await readFile(new URL('../../docs/operations/people.md', import.meta.url), 'utf8');
+const page = await readFile(new URL('../../docs/reference/proofs.md', import.meta.url), 'utf8');
 
-describe('the page about people', () => {
-  it('gives others an example of a proof that is one', () => {
+describe('the page about proofs', () => {
+  it('shows a valid proof', () => {
     const token = parsePersonalToken(/mdt_[0-9a-f]{16}_A{43}/.exec(page)?.[0] ?? '');
     const text = /^\{"decision".*$/m.exec(page)?.[0] ?? '';
     const written = /^mp1\..*$/m.exec(page)?.[0] ?? '';
