@@ -55,6 +55,7 @@ export { proveDecision } from './client/approval/prove-decision.ts';
 export type { DecisionToProve } from './client/approval/prove-decision.ts';
 export type { StartedGrant } from './client/standing-approval.ts';
 export type { AgentSession, AgentSessionCall, AgentSessionView } from './contract/agent/session.ts';
+export type { AgentActivity, ListedAgent } from './contract/agent/roster.ts';
 export type { AgentTrust, AgentView } from './contract/agent/trust.ts';
 export type {
   AgentOrderOutcome,

@@ -86,7 +86,7 @@ export function createReadActivities({
     },
 
     async readAgents(query) {
-      return limitToAnswerSize(await store.trust.listAgents(query));
+      return limitToAnswerSize(await store.roster.listById(query));
     },
 
     async readAgent({ agent }) {

@@ -1,5 +1,6 @@
+import type { ListedAgent } from '../contract/agent/roster.ts';
 import type { AgentSession, AgentSessionView } from '../contract/agent/session.ts';
-import type { AgentTrust, AgentView } from '../contract/agent/trust.ts';
+import type { AgentView } from '../contract/agent/trust.ts';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
@@ -51,8 +52,8 @@ export interface Reader {
   draft(draftId: string): Promise<DispatchOutcome>;
   /** Lists the drafts with an unknown outcome. */
   unknowns(): Promise<DispatchOutcome[]>;
-  /** Lists agents that have worked, or that were promoted or revoked, by id. Default limit: 100. */
-  agents(options?: { readonly after?: string; readonly limit?: number }): Promise<readonly AgentTrust[]>;
+  /** Lists the agents of all sorts by id, with what they are doing. Default limit: 100. */
+  agents(options?: { readonly after?: string; readonly limit?: number }): Promise<readonly ListedAgent[]>;
   /** Returns an agent's trust tier and history. */
   agent(agentId: string): Promise<AgentView>;
   /** Lists sessions of coding agents, newest first. Default limit: 100. */
@@ -119,7 +120,7 @@ export function createReader(read: Read, find = createFinder(read)): Reader {
 
     unknowns: () => read('readUnknowns'),
     agents: async ({ after, limit = 100 } = {}) =>
-      listRows<AgentTrust>(limit, (page) => read('readAgents', { ...page, after: page.after?.agent ?? after })),
+      listRows<ListedAgent>(limit, (page) => read('readAgents', { ...page, after: page.after?.agent ?? after })),
     agent: (agent) => read('readAgent', { agent }),
     agentSessions: async ({ limit = 100 } = {}) =>
       listRows<AgentSession>(limit, (page) => read('readAgentSessions', page)),

@@ -1,7 +1,8 @@
 import { z } from 'zod';
 import { AgentSession, AgentSessionView } from './agent/session.ts';
 import { HookAnswer, HookMessage } from './agent/team-hook.ts';
-import { AgentTrust, AgentView, Promotion } from './agent/trust.ts';
+import { ListedAgent } from './agent/roster.ts';
+import { AgentView, Promotion } from './agent/trust.ts';
 import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
@@ -198,7 +199,7 @@ export const OPERATIONS = {
   agents: defineGet('/agents', {
     what: 'list agents, sorted by id',
     input: z.strictObject(PAGE),
-    answer: createPageSchema(AgentTrust),
+    answer: createPageSchema(ListedAgent),
   }),
   agent: defineGet('/agents/{agent}', { what: 'show an agent with its trust tier and history', answer: AgentView }),
   promote: definePost('/agents/{agent}/promotions', {

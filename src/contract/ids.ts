@@ -3,6 +3,7 @@
 const RUN = 'run/';
 const APPROVAL = 'approval/';
 const ACTION = 'action/';
+const SESSION = 'session/';
 
 export function runWorkflowId(runId: string): string {
   return RUN + runId;
@@ -57,7 +58,11 @@ export function trustLedgerRun(agent: string): string {
 
 /** Returns the ledger section of a session of a coding agent: its denied calls and its requests. */
 export function codingAgentSessionLedgerRun(sessionId: string): string {
-  return `session/${sessionId}`;
+  return SESSION + sessionId;
+}
+
+export function sessionIdOfLedgerRun(run: string): string {
+  return stripPrefix(run, SESSION);
 }
 
 export function notificationActivityId(notificationId: string): string {

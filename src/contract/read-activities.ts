@@ -1,5 +1,6 @@
+import type { ListedAgent } from './agent/roster.ts';
 import type { AgentSession, AgentSessionView } from './agent/session.ts';
-import type { AgentTrust, AgentView } from './agent/trust.ts';
+import type { AgentView } from './agent/trust.ts';
 import type { InboxRow } from './approval/inbox-row.ts';
 import type { InboxItem } from './approval/request.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
@@ -75,7 +76,7 @@ export interface ReadActivities {
   readUnknowns(): Promise<DispatchOutcome[]>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;
-  readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly AgentTrust[]>;
+  readAgents(query: { readonly after?: string | undefined; readonly limit: number }): Promise<readonly ListedAgent[]>;
   readAgent(input: { readonly agent: string }): Promise<AgentView>;
   readAgentSessions(query: AgentSessionsQuery): Promise<readonly AgentSession[]>;
   readAgentSession(input: { readonly sessionId: string }): Promise<AgentSessionView | null>;

@@ -17,6 +17,7 @@ const STYLES = [
   'run',
   'records',
   'stop',
+  'agents',
 ];
 const SCRIPTS = ['page', 'decide', 'live'];
 

@@ -3,6 +3,7 @@ export const INBOX_ORDER = ['priority', 'deadline', 'requestId'] as const;
 export const DECIDED_ORDER = ['decidedAt', 'requestId'] as const;
 export const RUNS_ORDER = ['startedAt', 'runId'] as const;
 export const SESSIONS_ORDER = ['startedAt', 'sessionId'] as const;
+export const TIMELINE_ORDER = ['at', 'id'] as const;
 
 /** Returns the cursor after the last row of a page. */
 export function createCursor<Name extends string>(

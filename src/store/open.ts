@@ -36,6 +36,8 @@ import { createGlobalStops } from './run/global-stop.ts';
 import { createToolCalls } from './call/tool-calls.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
+import { createRoster } from './agent/roster.ts';
+import { createTimelines } from './agent/timeline.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
 import { readStatus } from './operations/status.ts';
@@ -114,6 +116,8 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     sessions: createLoginSessions(database),
     identities: createIdentities(database),
     trust: createTrust(database),
+    roster: createRoster(database),
+    timelines: createTimelines(database),
     pruning: createPruning(database),
     readPeriodReport: (since: string, until: string) => readPeriodReport(database, since, until),
     readStatus: (nowMs: number) => readStatus(database, nowMs),

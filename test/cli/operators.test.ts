@@ -192,7 +192,7 @@ it('promotes, revokes and reinstates an agent', async () => {
 
   expect(asked).toMatchObject({ agent: 'packer', tier: 'T4', status: 'pending' });
   expect(request.stdout).toMatch(/Give agent packer the tier T4, until/);
-  expect(promoted.stdout).toMatch(/^packer +T4 .* ana +trusted$/m);
+  expect(promoted.stdout).toMatch(/^packer .* idle +T4 .* ana +trusted$/m);
   expect(revoked).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('mandate agents reinstate packer') });
   expect(shown.stdout).toMatch(/revoked by ada at .*: it went astray/);
   expect(reinstated).toMatchObject({ outcome: 'accepted', message: 'Agent packer may work with tier T1.' });

@@ -31,8 +31,8 @@ export async function viewCodingAgentSession(
   const entries = all.filter(({ type }) => type.startsWith('call.')).slice(0, maxCalls);
   const ids = entries.flatMap(({ body }) => (typeof body['request'] === 'string' ? [body['request']] : []));
   const states = ids.length === 0 ? [] : await store.requests.listStates({ ids, limit: maxCalls });
-  const statuses = new Map(states.map(({ requestId, question, draft }) => [requestId, describeState(question, draft)]));
-  const calls = entries.flatMap((entry) => toSessionCall(entry, statuses));
+  const statesById = new Map<unknown, RequestState>(states.map((state) => [state.requestId, state]));
+  const calls = entries.flatMap((entry) => toSessionCall(entry, statesById.get(entry.body['request'])) ?? []);
   const used = new Set(
     calls.flatMap(({ result, requestId }) => (result === 'approved' || result === 'allowed' ? [requestId] : [])),
   );
@@ -40,7 +40,7 @@ export async function viewCodingAgentSession(
   return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
 }
 
-function describeState(question: RequestState['question'], draft: RequestState['draft']): object {
+function describeState({ question, draft }: RequestState): object {
   const result = draft?.receipt?.['result'];
   const output = draft?.error ?? (result === undefined || typeof result === 'string' ? result : JSON.stringify(result));
   // The ledger has the call as the model made it. The only edit of a hook's call is how long its approval lasts.
@@ -53,16 +53,26 @@ function describeState(question: RequestState['question'], draft: RequestState['
   });
 }
 
-function toSessionCall({ type, time, body }: LedgerEntry, statuses: ReadonlyMap<unknown, object>): AgentSessionCall[] {
+/** Returns the call in a ledger entry of a session. `state` is that of the entry's request. */
+export function toSessionCall({ type, time, body }: LedgerEntry, state?: RequestState): AgentSessionCall | undefined {
   const { request: requestId, call, rule, because } = body;
-  const { data } = AgentSessionCall.safeParse({
+  return AgentSessionCall.safeParse({
     result: type.replace('call.', ''),
     time,
     call,
     rule,
     because,
     ...omitUndefined({ requestId }),
-    ...statuses.get(requestId),
-  });
-  return data === undefined ? [] : [data];
+    ...(state && describeState(state)),
+  }).data;
+}
+
+/** Returns an action as the call of its session, or undefined for the action of another kind. */
+export function describeCallAction(state: RequestState, time: string): AgentSessionCall | undefined {
+  const { requestId, question, draft } = state;
+  if (draft?.call === undefined) return undefined;
+  const { rule, because } = draft.call;
+  const claimed = question === undefined ? 'allowed' : 'approved';
+  const result = draft.begunAtMs === undefined ? 'asked' : claimed;
+  return { result, time, call: draft.call.question.title, rule, because, requestId, ...describeState(state) };
 }

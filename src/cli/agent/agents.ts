@@ -1,8 +1,9 @@
 import { Argument } from 'commander';
 import type { Command } from 'commander';
-import type { AgentTrust, AgentView } from '../../client.ts';
+import type { AgentActivity, AgentTrust, AgentView } from '../../client.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
+import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
@@ -14,13 +15,13 @@ import { giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/session.ts';
-import { formatMoment, formatLocalTime } from '../times.ts';
+import { formatAge, formatMoment, formatLocalTime } from '../times.ts';
 
 export function addAgentsCommands(program: Command): void {
   const agents = program.command('agents').description('manage agents and their trust tiers');
   agents
     .command('list', { isDefault: true })
-    .description('list agents and their trust tiers')
+    .description('list agents with what they are doing and their trust tiers')
     .option('--json', 'print one JSON document')
     .addHelpText('after', '\nExample:\n  mandate agents --json')
     .action(printAgents);
@@ -84,17 +85,26 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
   const agents = await withReader((reader) => reader.agents({ limit: 1_000 }));
   printAnswer(json, agents, () =>
     formatTable(
-      ['agent', 'tier', 'until', 'promoted by', 'state'],
-      agents.map((each) => [
+      ['agent', 'sort', 'last active', 'now', 'tier', 'until', 'promoted by', 'state'],
+      agents.map(({ activity, ...each }) => [
         each.agent,
+        activity?.sorts.join(', ') ?? '',
+        activity?.lastActiveAt === undefined ? '' : `${formatAge(activity.lastActiveAt)} ago`,
+        activity === undefined ? '' : currentWorkText(activity),
         each.tier,
         promotionEndText(each),
         each.promotion?.by.join(', ') ?? '',
         agentStateText(each),
       ]),
-      'No agents found. Agents are listed after their first run. Start a run with: mandate run PIPELINE',
+      'No agents found. Give one a task with: mandate do "TASK". Or govern the one that you work with: mandate init',
     ),
   );
+}
+
+function currentWorkText({ request, stage, session }: AgentActivity): string {
+  if (request !== undefined) return `waits for request ${request.requestId}`;
+  if (stage !== undefined) return `works in run ${stage.runId}`;
+  return session === undefined ? 'idle' : `works in ${sessionPlaceText(session)}`;
 }
 
 async function printAgent(id: string, { json = false }: { json?: boolean }): Promise<void> {

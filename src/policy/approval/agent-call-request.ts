@@ -80,6 +80,10 @@ function explainRule(rule: string, because: string | undefined): string {
   return because === undefined || because === '' ? `rule ${rule}` : `${because} (rule ${rule})`;
 }
 
+export function isCodingClient(agent: string): boolean {
+  return Object.hasOwn(CLIENT_NAMES, agent);
+}
+
 export function displayNameOfCodingAgent(client: string): string {
   return ownValue(CLIENT_NAMES, client) ?? 'A coding agent';
 }
@@ -95,7 +99,7 @@ const MAX_NAMED_SESSION = 60;
 /** Shortens the id of a session: `claude 3f2a1b9c`. */
 export function formatShortSessionId(session: string): string {
   const [agent, id] = splitSessionId(session);
-  const isRandom = Object.hasOwn(CLIENT_NAMES, agent) || /^[\da-f]{8}-[\da-f]{4}-/.test(id);
+  const isRandom = isCodingClient(agent) || /^[\da-f]{8}-[\da-f]{4}-/.test(id);
   return `${agent} ${truncate(id, isRandom ? 8 : MAX_NAMED_SESSION)}`.trim();
 }
 

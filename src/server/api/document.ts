@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import * as action from '../../contract/action.ts';
+import * as roster from '../../contract/agent/roster.ts';
 import * as session from '../../contract/agent/session.ts';
 import * as trust from '../../contract/agent/trust.ts';
 import * as api from '../../contract/api.ts';
@@ -22,6 +23,7 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 
 const MODULES = [
   action,
+  roster,
   session,
   trust,
   api,

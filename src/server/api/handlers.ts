@@ -135,7 +135,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     },
 
     async agents({ input: { after, limit } }) {
-      const rows = await store.trust.listAgents({ limit: limit + 1, ...omitUndefined({ after }) });
+      const rows = await store.roster.listById({ limit: limit + 1, ...omitUndefined({ after }) });
       return toPage(rows, limit, ({ agent }) => agent);
     },
     agent: ({ path }) => mandate.agent(path.agent),

@@ -1,117 +1,181 @@
-import type { AgentTrust, TrackRecord } from '../../contract/agent/trust.ts';
-import type { AgentAction, AgentTotals } from '../../store/agent/actions.ts';
+import type { AgentSession } from '../../contract/agent/session.ts';
+import type { TrackRecord } from '../../contract/agent/trust.ts';
+import type { Tier } from '../../contract/run/pipeline.ts';
+import { sortsText } from '../../policy/agent/activity-text.ts';
+import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import type { AgentTotals } from '../../store/agent/actions.ts';
+import type { SessionTotals } from '../../store/agent/agent-sessions.ts';
+import type { RosterRow } from '../../store/agent/roster.ts';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { ActionTable, Totals } from './agent-actions.tsx';
+import { SessionRows } from '../session/sessions.tsx';
+import { listActionCounts } from './agent-actions.ts';
+import { agentPath, CurrentWork } from './agents.tsx';
 import { DateFields, PeriodTabs } from './period.tsx';
 import type { ShownPeriod } from './period.tsx';
+import { listCallCounts, ResultCounts } from './result-counts.tsx';
+import type { TimelineEvent } from './timeline-event.ts';
+import { COUNTED_ONLY, Timeline } from './timeline.tsx';
 import { trackRecordText } from './track-record.tsx';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 interface AgentProps {
   readonly viewer: Viewer;
-  readonly trust: AgentTrust;
+  readonly row: RosterRow;
   readonly record: TrackRecord;
   readonly shown: ShownPeriod;
   readonly totals: AgentTotals;
-  readonly actions: readonly AgentAction[];
+  readonly calls: SessionTotals;
+  /** Its latest sessions, regardless of the period. */
+  readonly sessions: readonly AgentSession[];
+  readonly events: readonly TimelineEvent[];
   /** Names of the pipelines of their runs, by run id. */
   readonly pipelines: ReadonlyMap<string, string>;
-  /** The address of the next page of actions. */
+  /** The address of the next page of the timeline. */
   readonly next: string | undefined;
   readonly notice?: Html | undefined;
 }
 
-/** Shows an agent: its tier, its actions in a period, and a form to revoke or reinstate it. */
-export function AgentPage({
-  viewer,
-  trust,
-  record,
-  shown,
-  totals,
-  actions,
-  pipelines,
-  next,
-  notice,
-}: AgentProps): Html {
-  const { agent, tier, promotion, revocation } = trust;
+/** Shows an agent: what it is doing, its calls and actions in a period, and a form to revoke or reinstate it. */
+export function AgentPage(props: AgentProps): Html {
+  const { viewer, row, record, sessions, notice } = props;
+  const { agent, activity, revocation } = row;
   const { clock } = viewer;
-  const path = `/agents/${encodeURIComponent(agent)}`;
-  const query = new URLSearchParams(Object.entries(shown.query).filter(([, value]) => value !== ''));
+  const name = displayNameOfAgent(agent);
+  const facts = [
+    sortsText(activity.sorts),
+    name !== agent && `id ${agent}`,
+    activity.lastActiveAt !== undefined && `last active ${clock.formatDateTime(activity.lastActiveAt)}`,
+    revocation !== undefined && `revoked ${clock.formatDateTime(revocation.since)}`,
+  ];
   return (
-    <Frame
-      title={agent}
-      place="Agents"
-      viewer={viewer}
-      top={<BackLink href="/agents">Agents</BackLink>}
-      notice={notice}
-    >
-      <header class="head">
-        <h1>
-          {escapeNonAscii(agent)} {revocation !== undefined && <span class="badge badge-final">Revoked</span>}
-        </h1>
-        <p>
-          Tier <b>{tier}</b>
-          {promotion !== undefined &&
-            `, granted by ${promotion.by.join(', ')} ${clock.formatDateTime(promotion.since)}${promotion.until === null ? '' : `, until ${clock.formatDateTime(promotion.until)}`}`}
-          . {trackRecordText(record)}
-        </p>
-        {revocation !== undefined && (
-          <p class="danger">
-            Revoked {clock.formatDateTime(revocation.since)} by {escapeMisleadingCharacters(revocation.by ?? 'policy')}:{' '}
-            {escapeMisleadingCharacters(revocation.reason)}
-          </p>
-        )}
+    <Frame title={name} place="Agents" viewer={viewer} top={<BackLink href="/agents">Agents</BackLink>} notice={notice}>
+      <header class="head" data-live="head">
+        <h1>{escapeNonAscii(name)}</h1>
+        <p class="small">{escapeMisleadingCharacters(facts.filter(Boolean).join(' · '))}</p>
+        <div class="agent-now">
+          <CurrentWork row={row} />
+        </div>
       </header>
-      <PeriodTabs action={path} shown={shown} />
-      <form class="filter dates" action={path}>
-        <DateFields shown={shown} />
-        <button class="button">Show</button>
-      </form>
-      <section aria-labelledby="actions">
-        <h2 id="actions">Actions {shown.text}</h2>
-        <Totals totals={totals} />
-        {actions.length === 0 ? (
-          <p class="none">No actions {shown.text}.</p>
-        ) : (
-          <ActionTable {...{ actions, pipelines, clock }} />
-        )}
-        <p class="hint buttons">
-          {next !== undefined && (
-            <a class="button" href={next}>
-              Show more
-            </a>
+      <div class="agent-page">
+        <AgentTimeline {...props} />
+        <div class="agent-side">
+          {sessions.length > 0 && (
+            <section>
+              <h2>
+                Latest sessions <a href="/sessions">All sessions</a>
+              </h2>
+              <SessionRows sessions={sessions} clock={clock} isBrief />
+            </section>
           )}
-          {actions.length > 0 && (
-            <a class="button" href={`${path}/actions.csv?${query.toString()}`} download={`${agent}.csv`}>
-              Download CSV
-            </a>
+          {(record.runs > 0 || sessions.length === 0 || row.promotion !== undefined) && (
+            <TrackRecordSection {...{ row, record, viewer }} />
           )}
-          <a class="button" href={`/ledger?${new URLSearchParams({ agent, ...Object.fromEntries(query) }).toString()}`}>
-            Open the ledger
-          </a>
-        </p>
-      </section>
-      {viewer.isOperator && (
-        <form class="confirm revoke" method="post" action={`/agents/${encodeURIComponent(agent)}`}>
-          <input type="hidden" name="form" value={viewer.formToken} />
-          <label class="field">
-            {revocation === undefined ? 'Reason to revoke this agent' : 'Reason to reinstate this agent'}
-            <input name="reason" maxlength={200} required autocomplete="off" />
-          </label>
-          <p class="small">
-            {revocation === undefined
-              ? 'The agent starts nothing in any run until an operator reinstates it. Actions in progress finish.'
-              : 'The agent can work in new runs again, with trust tier T1, which by default allows only actions outside production.'}
-          </p>
-          <p class="buttons">
-            <button class="button" name="order" value={revocation === undefined ? 'revoke' : 'reinstate'}>
-              {revocation === undefined ? 'Revoke agent' : 'Reinstate agent'}
-            </button>
-          </p>
-        </form>
-      )}
+          {viewer.isOperator && <AgentTrustForm row={row} viewer={viewer} />}
+        </div>
+      </div>
     </Frame>
+  );
+}
+
+function AgentTimeline(props: AgentProps): Html {
+  const { viewer, row, shown, totals, calls, sessions, events, pipelines, next } = props;
+  const { agent } = row;
+  const path = agentPath(agent);
+  const query = new URLSearchParams(toPeriodQuery(shown));
+  const actions = listActionCounts(totals);
+  const inRuns = totals.runs === 0 ? '' : ` in ${countText(totals.runs, 'run')}`;
+  return (
+    <section aria-labelledby="timeline">
+      <PeriodTabs action={path} shown={shown} hasAll />
+      <h2 id="timeline">Calls and actions {shown.text}</h2>
+      <div class="agent-timeline" data-live="timeline">
+        <div class="agent-results">
+          <ResultCounts of={`Calls in ${countText(calls.sessions, 'session')}`} counts={listCallCounts(calls)} />
+          <ResultCounts of={`Actions${inRuns}`} counts={actions} />
+        </div>
+        {events.length === 0 ? (
+          <p class="card small">No recorded calls or actions{shown.text === '' ? '' : ` ${shown.text}`}.</p>
+        ) : (
+          <Timeline {...{ events, pipelines }} clock={viewer.clock} />
+        )}
+        {calls.allowed > 0 && sessions.some(({ folder }) => folder !== '') && <p class="small">{COUNTED_ONLY}</p>}
+      </div>
+      <p class="hint buttons">
+        {next !== undefined && (
+          <a class="button" href={next}>
+            Show more
+          </a>
+        )}
+        {actions.some(([, count]) => count > 0) && (
+          <a class="button" href={`${path}/actions.csv?${query.toString()}`} download={`${agent}.csv`}>
+            Download CSV
+          </a>
+        )}
+        <a class="button" href={`/ledger?${new URLSearchParams({ agent, ...toPeriodQuery(shown) }).toString()}`}>
+          Open the ledger
+        </a>
+      </p>
+      <details class="agent-dates" open={shown.query.from !== '' || shown.query.to !== ''}>
+        <summary class="link">Choose dates</summary>
+        <form class="filter dates" action={path}>
+          <DateFields shown={shown} />
+          <button class="button">Show</button>
+        </form>
+      </details>
+    </section>
+  );
+}
+
+/** Returns the parameters with which a link keeps the period. Without any, the page would show seven days. */
+export function toPeriodQuery({ query }: ShownPeriod): Record<string, string> {
+  const given = Object.entries(query).filter(([, value]) => value !== '');
+  return given.length === 0 ? { period: 'all' } : Object.fromEntries(given);
+}
+
+function TrackRecordSection({ row, record, viewer: { clock } }: Pick<AgentProps, 'row' | 'record' | 'viewer'>): Html {
+  const { tier, promotion } = row;
+  const until = promotion?.until ? `, until ${clock.formatDateTime(promotion.until)}` : '';
+  return (
+    <section>
+      <h2>Track record</h2>
+      <div class="card">
+        <p>{trackRecordText(record)}</p>
+        <p class="small">
+          By default, its trust tier {tier} allows {allowedActionsText(tier)}.{' '}
+          {promotion !== undefined &&
+            escapeMisleadingCharacters(
+              `Granted by ${promotion.by.join(', ')} ${clock.formatDateTime(promotion.since)}${until}.`,
+            )}
+        </p>
+      </div>
+    </section>
+  );
+}
+
+function allowedActionsText(tier: Tier): string {
+  if (tier === 'T0') return 'no actions';
+  return tier === 'T4' ? 'all actions' : 'only actions outside production';
+}
+
+function AgentTrustForm({ row: { agent, revocation }, viewer }: Pick<AgentProps, 'row' | 'viewer'>): Html {
+  return (
+    <form class="card revoke" method="post" action={agentPath(agent)}>
+      <input type="hidden" name="form" value={viewer.formToken} />
+      <label class="field">
+        {revocation === undefined ? 'Reason to revoke this agent' : 'Reason to reinstate this agent'}
+        <input name="reason" maxlength={200} required autocomplete="off" />
+      </label>
+      <p class="small">
+        {revocation === undefined
+          ? 'The agent starts nothing in any run or session until an operator reinstates it. Actions in progress finish.'
+          : 'The agent can work again, with trust tier T1, which by default allows only actions outside production.'}
+      </p>
+      <button class="button" name="order" value={revocation === undefined ? 'revoke' : 'reinstate'}>
+        {revocation === undefined ? 'Revoke agent' : 'Reinstate agent'}
+      </button>
+    </form>
   );
 }

@@ -1,5 +1,4 @@
 import type { PropsWithChildren } from 'hono/jsx';
-import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
@@ -9,7 +8,7 @@ import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Place, Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 interface ListProps {
   readonly viewer: Viewer;
@@ -38,30 +37,6 @@ function ListPage({ viewer, place, notice, next, none, isEmpty, children }: Prop
 }
 
 type Shown<Row> = Pick<ListProps, 'viewer' | 'notice' | 'next'> & { readonly rows: readonly Row[] };
-
-/** Lists agents with their tiers. */
-export function AgentsPage({ rows, ...shown }: Shown<AgentTrust>): Html {
-  return (
-    <ListPage {...shown} place="Agents" isEmpty={rows.length === 0} none="No agents yet.">
-      {rows.map(({ agent, tier, revocation }) => (
-        <li class="row">
-          <Icon name={revocation === undefined ? 'tier' : 'no'} tone={revocation === undefined ? '' : 'danger'} />
-          <p class="row-title">
-            <a href={`/agents/${encodeURIComponent(agent)}`}>{escapeNonAscii(agent)}</a>{' '}
-            {revocation !== undefined && <span class="badge badge-final">Revoked</span>}
-          </p>
-          <p class="row-meta small">
-            <span>
-              {revocation !== undefined &&
-                escapeMisleadingCharacters(`by ${revocation.by ?? 'policy'}: ${revocation.reason}`)}
-            </span>
-          </p>
-          <span class="deadline">{revocation === undefined && `Tier ${tier}`}</span>
-        </li>
-      ))}
-    </ListPage>
-  );
-}
 
 /** Lists active standing approvals. */
 export function ActiveStandingApprovalsPage({ rows, ...shown }: Shown<StandingApprovalRecord>): Html {

@@ -10,23 +10,20 @@ const TABS: readonly (readonly [RunFilter | 'all', string])[] = [
 ];
 
 interface RunTabsProps {
-  readonly currentTab: RunFilter | 'all' | 'sessions';
+  readonly currentTab: RunFilter | 'all';
   readonly counts: RunCounts;
   readonly search?: string;
 }
 
-/** Shows links to the lists of runs, and to the sessions of coding agents. */
+/** Shows links to the lists of runs, without empty ones. */
 export function RunListTabs({ currentTab: now, counts, search = '' }: RunTabsProps): Html {
   return (
     <nav class="tabs" aria-label="Runs" data-live="tabs">
-      {TABS.map(([tab, label]) => (
+      {TABS.filter(([tab]) => counts[tab] > 0 || tab === now || tab === 'all').map(([tab, label]) => (
         <a href={runsPath(tab, search)} aria-current={tab === now ? 'page' : undefined}>
           {label} <span class="count">{counts[tab].toLocaleString('en')}</span>
         </a>
       ))}
-      <a href="/sessions" aria-current={now === 'sessions' ? 'page' : undefined}>
-        Sessions
-      </a>
     </nav>
   );
 }

@@ -1,30 +1,29 @@
 import type { Context } from 'hono';
-import { createReadActivities } from '../../activities/read-activities.ts';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
-import { createCursor, splitCursor, SESSIONS_ORDER } from '../cursor.ts';
+import type { SessionStage } from '../../store/agent/timeline.ts';
+import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
 import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
+import { toTimelineEvents } from '../record/timeline-event.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { CodingAgentSessionPage } from './session.tsx';
+import type { SessionRun } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
 
 const PAGE = 50;
+const CALLS_PER_PAGE = 100;
 
 /** Adds the pages of coding agents' sessions, which operators can revoke. */
 export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): void {
   const { store } = options;
-  const reads = createReadActivities({ store });
 
   app.get('/sessions', async (context) => {
     const after = splitCursor(context.req.query('after'), SESSIONS_ORDER);
-    const [sessions, counts] = await Promise.all([
-      store.agentSessions.list({ limit: PAGE, after }),
-      store.runs.countRunsByFilter({}),
-    ]);
+    const sessions = await store.agentSessions.list({ limit: PAGE, after });
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
-    return context.html(<CodingAgentSessionListPage {...{ viewer: context.get('viewer'), sessions, counts, next }} />);
+    return context.html(<CodingAgentSessionListPage {...{ viewer: context.get('viewer'), sessions, next }} />);
   });
 
   app.get('/sessions/:client/:id', (context) => showCodingAgentSession(context));
@@ -49,16 +48,35 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
   ): Promise<Response> {
     const client = context.req.param('client') ?? '';
     const sessionId = `${client}/${context.req.param('id') ?? ''}`;
-    const [session, ofSession, ofClient] = await Promise.all([
-      reads.readAgentSession({ sessionId }),
+    const [session, stage, ofSession, ofClient] = await Promise.all([
+      store.agentSessions.get(sessionId),
+      store.timelines.findStage(sessionId),
       store.trust.get(sessionId),
       store.trust.get(client),
     ]);
-    if (session === null) return context.html(<MessagePage title="Not found" text="Session not found." />, 404);
+    if (session === undefined) return context.html(<MessagePage title="Not found" text="Session not found." />, 404);
+    const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
+    const [items, inRun] = await Promise.all([
+      store.timelines.listOfSession({ sessionId, stage, limit: CALLS_PER_PAGE + 1, after }),
+      stage && readSessionRun(stage),
+    ]);
+    const events = toTimelineEvents(items.slice(0, CALLS_PER_PAGE));
+    const last = items.length > CALLS_PER_PAGE ? items[CALLS_PER_PAGE - 1] : undefined;
+    const more = last && new URLSearchParams({ after: createCursor(last, TIMELINE_ORDER) });
+    const next = more && `${sessionPagePath(sessionId)}?${more.toString()}`;
     const revocations = { session: ofSession.revocation, client: ofClient.revocation };
+    const viewer = context.get('viewer');
     return context.html(
-      <CodingAgentSessionPage {...{ viewer: context.get('viewer'), session, revocations, notice }} />,
+      <CodingAgentSessionPage {...{ viewer, session, inRun, events, next, revocations, notice }} />,
       status,
     );
+  }
+
+  async function readSessionRun(stage: SessionStage): Promise<SessionRun> {
+    const [pipelines, counts] = await Promise.all([
+      store.runs.mapRunsToPipelineNames([stage.run]),
+      store.timelines.countStageCalls(stage),
+    ]);
+    return { ...stage, ...counts, pipeline: pipelines.get(stage.run) ?? stage.run };
   }
 }

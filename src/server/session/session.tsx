@@ -1,86 +1,133 @@
+import type { AgentSession } from '../../contract/agent/session.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
-import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import type { SessionStage } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { CallTable } from './call-table.tsx';
-import { formatSessionTitle } from './sessions.tsx';
+import { ResultBadge } from '../frame/result.tsx';
+import { agentPath } from '../record/agents.tsx';
+import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
+import type { TimelineEvent } from '../record/timeline-event.ts';
+import { COUNTED_ONLY, Timeline } from '../record/timeline.tsx';
+import { runPath } from '../run/run-text.ts';
+import { formatSessionTitle, sessionStateText } from './sessions.tsx';
 
 type Revocation = AgentTrust['revocation'];
 
+/** The run of a session, with the calls that the run has recorded instead of the session. */
+export interface SessionRun extends SessionStage {
+  readonly pipeline: string;
+  readonly allowed: number;
+  readonly denied: number;
+}
+
 interface SessionProps {
   readonly viewer: Viewer;
-  readonly session: AgentSessionView;
+  readonly session: AgentSession;
+  readonly inRun: SessionRun | undefined;
+  readonly events: readonly TimelineEvent[];
+  readonly next: string | undefined;
   /** The revocation of this session, and that of all sessions of its client. */
   readonly revocations: { readonly session: Revocation; readonly client: Revocation };
   readonly notice?: Html | undefined;
 }
 
 /** Shows a session of an agent with its calls, and forms to revoke or reinstate it. */
-export function CodingAgentSessionPage({ viewer, session, revocations, notice }: SessionProps): Html {
-  const { sessionId, client, folder, startedAt, lastCallAt, endedAt, allowed, denied, asked, approved, calls } =
-    session;
-  const { clock } = viewer;
-  const name = displayNameOfAgent(client);
-  const title = formatSessionTitle(session);
-  const counts = [
-    ['Allowed', allowed],
-    ['Denied', denied],
-    ['Needed approval', asked],
-    ['Approved', approved],
-  ] as const;
+export function CodingAgentSessionPage(props: SessionProps): Html {
+  const { viewer, session, inRun, revocations, notice } = props;
+  const name = displayNameOfAgent(session.client);
+  const title = inRun === undefined ? formatSessionTitle(session) : `${name} in ${inRun.pipeline}`;
+  const state = sessionStateText(session, viewer.clock);
+  const back = <BackLink href={agentPath(session.client)}>{escapeNonAscii(name)}</BackLink>;
   return (
-    <Frame
-      title={title}
-      place="Runs"
-      viewer={viewer}
-      top={<BackLink href="/sessions">Sessions</BackLink>}
-      notice={notice}
-    >
+    <Frame title={title} place="Agents" viewer={viewer} top={back} notice={notice}>
       <header class="head">
         <h1>
           {escapeNonAscii(title)}{' '}
-          {(revocations.session ?? revocations.client) !== undefined && <span class="badge badge-final">Revoked</span>}
+          {(revocations.session ?? revocations.client) !== undefined && (
+            <ResultBadge kind="failed">Revoked</ResultBadge>
+          )}
         </h1>
-        <p>
-          Started {clock.formatDateTime(startedAt)}, last call {clock.formatDateTime(lastCallAt)}
-          {endedAt !== undefined && `, ended ${clock.formatDateTime(endedAt)}`}.
-        </p>
-        <p class="small">
-          {escapeNonAscii(folder === '' ? `Session ${sessionId}` : `${folder}, session ${sessionId}`)}
-        </p>
+        {inRun === undefined ? (
+          <p>
+            <ResultBadge kind={state === 'Active' ? 'running' : 'idle'}>{state}</ResultBadge>
+          </p>
+        ) : (
+          <p>
+            Stage {escapeNonAscii(inRun.stage)} of the run{' '}
+            <a href={runPath(inRun.run)}>{escapeNonAscii(inRun.pipeline)}</a>
+          </p>
+        )}
         <RevocationNotice what="This session" revocation={revocations.session} viewer={viewer} />
         <RevocationNotice what={`All of ${name}`} revocation={revocations.client} viewer={viewer} />
       </header>
-      <section aria-labelledby="calls">
-        <dl class="totals" data-live="totals">
-          {counts.map(([label, count]) => (
+      <div class="agent-page">
+        <SessionCalls {...props} />
+        <div class="agent-side">
+          <SessionFacts session={session} viewer={viewer} />
+          {viewer.isOperator && <SessionTrustForm name={name} revocations={revocations} viewer={viewer} />}
+        </div>
+      </div>
+    </Frame>
+  );
+}
+
+function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): Html {
+  const { sessionId, asked, approved } = session;
+  const [allowed, denied] = [session.allowed + (inRun?.allowed ?? 0), session.denied + (inRun?.denied ?? 0)];
+  const ledger = new URLSearchParams({ run: codingAgentSessionLedgerRun(sessionId) });
+  return (
+    <section aria-labelledby="calls">
+      <h2 id="calls">Calls</h2>
+      <div class="agent-timeline" data-live="timeline">
+        <ResultCounts of="" counts={[...listCallCounts({ allowed, asked, denied }), ['done', approved, 'approved']]} />
+        {events.length === 0 ? (
+          <p class="card small">No call was denied or needed an approval.</p>
+        ) : (
+          <Timeline events={events} clock={viewer.clock} />
+        )}
+        {session.folder !== '' && session.allowed > 0 && <p class="small">{COUNTED_ONLY}</p>}
+      </div>
+      <p class="hint buttons">
+        {next !== undefined && (
+          <a class="button" href={next}>
+            Show more
+          </a>
+        )}
+        <a class="button" href={`/ledger?${ledger.toString()}`}>
+          Open the ledger
+        </a>
+      </p>
+    </section>
+  );
+}
+
+function SessionFacts({ session, viewer: { clock } }: Pick<SessionProps, 'session' | 'viewer'>): Html {
+  const { sessionId, folder, startedAt, lastCallAt, endedAt } = session;
+  const facts = Object.entries({
+    Started: clock.formatDateTime(startedAt),
+    'Last call': clock.formatDateTime(lastCallAt),
+    Ended: endedAt === undefined ? '' : clock.formatDateTime(endedAt),
+    Folder: folder,
+    Id: sessionId,
+  });
+  return (
+    <section>
+      <h2>Session</h2>
+      <dl class="card">
+        {facts
+          .filter(([, value]) => value !== '')
+          .map(([label, value]) => (
             <div>
               <dt>{label}</dt>
-              <dd>{count.toLocaleString('en')}</dd>
+              <dd>{escapeNonAscii(value)}</dd>
             </div>
           ))}
-        </dl>
-        <h2 id="calls">Calls</h2>
-        {calls.length === 0 ? (
-          <p class="none">No call was denied or needed an approval.</p>
-        ) : (
-          <CallTable calls={calls} clock={clock} />
-        )}
-        <p class="hint">
-          <a
-            class="button"
-            href={`/ledger?${new URLSearchParams({ run: codingAgentSessionLedgerRun(sessionId) }).toString()}`}
-          >
-            Open the ledger
-          </a>
-        </p>
-      </section>
-      {viewer.isOperator && <SessionTrustForm name={name} revocations={revocations} viewer={viewer} />}
-    </Frame>
+      </dl>
+    </section>
   );
 }
 
@@ -114,7 +161,7 @@ function SessionTrustForm({
     ['client', `all of ${clientName}`],
   ] as const;
   return (
-    <form class="confirm revoke" method="post">
+    <form class="card revoke" method="post">
       <input type="hidden" name="form" value={viewer.formToken} />
       <label class="field">
         Reason to revoke or reinstate
@@ -123,17 +170,15 @@ function SessionTrustForm({
       <p class="small">
         All further calls of a revoked agent are denied, and it is told to stop. A command that is running finishes.
       </p>
-      <p class="buttons">
-        {orders.map(([scope, what]) => (
-          <button
-            class="button"
-            name="order"
-            value={`${revocations[scope] === undefined ? 'revoke' : 'reinstate'} ${scope}`}
-          >
-            {revocations[scope] === undefined ? 'Revoke' : 'Reinstate'} {what}
-          </button>
-        ))}
-      </p>
+      {orders.map(([scope, what]) => (
+        <button
+          class="button"
+          name="order"
+          value={`${revocations[scope] === undefined ? 'revoke' : 'reinstate'} ${scope}`}
+        >
+          {revocations[scope] === undefined ? 'Revoke' : 'Reinstate'} {what}
+        </button>
+      ))}
     </form>
   );
 }

@@ -1,71 +1,81 @@
+import { IDLE_AFTER_MS } from '../../contract/agent/roster.ts';
 import type { AgentSession } from '../../contract/agent/session.ts';
+import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
 import { displayNameOfAgent, sessionPagePath, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
-import type { RunCounts } from '../../store/run/run-states.ts';
+import type { Clock } from '../frame/clock.ts';
+import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeNonAscii } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { RunListTabs } from '../run/run-tabs.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import { AgentTabs, LastActive } from '../record/agents.tsx';
+import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 
 interface SessionsProps {
   readonly viewer: Viewer;
   readonly sessions: readonly AgentSession[];
-  readonly counts: RunCounts;
   readonly next: string | undefined;
 }
 
-/** Lists sessions of agents beside the runs, the newest first. */
-export function CodingAgentSessionListPage({ viewer, sessions, counts, next }: SessionsProps): Html {
+/** Lists the sessions of all agents, the newest first. */
+export function CodingAgentSessionListPage({ viewer, sessions, next }: SessionsProps): Html {
   return (
-    <Frame title="Sessions" place="Runs" viewer={viewer} top={<h1>Runs</h1>}>
-      <RunListTabs currentTab="sessions" counts={counts} />
-      {sessions.length === 0 && (
-        <section class="empty">
-          <h2>No sessions yet</h2>
-          <p>
-            Apply rules to your coding agents with <code>mandate init</code>, or connect another agent with{' '}
-            <code>mandate keys create NAME</code>.
-          </p>
-        </section>
-      )}
-      <ul class="rows runs" data-live="sessions">
-        {sessions.map((session) => (
-          <CodingAgentSessionRow session={session} viewer={viewer} />
-        ))}
-      </ul>
+    <Frame title="Sessions" place="Agents" viewer={viewer} top={<h1>Agents</h1>}>
+      <AgentTabs current="/sessions" />
+      <div data-live="sessions">
+        {sessions.length === 0 ? (
+          <Empty icon="agent" title="No sessions yet" commands={FIRST_COMMANDS.slice(1)}>
+            A session appears here with the first call of a coding agent or a governed tool.
+          </Empty>
+        ) : (
+          <SessionRows sessions={sessions} clock={viewer.clock} />
+        )}
+      </div>
       <ShowMoreLink next={next} />
     </Frame>
   );
 }
 
-function CodingAgentSessionRow({ session, viewer: { clock } }: { session: AgentSession; viewer: Viewer }): Html {
-  const { sessionId, lastCallAt, endedAt } = session;
+interface SessionRowsProps {
+  readonly sessions: readonly AgentSession[];
+  readonly clock: Clock;
+  /** Leaves out the agent, for its own page. */
+  readonly isBrief?: boolean;
+}
+
+export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsProps): Html {
   return (
-    <li class="row">
-      <Icon name={endedAt === undefined ? 'now' : 'yes'} tone={endedAt === undefined ? 'accent' : ''} />
-      <p class="row-title">
-        <a href={sessionPagePath(sessionId)}>{escapeNonAscii(formatSessionTitle(session))}</a>
-      </p>
-      <p class="row-meta small">
-        <span>
-          {sessionCountsText(session)}, {escapeNonAscii(formatShortSessionId(sessionId))}
-        </span>
-      </p>
-      <span class="deadline">{clock.formatDateTime(endedAt ?? lastCallAt)}</span>
-    </li>
+    <ul class="rows">
+      {sessions.map((session) => {
+        const { sessionId, folder, lastCallAt } = session;
+        const state = sessionStateText(session, clock);
+        return (
+          <li class="row agent-row session-row">
+            <ResultIcon kind={state === 'Active' ? 'running' : 'idle'} says={state} />
+            <p class="row-title">
+              <a href={sessionPagePath(sessionId)}>
+                {escapeNonAscii(isBrief ? sessionPlaceText(session) : formatSessionTitle(session))}
+              </a>{' '}
+              {!isBrief && folder !== '' && <small>{escapeNonAscii(formatShortSessionId(sessionId))}</small>}
+            </p>
+            <div class="agent-results">
+              <ResultCounts of={isBrief ? '' : 'Calls'} counts={listCallCounts(session)} />
+            </div>
+            <LastActive at={lastCallAt} clock={clock} />
+          </li>
+        );
+      })}
+    </ul>
   );
+}
+
+export function sessionStateText({ endedAt, lastCallAt }: AgentSession, { nowMs }: Clock): 'Active' | 'Idle' | 'Ended' {
+  if (endedAt !== undefined) return 'Ended';
+  return nowMs - Date.parse(lastCallAt) < IDLE_AFTER_MS ? 'Active' : 'Idle';
 }
 
 /** Names the agent and its folder, or else its session. */
-export function formatSessionTitle({ sessionId, client, folder }: AgentSession): string {
-  const place = folder === '' ? sessionId.slice(client.length + 1) : (/[^/\\]+(?=[/\\]*$)/.exec(folder)?.[0] ?? folder);
-  return `${displayNameOfAgent(client)} in ${place}`;
-}
-
-function sessionCountsText({ allowed, denied, asked }: AgentSession): string {
-  const rest = [denied > 0 && `${denied} denied`, asked > 0 && `${asked} needed approval`].filter(
-    (text) => text !== false,
-  );
-  return [`${allowed} ${allowed === 1 ? 'call' : 'calls'} allowed`, ...rest].join(', ');
+export function formatSessionTitle(session: AgentSession): string {
+  return `${displayNameOfAgent(session.client)} in ${sessionPlaceText(session)}`;
 }

@@ -71,7 +71,7 @@ export function createAgentActionQueries(database: Database) {
 }
 
 /** Selects `id` and `at` of the actions in a period, including its end. */
-function selectActionsInPeriod(agent: string, { from, to }: Period): RawBuilder<unknown> {
+export function selectActionsInPeriod(agent: string, { from, to }: Period): RawBuilder<unknown> {
   return sql`
     select draft_id as id, claimed_at as at from effect_claims
       where agent = ${agent} and claimed_at >= ${from} and claimed_at <= ${to}

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
+import type { Period } from './actions.ts';
 
 /** A session and the number of its calls that ran without an approval. */
 export type AllowedCalls = Pick<AgentSession, 'sessionId' | 'folder' | 'startedAt' | 'lastCallAt' | 'allowed'>;
@@ -30,6 +31,8 @@ export interface SessionStatus {
   /** Whether other requests of the session are still open. */
   readonly isWaiting: boolean;
 }
+
+export type SessionTotals = Readonly<Record<'sessions' | 'allowed' | 'asked' | 'denied', number>>;
 
 /** The value of `what` for a global stop. */
 export const EVERYTHING = '*';
@@ -57,6 +60,27 @@ export function createCodingAgentSessions(database: Database) {
       );
       return rows.map(toCodingAgentSession);
     },
+
+    /** Lists the sessions of an agent by their last call, the latest first. */
+    async listOfAgent(agent: string, limit: number): Promise<AgentSession[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('agent_sessions')
+          .selectAll()
+          .where(sqlAgentOfSession(database), '=', agent)
+          .orderBy('lastCallAt', 'desc')
+          .limit(limit)
+          .execute(),
+      );
+      return rows.map(toCodingAgentSession);
+    },
+
+    /** Counts the calls of an agent's sessions whose last call is in a period. */
+    countCalls: (agent: string, period: Period): Promise<SessionTotals> =>
+      database.read(async (db) => {
+        const { rows } = await sqlCountCalls(database, agent, period).execute(db);
+        return rows[0] as SessionTotals;
+      }),
 
     async get(sessionId: string): Promise<AgentSession | undefined> {
       const row = await database.read((db) =>
@@ -133,6 +157,19 @@ export function createCodingAgentSessions(database: Database) {
       return rows.map(({ requestId }) => requestId);
     },
   };
+}
+
+/** Returns SQL for the agent of a row of `agent_sessions`, exactly as its index has it. */
+export function sqlAgentOfSession({ kind }: Database): RawBuilder<string> {
+  return kind === 'sqlite' ? sql`substr(id, 1, instr(id, '/') - 1)` : sql`split_part(id, '/', 1)`;
+}
+
+export function sqlCountCalls(database: Database, agent: string, { from, to }: Period): RawBuilder<SessionTotals> {
+  const sums = ['allowed', 'asked', 'denied'].map(
+    (name) => sql`cast(coalesce(sum(${sql.ref(name)}), 0) as bigint) as ${sql.ref(name)}`,
+  );
+  return sql`select count(*) as sessions, ${sql.join(sums)} from agent_sessions
+    where ${sqlAgentOfSession(database)} = ${agent} and last_call_at >= ${from} and last_call_at < ${to}`;
 }
 
 export async function recordCodingAgentCallOnce(

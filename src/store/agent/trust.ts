@@ -1,5 +1,5 @@
 import { sql } from 'kysely';
-import type { Kysely, RawBuilder, Transaction } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
 import { DEFAULT_TIER } from '../../contract/agent/trust.ts';
 import type { AgentTrust, GrantedPromotion, TrackRecord } from '../../contract/agent/trust.ts';
 import { trustLedgerRun } from '../../contract/ids.ts';
@@ -19,27 +19,6 @@ export interface AuthenticatedAgentOrder extends OrderFields<'orderAgent'> {
 export function createTrust(database: Database) {
   return {
     get: (agent: string): Promise<AgentTrust> => database.read((db) => readTrust(db, agent)),
-
-    /** Lists agents that have run, were promoted or were revoked, ordered by id. */
-    listAgents: ({ after = '', limit }: { after?: string | undefined; limit: number }): Promise<AgentTrust[]> =>
-      database.read(async (db) => {
-        // Looks up one agent id after another in an index, because an agent has a row for each of its stages.
-        const { rows: known } = await sql<{ agent: string }>`
-          with recursive known (agent) as (
-            select ${selectNextAgentId(sql`${after}`)}
-            union all select ${selectNextAgentId(sql`known.agent`)} from known where known.agent is not null
-          )
-          select agent from known where agent is not null limit ${limit}`.execute(db);
-        const ids = known.map(({ agent }) => agent);
-        if (ids.length === 0) return [];
-        const rows = await db.selectFrom('trust').selectAll().where('agent', 'in', ids).execute();
-        return ids.map((id) =>
-          toAgentTrust(
-            id,
-            rows.find(({ agent }) => agent === id),
-          ),
-        );
-      }),
 
     readTrackRecord: (agent: string): Promise<TrackRecord> =>
       database.read(async (db) => {
@@ -104,13 +83,6 @@ export function createTrust(database: Database) {
   };
 }
 
-/** Selects the next agent id after `after`, or null after the last one. */
-function selectNextAgentId(after: RawBuilder<unknown>): RawBuilder<unknown> {
-  const selectNextAgentInTable = (table: 'agents' | 'trust'): RawBuilder<unknown> =>
-    sql`select min(agent) as agent from ${sql.table(table)} where agent > ${after}`;
-  return sql`(select min(agent) from (${selectNextAgentInTable('agents')} union all ${selectNextAgentInTable('trust')}) as each)`;
-}
-
 type Revoked = Pick<Tables['trust'], 'revokedAt' | 'revokedBy' | 'revokedBecause'>;
 
 const NO_PROMOTION = { tier: null, since: null, until: null, promotedBy: null };
@@ -155,7 +127,7 @@ export async function savePromotions(tx: Transaction<Tables>, promotions: readon
   }
 }
 
-function toAgentTrust(agent: string, row: Tables['trust'] | undefined): AgentTrust {
+export function toAgentTrust(agent: string, row: Tables['trust'] | undefined): AgentTrust {
   if (row === undefined) return { agent, tier: DEFAULT_TIER };
   const { since, until, promotedBy, revokedAt, revokedBy, revokedBecause } = row;
   // An unreadable tier counts as T0, which allows no actions.

@@ -1,0 +1,63 @@
+import type { JsonObject } from '../../contract/json.ts';
+import type { AgentTotals, Period } from '../../store/agent/actions.ts';
+import type { Store } from '../../store/open.ts';
+import { runPath } from '../run/run-text.ts';
+import { actionTitle } from './action-title.ts';
+import { decisionSourceText, getDraftOutcome, getRequestOutcome, outcomeText } from './outcome.ts';
+import type { OutcomeGroup } from './outcome.ts';
+import type { ResultCount } from './result-counts.tsx';
+
+const PAGE = 500;
+
+const LABELS: readonly (readonly [OutcomeGroup, string])[] = [
+  ['done', 'done'],
+  ['failed', 'failed'],
+  ['rejected', 'rejected'],
+  ['unknown', 'unknown'],
+  ['open', 'not finished'],
+];
+
+/** Returns the number of actions by result. */
+export function listActionCounts({ actions }: AgentTotals): ResultCount[] {
+  const counts = new Map<OutcomeGroup, number>();
+  for (const [status, count = 0] of Object.entries(actions)) {
+    const { group } = getDraftOutcome({ status: status as keyof typeof actions });
+    counts.set(group, (counts.get(group) ?? 0) + count);
+  }
+  return LABELS.map(([group, label]) => [group, counts.get(group) ?? 0, label]);
+}
+
+export const CSV_HEAD = ['Time', 'Action', 'Kind', 'Run', 'Decided by', 'Result', 'Link'];
+
+/**
+ * Yields the CSV rows of all actions of an agent in a period, the latest first. `origin` is the address of this server.
+ */
+export async function* listActionCsvRows(
+  { agents }: Pick<Store, 'agents'>,
+  { agent, period, origin }: { readonly agent: string; readonly period: Period; readonly origin: string },
+): AsyncGenerator<readonly string[], void> {
+  for (let after: { readonly at: string; readonly requestId: string } | undefined; ;) {
+    const page = await agents.listActions({ agent, period, limit: PAGE, after });
+    for (const { at, state } of page) {
+      const { draft, question } = state;
+      yield [
+        at,
+        actionTitle(state),
+        (draft?.request.action ?? question?.approval.action)?.kind ?? '',
+        // A link, because spreadsheets would round the id of a run.
+        origin + runPath(draft?.request.run ?? ''),
+        decisionSourceText(state),
+        outcomeText(getRequestOutcome(state)),
+        findUrlInReceipt(draft?.receipt) ?? '',
+      ];
+    }
+    const last = page.at(-1);
+    if (last === undefined || page.length < PAGE) return;
+    after = { at: last.at, requestId: last.state.requestId };
+  }
+}
+
+export function findUrlInReceipt(receipt: JsonObject | undefined): string | undefined {
+  const url = receipt?.['url'];
+  return typeof url === 'string' && /^https?:\/\//.test(url) ? url : undefined;
+}

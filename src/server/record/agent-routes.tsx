@@ -1,0 +1,78 @@
+import type { Context } from 'hono';
+import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
+import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
+import type { PageNotice } from '../frame/message.tsx';
+import { ordersOf } from '../orders.ts';
+import type { Env, Page, ServerOptions } from '../routes.ts';
+import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
+import { AgentPage, toPeriodQuery } from './agent.tsx';
+import { agentPath, AgentsPage } from './agents.tsx';
+import { streamCsvFile } from './csv.ts';
+import { toPeriodWithBounds, parsePeriodQuery } from './period.tsx';
+import { recordExport } from './record-export.ts';
+import { toTimelineEvents } from './timeline-event.ts';
+
+const PAGE = 50;
+const LATEST_SESSIONS = 5;
+
+/** Adds the list of agents and the page of each, where operators can revoke it. */
+export function addAgentRoutes(app: Page, options: ServerOptions): void {
+  const { store } = options;
+
+  app.get('/agents', async (context) => {
+    const viewer = context.get('viewer');
+    const [{ rows, hasMore }, sessions] = await Promise.all([
+      store.roster.listByActivity({ nowMs: viewer.clock.nowMs, after: context.req.query('after'), limit: PAGE }),
+      store.agentSessions.list({ limit: 1 }),
+    ]);
+    const next = hasMore ? `/agents?after=${encodeURIComponent(rows.at(-1)?.agent ?? '')}` : undefined;
+    return context.html(<AgentsPage {...{ viewer, rows, next }} hasSessions={sessions.length > 0} />);
+  });
+
+  app.get('/agents/:id', (context) => showAgent(context));
+
+  app.get('/agents/:id/actions.csv', async (context) => {
+    const agent = context.req.param('id');
+    const shown = parsePeriodQuery(context.req.query(), context.get('viewer').clock, '7d');
+    if (shown.problem !== undefined) return context.text(shown.problem, 400);
+    const period = toPeriodWithBounds(shown);
+    const origin = options.page?.url ?? new URL(context.req.url).origin;
+    await recordExport(store.ledger, { by: context.get('viewer').person, via: 'page', what: 'actions', agent });
+    return streamCsvFile(context, CSV_HEAD, listActionCsvRows(store, { agent, period, origin }));
+  });
+
+  app.post('/agents/:id', async (context) => {
+    const { order, reason } = await context.req.parseBody();
+    if (order !== 'revoke' && order !== 'reinstate') return showAgent(context, INCOMPLETE);
+    const agent = context.req.param('id');
+    const given = { agent, order, reason: readReason(reason) } as const;
+    const result = await runOrderWithNotice(() => ordersOf(context.get('session'), options).orderAgent(given));
+    // Redirects, so that a reload does not repeat the order.
+    return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result);
+  });
+
+  async function showAgent(context: Context<Env>, { notice, status }: PageNotice = {}): Promise<Response> {
+    const agent = context.req.param('id') ?? '';
+    const viewer = context.get('viewer');
+    const shown = parsePeriodQuery(context.req.query(), viewer.clock, '7d');
+    const period = toPeriodWithBounds(shown);
+    const after = splitCursor(context.req.query('after'), TIMELINE_ORDER);
+    const [row, record, totals, calls, sessions, items] = await Promise.all([
+      store.roster.get(agent, viewer.clock.nowMs),
+      store.trust.readTrackRecord(agent),
+      store.agents.countActivity({ agent, period }),
+      store.agentSessions.countCalls(agent, period),
+      store.agentSessions.listOfAgent(agent, LATEST_SESSIONS),
+      store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
+    ]);
+    const events = toTimelineEvents(items.slice(0, PAGE));
+    const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(events.flatMap(({ runId }) => runId ?? []))]);
+    const last = items.length > PAGE ? items[PAGE - 1] : undefined;
+    const more = last && new URLSearchParams({ ...toPeriodQuery(shown), after: createCursor(last, TIMELINE_ORDER) });
+    const next = more && `${agentPath(agent)}?${more.toString()}`;
+    return context.html(
+      <AgentPage {...{ viewer, row, record, shown, totals, calls, sessions, events, pipelines, next, notice }} />,
+      status,
+    );
+  }
+}

@@ -1,0 +1,133 @@
+import { sql } from 'kysely';
+import type { Kysely, RawBuilder } from 'kysely';
+import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import type { Database } from '../database/database.ts';
+import type { Tables } from '../database/tables.ts';
+import { toLedgerEntry } from '../ledger.ts';
+import { selectActionsInPeriod } from './actions.ts';
+import type { Period } from './actions.ts';
+
+/** A call or an action. Calls in the ledger have `entry`, actions have `state`, and some calls have both. */
+export interface TimelineItem {
+  readonly at: string;
+  readonly id: string;
+  readonly entry?: LedgerEntry | undefined;
+  readonly state?: RequestState | undefined;
+}
+
+interface PageQuery {
+  readonly limit: number;
+  /** The last item of the previous page. */
+  readonly after?: Pick<TimelineItem, 'at' | 'id'> | undefined;
+}
+
+/** The stage of a run in which a session works. */
+export interface SessionStage {
+  readonly run: string;
+  readonly stage: string;
+}
+
+interface Place {
+  readonly at: string;
+  readonly id: string;
+  /** Null for an action. */
+  readonly position: number | null;
+}
+
+// These conditions are literal, because databases do not use a partial index for parameters.
+const SESSION_CALLS = sql`type in ('call.allowed', 'call.denied', 'call.asked', 'call.approved')`;
+const UNCLAIMED_CALLS = sql`type in ('call.denied', 'call.approved') and entry_id not like '%/claimed'`;
+const STAGE_CALLS = sql`type = 'agent.event' and body like '%"event":"call"%'`;
+
+// A stage's call for which people are asked is listed through its request.
+const UNASKED = sql`body not like '%"verdict":"ask"%'`;
+const ENTRIES = sql`select time as at, entry_id as id, position from ledger`;
+
+/** Lists what an agent or a session has done, the latest first. Each call appears once. */
+export function createTimelines(database: Database) {
+  return {
+    listOfAgent({ agent, period, ...page }: PageQuery & { agent: string; period: Period }): Promise<TimelineItem[]> {
+      const { after = { at: period.to, id: '' } } = page;
+      const prefix = codingAgentSessionLedgerRun(`${agent}/`);
+      const isOfSessions = sql`substr(entry_id, 1, length(cast(${prefix} as text))) = ${prefix}`;
+      const actions = selectActionsInPeriod(agent, { ...period, to: after.at });
+      const sources = [
+        sql`select at, id, cast(null as bigint) as position from (${actions}) as acted`,
+        sql`${ENTRIES} where ${UNCLAIMED_CALLS} and time >= ${period.from} and ${isOfSessions}`,
+        sql`${ENTRIES} where ${STAGE_CALLS} and agent = ${agent} and time >= ${period.from} and ${UNASKED}`,
+      ];
+      return database.read((db) => readItems(db, sources, { ...page, after }));
+    },
+
+    listOfSession(query: PageQuery & { sessionId: string; stage: SessionStage | undefined }): Promise<TimelineItem[]> {
+      const { sessionId, stage } = query;
+      // The entry of a claim replaces that of its request.
+      const own = sql`${ENTRIES} as calls where ${SESSION_CALLS} and run = ${codingAgentSessionLedgerRun(sessionId)}
+        and not exists (select 1 from ledger where entry_id = calls.entry_id || '/claimed')`;
+      const ofStage = stage && sql`select time || '' as at, entry_id as id, position ${sqlFromStageCalls(stage)}`;
+      return database.read((db) => readItems(db, ofStage === undefined ? [own] : [own, ofStage], query));
+    },
+
+    /** Counts the calls of a stage for which no person was asked. */
+    countStageCalls: (stage: SessionStage): Promise<{ readonly allowed: number; readonly denied: number }> =>
+      database.read(async (db) => {
+        const { rows } = await sql<{ allowed: number; denied: number }>`
+          select count(*) filter (where body like '%"verdict":"allow"%') as allowed,
+            count(*) filter (where body like '%"verdict":"deny"%') as denied ${sqlFromStageCalls(stage)}`.execute(db);
+        return rows[0] ?? { allowed: 0, denied: 0 };
+      }),
+
+    /** Returns undefined for a session outside runs. A session of a run begins with a request, which names the stage. */
+    findStage: (sessionId: string): Promise<SessionStage | undefined> =>
+      database.read(async (db) => {
+        const { rows } = await sql<Place>`${ENTRIES}
+          where ${SESSION_CALLS} and run = ${codingAgentSessionLedgerRun(sessionId)} order by time limit 1`.execute(db);
+        const [first] = await loadItems(db, rows);
+        const { run, stage } = first?.state?.draft?.request ?? {};
+        return run === undefined || stage === undefined ? undefined : { run, stage };
+      }),
+  };
+}
+
+function sqlFromStageCalls({ run, stage }: SessionStage): RawBuilder<unknown> {
+  // `|| ''` turns off the indexes of all calls, because a run has far fewer entries.
+  return sql`from ledger where run = ${run} and type || '' = 'agent.event' and body like '%"event":"call"%'
+    and ${UNASKED} and body like ${`%"stage":${JSON.stringify(stage)}%`}`;
+}
+
+/** Reads one page from each source, and merges them in the database, whose order of ids the cursor relies on. */
+async function readItems(
+  db: Kysely<Tables>,
+  sources: readonly RawBuilder<unknown>[],
+  { limit, after }: PageQuery,
+): Promise<TimelineItem[]> {
+  const before = after === undefined ? sql`` : sql`where at <= ${after.at} and (at, id) < (${after.at}, ${after.id})`;
+  const latest = sql`order by at desc, id desc limit ${limit}`;
+  const pages = sources.map(
+    (source) => sql`select * from (select * from (${source}) as source ${before} ${latest}) as page`,
+  );
+  const { rows } = await sql<Place>`${sql.join(pages, sql` union all `)} ${latest}`.execute(db);
+  return loadItems(db, rows);
+}
+
+async function loadItems(db: Kysely<Tables>, places: readonly Place[]): Promise<TimelineItem[]> {
+  const positions = places.flatMap(({ position }) => position ?? []);
+  const rows =
+    positions.length === 0
+      ? []
+      : await db.selectFrom('ledger').selectAll().where('position', 'in', positions).execute();
+  const entries = new Map(rows.map((row) => [row.position, toLedgerEntry(row)]));
+  const items = places.map(({ at, id, position }) => {
+    const entry = position === null ? undefined : entries.get(position);
+    return { at, id, entry, requestId: entry === undefined ? id : entry.body['request'] };
+  });
+  const ids = items.flatMap(({ requestId }) => (typeof requestId === 'string' ? [requestId] : []));
+  const requests =
+    ids.length === 0 ? [] : await db.selectFrom('requests').select(['id', 'state']).where('id', 'in', ids).execute();
+  const states = new Map<unknown, RequestState>(
+    requests.map(({ id, state }) => [id, JSON.parse(state) as RequestState]),
+  );
+  return items.map(({ requestId, ...item }) => ({ ...item, state: states.get(requestId) }));
+}
