@@ -247,8 +247,10 @@ class _Call:
             if answer["status"] == "run" and 0 < answer["startWithinMs"] < (time.time() - sent_at) * 1000:
                 continue
             while can_wait(answer):
-                seconds = max(0, min(_POLL_SECONDS, until - time.time()))
-                answer = self.server.post("", {**self.body, "waitSeconds": seconds}, until, self.cancelled)
+                # JSON has no number for an endless wait.
+                total = max(0, min(2**53, until - time.time()))
+                waits = {"waitSeconds": min(_POLL_SECONDS, total), "totalWaitSeconds": total}
+                answer = self.server.post("", {**self.body, **waits}, until, self.cancelled)
             if answer["status"] == "waiting" and pause:
                 # LangGraph's interrupt raises, except that it first returns the values of earlier resumes.
                 pause({"mandate": answer["id"]})

@@ -534,8 +534,10 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
     // The permission may have run out on its way. The same attempt can ask how much of it is left.
     if (status === 'run' && startWithinMs > 0 && Date.now() - sentAt > startWithinMs && !signal?.aborted) continue;
     while (canWait(answer)) {
-      const seconds = Math.max(0, Math.min(POLL_SECONDS, (until - Date.now()) / 1_000));
-      answer = await ask({ waitSeconds: seconds }, { until, signal, seconds });
+      // JSON has no number for an endless wait.
+      const totalWaitSeconds = Math.max(0, Math.min(Number.MAX_SAFE_INTEGER, (until - Date.now()) / 1_000));
+      const seconds = Math.min(POLL_SECONDS, totalWaitSeconds);
+      answer = await ask({ waitSeconds: seconds, totalWaitSeconds }, { until, signal, seconds });
     }
     // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
     if (answer.status === 'waiting' && typeof pause === 'function') await pause({ mandate: answer.id ?? '' });

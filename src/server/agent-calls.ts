@@ -181,6 +181,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
         sessionFolder: undefined,
         isAttended,
         mayWait: call !== undefined,
+        totalWaitSeconds: call?.totalWaitSeconds,
         signal,
         pageUrl: options.page?.url ?? message.url,
         notify: (notice) => (result.notice = notice),

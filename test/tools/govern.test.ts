@@ -7,6 +7,7 @@ import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
 import { CallError, govern, NothingHappened } from '../../src/tools.ts';
 import type { GovernOptions, ToolContext } from '../../src/tools.ts';
 import { built } from '../cli/support/built.ts';
@@ -134,6 +135,45 @@ describe('waiting', () => {
 
     expect(await running).toBe('ok');
     expect(spy.mock.calls).toEqual([[{ order: 'A-1', amount: 200 }, { actionId }]]);
+  });
+
+  it.each([600, Infinity])('shows a wait of %d s in the inbox, up to the deadline', async (waitSeconds) => {
+    const startMs = Date.now();
+    const { call, asked } = aTool('refund', { waitSeconds });
+    const running = call({ amount: 250 });
+    const id = await asked();
+    const { waitsUntil = '', deadline } = await until('the wait', async () =>
+      (await world.client.inbox()).find((row) => row.requestId === id && row.waitsUntil !== undefined),
+    );
+    await approve(id);
+    await running;
+
+    if (waitSeconds === Infinity) return expect(waitsUntil).toBe(deadline);
+    expect(Date.parse(waitsUntil)).toBeGreaterThanOrEqual(startMs + 599_000);
+    expect(waitsUntil < deadline).toBe(true);
+  });
+
+  it('lists a call once in its session and once in the timeline of its agent', async () => {
+    const session = randomUUID();
+    const { call, asked } = aTool('refund', { session });
+    await aTool('ping', { session }).call({});
+    const running = call({ amount: 250 });
+    await approve(await asked());
+    await running;
+    await errorOf(call({ amount: 9_000 }));
+
+    const { timelines } = world.mandate.store;
+    const sessionId = `support/${session}`;
+    for (const items of [
+      await timelines.listOfSession({ sessionId, stage: undefined, limit: 9 }),
+      await timelines.listOfAgent({ agent: 'support', period: { from: '', to: '9999' }, limit: 9 }),
+    ]) {
+      expect(toTimelineEvents(items).filter((event) => event.sessionId === sessionId)).toMatchObject([
+        { kind: 'rejected', href: undefined },
+        { kind: 'done', notes: expect.arrayContaining(['Decided by ana']), href: expect.stringMatching(/^\/requests/) },
+        { kind: 'done', title: expect.stringContaining('ping'), href: undefined },
+      ]);
+    }
   });
 
   it('ends the wait without an effect, and uses the approval in the next call', async () => {

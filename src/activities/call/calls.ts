@@ -54,16 +54,21 @@ async function governCall(governed: GovernedCall, deps: CallDeps): Promise<CallA
   if (tooLarge !== undefined) return { status: 'denied', message: `Not executed. ${tooLarge}` };
   const startMs = performance.now();
   const waitMs = given.waitSeconds * 1_000;
-  const waitsUntil = new Date(Date.now() + waitMs).toISOString();
+  const calledAtMs = Date.now();
   let joinedId: string | undefined;
   let askedId: string | undefined;
   const endWait = async (): Promise<void> => {
     if (askedId !== undefined && waitMs > 0) await agentSessions.endWait(sessionId, askedId);
   };
   /** Lists the request in the session, and first in the inbox while the call waits. */
-  const beginWait = async ({ requestId, draft }: CallRequest): Promise<void> => {
+  const beginWait = async ({ requestId, draft, question }: CallRequest): Promise<void> => {
     await endWait();
     askedId = requestId;
+    const givesUpAtMs = Math.min(
+      calledAtMs + (given.totalWaitSeconds ?? 0) * 1_000,
+      question?.approval.deadlineMs ?? 0,
+    );
+    const waitsUntil = new Date(Math.max(calledAtMs + waitMs, givesUpAtMs)).toISOString();
     if (waitMs > 0) await agentSessions.beginWait(sessionId, requestId, waitsUntil);
     await agentSessions.recordCall({ ...governed.toRecord(draft.call), result: 'asked', id: requestId, requestId });
     await options.onWaiting?.(requestId);

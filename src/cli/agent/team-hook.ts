@@ -77,9 +77,11 @@ async function awaitDecision(
   if ('failure' in answer || !answer.isWaiting) return answer;
   if (answer.notice !== undefined) onWaiting(answer.notice);
   while (Date.now() < until) {
-    const waitSeconds = Math.max(0, Math.min(SLICE_SECONDS, (until - Date.now()) / 1_000));
+    const totalWaitSeconds = Math.max(0, (until - Date.now()) / 1_000);
+    const waitSeconds = Math.min(SLICE_SECONDS, totalWaitSeconds);
     const pause = startPause(Math.min(RETRY_MS, until - Date.now()));
-    answer = await askTeam(team, { ...from, call: { ...call, waitSeconds } }, waitSeconds * 1_000 + SLACK_MS);
+    const waiting = { ...call, waitSeconds, totalWaitSeconds };
+    answer = await askTeam(team, { ...from, call: waiting }, waitSeconds * 1_000 + SLACK_MS);
     // The request outlives a restart of the server.
     if ('failure' in answer ? answer.failure === 'refused' : !answer.isWaiting) break;
     await pause();

@@ -61,6 +61,8 @@ export const HookMessage = z.object({
       /** The approvers of the hook's rules file. */
       approvers: z.array(KnownId).min(1).max(MAX_APPROVERS).exactOptional(),
       waitSeconds: z.number().min(0).max(50).default(0),
+      /** How long the hook will go on asking. */
+      totalWaitSeconds: z.number().min(0).exactOptional(),
     })
     .exactOptional(),
 });

@@ -33,6 +33,8 @@ export const ToolCall = z.strictObject({
   timeoutSeconds: z.int().min(1).max(3_600).default(60),
   /** How long the answer may wait for a decision, or for an equal call that is running. */
   waitSeconds: z.number().min(0).max(50).default(0),
+  /** How long the caller will go on asking, for the countdown in the inbox. Default: `waitSeconds`. */
+  totalWaitSeconds: z.number().min(0).optional(),
 });
 export type ToolCall = z.infer<typeof ToolCall>;
 export type ToolCallInput = z.input<typeof ToolCall>;

@@ -47,7 +47,8 @@ export async function answerAskingCall(
       link: linkTo(requestId),
     });
   };
-  const terms = { approvers, waitSeconds: Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), onWaiting };
+  const waitSeconds = Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS);
+  const terms = { approvers, waitSeconds, totalWaitSeconds: hook.totalWaitSeconds, onWaiting };
   const answer = await askAboutCall(call, decision, terms, { calls, store }, hook.signal);
   if (answer.verdict === 'allow') return NO_OBJECTION;
   if (answer.verdict === 'waiting') hook.onStillWaiting?.();

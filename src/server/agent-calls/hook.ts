@@ -13,6 +13,8 @@ export interface Hook {
   readonly isAttended: boolean;
   /** False for the hook's script, which leaves waiting to its program. */
   readonly mayWait: boolean;
+  /** How long a hook on another machine will go on asking. */
+  readonly totalWaitSeconds?: number | undefined;
   /** The address of the page for links. */
   readonly pageUrl: string;
   readonly signal: AbortSignal;

@@ -170,12 +170,12 @@ function getLastActiveMs({ lastEntryAt, lastCallAt }: Presence): number {
 function toActivity(presence: Presence, details: Details): AgentActivity {
   const { agent, requestId, runId, sessionId } = presence;
   const { summary, pipeline, stage, folder, completed, failed, allowed, asked, denied } = details;
-  const asked = summary === null ? undefined : (JSON.parse(summary) as InboxRow);
+  const row = summary === null ? undefined : (JSON.parse(summary) as InboxRow);
   const lastMs = getLastActiveMs(presence);
   return {
     sorts: listSorts(agent, details),
     ...omitUndefined({ lastActiveAt: lastMs === 0 ? undefined : new Date(lastMs).toISOString() }),
-    ...(requestId !== null && asked && { request: { requestId, title: asked.summary ?? asked.title } }),
+    ...(requestId !== null && row && { request: { requestId, title: row.summary ?? row.title } }),
     ...(runId !== null && stage !== null && { stage: { runId, pipeline: pipeline ?? runId, name: stage } }),
     ...(sessionId !== null && { session: { sessionId, folder: folder ?? '' } }),
     stages: { completed, failed },

@@ -46,8 +46,12 @@ it("asks the team's approvers, and records calls in the team's ledger", async ()
 
   expect(await laptop.call('ls')).toBe('');
   expect(await laptop.call('git commit --no-verify -m x')).toContain('Denied by rule skip-checks');
+  const startMs = Date.now();
   const approved = laptop.call('npm publish');
   expect(await findRequests('npm publish')).toMatchObject([{ repository: 'shop' }]);
+  // The hook asks again after less than a minute, and waits for five.
+  const waitsUntil = await until('the wait', async () => (await findRequests('npm publish'))[0]?.waitsUntil);
+  expect(Date.parse(waitsUntil)).toBeGreaterThanOrEqual(startMs + 299_000);
   expect(await decide('npm publish', 'me')).toBe('NotAnApprover');
   await team.stopServer();
   await team.startServer();

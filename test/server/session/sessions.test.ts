@@ -48,13 +48,13 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
     return { page, store, requestId, orders, cookies };
   }
 
-  it('lists them beside the runs', async () => {
+  it('lists them beside the agents', async () => {
     const { page, cookies } = await openSession();
 
-    const runs = await (await page.get('/runs', cookies.ana)).text();
+    const agents = await (await page.get('/agents', cookies.ana)).text();
     const sessions = await (await page.get('/sessions', cookies.ana)).text();
 
-    expect(runs).toContain('href="/sessions"');
+    expect(agents).toContain('href="/sessions"');
     expect(textOf(sessions)).toContain('Claude Code in shop');
     expect(sessions).toContain(`href="${PATH}"`);
   });
@@ -64,11 +64,23 @@ describeOnEachDatabase('sessions of coding agents on the page', (fresh) => {
 
     const shown = await (await page.get(PATH, cookies.ana)).text();
 
-    expect(textOf(shown)).toMatch(/git commit --no-verify Denied skip-checks it skips the checks/);
-    expect(textOf(shown)).toMatch(/npm publish Waits for a decision publish it becomes public/);
+    expect(textOf(shown)).toMatch(/git commit --no-verify Denied Rule skip-checks: it skips the checks/);
+    expect(textOf(shown)).toMatch(/npm publish Waits for a decision Rule publish: it becomes public/);
     expect(shown).toContain(`href="/requests/${requestId}"`);
     const ledger = await (await page.get('/ledger?run=session%2Fclaude%2F3f2a1b9c-7d4e', cookies.ana)).text();
     expect(textOf(ledger)).toContain('git commit --no-verify');
+  });
+
+  it('says that allowed calls of hooks are only counted', async () => {
+    const { page, store, cookies } = await openSession();
+    const read = async (): Promise<string> => textOf(await (await page.get(PATH, cookies.ana)).text());
+    expect(await read()).not.toContain('only counted');
+
+    const now = new Date().toISOString();
+    const calls = { sessionId: SESSION, folder: '/srv/shop', startedAt: now, lastCallAt: now, allowed: 41 };
+    await store.agentSessions.addAllowedCallCounts([calls]);
+
+    expect(await read()).toMatch(/41 allowed 1 asked 1 denied.*only counted/);
   });
 
   it('revokes the session or all of its agent, for operators', async () => {

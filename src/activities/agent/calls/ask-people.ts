@@ -26,6 +26,8 @@ export interface AskingTerms {
   readonly approvers: ApprovalRequestInput['approvers'];
   /** How long the call waits for the decision. The request stays open afterwards. */
   readonly waitSeconds: number;
+  /** How long a hook on another machine will go on asking. */
+  readonly totalWaitSeconds?: number | undefined;
   /** Further fields of the request. With `run`, a decision applies only to calls of that run. */
   readonly request?: Partial<Omit<ApprovalRequestInput, 'action' | 'approvers' | 'digest' | 'editable' | 'title'>>;
   /** Called when the call starts to wait for an open request. */
@@ -69,6 +71,7 @@ export async function askAboutCall(
     tool: call.tool,
     attempt: randomUUID(),
     waitSeconds: terms.waitSeconds,
+    totalWaitSeconds: terms.totalWaitSeconds,
     input: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
     // A repeated call finds its request, even in a new session.
     key: digestOf({ ...place, input }),
