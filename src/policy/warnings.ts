@@ -1,8 +1,12 @@
+import type { Usage } from '../contract/agent/usage.ts';
 import { sha256Hex } from '../contract/canonical.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
 import type { PauseView } from '../contract/pause.ts';
 import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
+import { formatAmount } from './agent/amount.ts';
+import type { AgentRecord } from './agent/record.ts';
+import type { Fact } from './approval/request-state.ts';
 import { ensureEndPunctuation } from './plain-text.ts';
 
 /** Something that operators should hear about once. */
@@ -19,6 +23,11 @@ export const WARNINGS_RUN = 'warnings';
 // Below five uses, 80 % is the whole limit.
 const MIN_LIMIT = 5;
 const LASTING_MS = 3_600_000;
+const STAGE_BUDGETS = [
+  ['maxUsd', 'usd'],
+  ['maxTokens', 'tokens'],
+  ['maxCalls', 'calls'],
+] as const;
 
 function isNear(used: number, limit: number): boolean {
   return limit >= MIN_LIMIT && used * 5 >= limit * 4;
@@ -60,6 +69,21 @@ export function warnOfBudget(
   const entryId = `${WARNINGS_RUN}/${key}/${Math.floor(Date.parse(time) / 1_000 / seconds)}`;
   const message = `Agent ${agent} has used ${Math.floor((spent / max) * 100)} % of its budget of ${text}. Beyond it, approvers are asked.`;
   return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body: { key, message } }];
+}
+
+/** Returns an entry for each budget of a stage that a change takes across 80 %. Usage only grows, so each warns once. */
+export function warnOfStageBudgets({ spec, usage }: AgentRecord, after: Usage): Fact[] {
+  const { runId, stage } = spec;
+  return STAGE_BUDGETS.flatMap(([budget, unit]): Fact[] => {
+    const limit = stage.agent.budget[budget];
+    const [before = 0, used = 0] = [usage?.[unit], after[unit]];
+    // Money is counted in cents.
+    const scale = unit === 'usd' ? 100 : 1;
+    if (limit === undefined || isNear(before * scale, limit * scale) || !isNear(used * scale, limit * scale)) return [];
+    const message = `Agent ${stage.agent.id} has used ${formatAmount(budget, used)} of its budget of ${formatAmount(budget, limit)} in stage ${stage.name}. At the limit, it waits for a decision. See: mandate show ${runId}`;
+    const key = `stage/${runId}/${stage.name}/${budget}`;
+    return [{ run: WARNINGS_RUN, agent: null, type: 'limit.near', body: { key, message } }];
+  });
 }
 
 export function warnOfPause({ by, reason, since, resume }: PauseView, nowMs: number): Warning[] {

@@ -1,11 +1,13 @@
 import { expect, it } from 'vitest';
 import { toCsv } from '../../src/cli/operations/period-report.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
+import { addUsage } from '../../src/policy/agent/budget.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import type { Store } from '../../src/store/open.ts';
 import { recordRules } from '../../src/worker/record-rules.ts';
 import { watchWarnings } from '../../src/worker/warning-watch.ts';
 import { aClaim, NO_TERMS } from '../store/facts.ts';
+import { anAgentInput, openedAgent } from '../support/agent-record.ts';
 import { describeOnEachDatabase, describeOnSqlite, openFresh } from '../support/databases.ts';
 import { executeAction } from '../support/executed-action.ts';
 import { PageWorld } from '../support/page-world.ts';
@@ -130,6 +132,31 @@ describeOnEachDatabase('operators', (fresh) => {
     await claim(store, 4, nowMs + 2 * HOUR);
     await check(nowMs + 2 * HOUR);
     expect(await told(store)).toEqual(['limit_near', 'limit_near']);
+  });
+
+  it('are warned once at 80 % of each budget of a stage', async () => {
+    const store = await openFresh(fresh);
+    const { stage, ...input } = anAgentInput();
+    const budget = { ...stage.agent.budget, maxUsd: 2, maxTokens: 1_000, maxCalls: 10 };
+    const spec = { ...input, stage: { ...stage, agent: { ...stage.agent, budget } } };
+    await store.agents.getOrCreate('work', { run: spec.runId, agent: stage.agent.id }, () => openedAgent(spec));
+    const counts: number[] = [];
+
+    for (const more of [
+      { usd: 1.59, tokens: 799, calls: 7 },
+      { usd: 0.01 },
+      { usd: 0.2, tokens: 1 },
+      { calls: 1 },
+      { usd: 9, tokens: 9_000, calls: 90 },
+    ]) {
+      await store.agents.update('work', (changing) => addUsage(changing, more));
+      counts.push((await told(store)).length);
+    }
+
+    expect(counts).toEqual([0, 1, 2, 3, 3]);
+    expect(new Set(await told(store))).toEqual(new Set(['limit_near']));
+    const [first] = await store.ledger.listEntries({ run: 'warnings' });
+    expect(first?.body['message']).toMatch(/\$1\.60 of its budget of \$2\.00 .* mandate show run-1$/);
   });
 
   it('are warned once when a pause has lasted for an hour', async () => {

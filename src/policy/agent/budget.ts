@@ -1,6 +1,7 @@
 import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { Usage } from '../../contract/agent/usage.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { warnOfStageBudgets } from '../warnings.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import type { AgentRecord, BudgetName, PendingQuestion } from './record.ts';
 
@@ -47,7 +48,7 @@ export function askAboutBudget(changing: AgentLifecycle): boolean {
   return question !== undefined;
 }
 
-/** Adds to the usage of the stage. */
+/** Adds to the usage of the stage, and warns operators near a limit. */
 export function addUsage(changing: AgentLifecycle, more: Partial<Usage>): void {
   const before = usageOf(changing.agent);
   const usd = more.usd === undefined ? before.usd : (before.usd ?? 0) + more.usd;
@@ -56,6 +57,7 @@ export function addUsage(changing: AgentLifecycle, more: Partial<Usage>): void {
     tokens: before.tokens + (more.tokens ?? 0),
     calls: before.calls + (more.calls ?? 0),
   };
+  changing.facts.push(...warnOfStageBudgets(changing.agent, usage));
   changing.agent = { ...changing.agent, usage };
 }
 
