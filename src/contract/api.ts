@@ -19,6 +19,7 @@ import { ApprovalSettings } from './run/pipeline.ts';
 import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/run.ts';
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
+import { PeriodReport } from './period-report.ts';
 import { GlobalStopView } from './global-stop.ts';
 import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
 import type { OrderRow } from './orders.ts';
@@ -53,6 +54,7 @@ const definePost = <const Path extends `/${string}`, More extends Omit<Operation
 ) => ({ method: 'post' as const, path, ...more });
 
 const Id = Line.min(1).max(200);
+const Time = z.iso.datetime({ offset: true, error: 'must be a time such as 2026-01-31T00:00:00Z' });
 
 /** A page of a list. `after` is the `next` of the previous page. */
 const PAGE = { limit: z.coerce.number().int().min(1).max(200).default(50), after: z.string().max(2_000).optional() };
@@ -298,6 +300,12 @@ export const OPERATIONS = {
     input: z.strictObject({ run: Line.max(1_000).optional() }),
     answer: LedgerEntry,
     streams: 'lines',
+  }),
+
+  periodReport: defineGet('/report', {
+    what: 'count the decisions from since to before until (default: now), and list everything that is open',
+    input: z.strictObject({ since: Time, until: Time.optional() }),
+    answer: PeriodReport,
   }),
 
   standstill: defineGet('/standstill', {

@@ -1,24 +1,5 @@
+import type { DecisionCounts, KindRow, PersonRow } from '../contract/period-report.ts';
 import type { RequestState } from './approval/request-state.ts';
-
-/** The decisions of one person about one kind, or of all people about it. Times count from the request. */
-export interface DecisionCounts {
-  readonly approved: number;
-  readonly rejected: number;
-  readonly medianSeconds?: number;
-  readonly longestSeconds?: number;
-}
-
-export interface PersonRow extends DecisionCounts {
-  readonly person: string;
-  readonly kind: string;
-}
-
-export interface KindRow extends DecisionCounts {
-  readonly kind: string;
-  /** Requests whose deadline passed, including those that it approved. */
-  readonly expired: number;
-  readonly approvedByTimeout: number;
-}
 
 interface Tally {
   approved: number;

@@ -60,6 +60,10 @@ describe('with MANDATE_URL and without Temporal and database', () => {
     expect(approved).toMatchObject({ outcome: 'accepted', status: 'approved', by: 'ana' });
     expect(ended).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('"type":"run.ended"') });
     expect(report).toMatchObject({ runId, status: 'completed', requester: 'gus' });
+    expect(await gus.json(['report', '--since', '30d'])).toMatchObject({ people: [{ person: 'ana', approved: 1 }] });
+    expect(await mandate.store.ledger.listEntries({ run: 'exports' })).toMatchObject([
+      { body: { by: 'gus', via: 'api', what: 'report' } },
+    ]);
   });
 
   it('pauses, cancels, grants, withdraws and reads the ledger', async () => {

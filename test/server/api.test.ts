@@ -215,6 +215,11 @@ describe('the API for the owner of a token', () => {
     expect(await call('schedule', schedule)).toMatchObject({ paused: 'gus: holidays' });
     await call('orderSchedule', schedule, { order: 'delete' });
 
+    const { people: deciders } = await call('periodReport', {}, { since: '2020-01-01T01:00:00+01:00' });
+    expect(deciders).toContainEqual(expect.objectContaining({ person: 'ana' }));
+    for (const since of ['yesterday', '9999-01-01T00:00:00Z'])
+      await expect(createApiCaller(gus)('periodReport', {}, { since })).rejects.toMatchObject({ type: 'InvalidInput' });
+
     await call('standstill', {});
     await call('orderAll', {}, { order: 'start', reason: 'x', proof: 'mp1.x' });
     const first = await call('ledger', {}, { limit: 2 });

@@ -1,8 +1,9 @@
+import { readConfig } from '../../config/config.ts';
 import { isCalendarDay } from '../../contract/date.ts';
-import type { DecisionCounts } from '../../policy/period-report.ts';
+import type { DecisionCounts, PeriodReport } from '../../contract/period-report.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CSV_START, toCsvLine } from '../../server/record/csv.ts';
-import type { PeriodReport } from '../../store/operations/period-report.ts';
+import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withStore } from '../access/store.ts';
 import { usageError } from '../errors.ts';
 import { formatTable, printAnswer } from '../output.ts';
@@ -39,9 +40,16 @@ export async function printPeriodReport({ format, json, ...period }: PeriodOptio
     throw usageError(`--since ${period.since} is not before ${period.until ?? 'now'}. Choose an earlier start.`, {
       field: 'since',
     });
-  const report = await withStore((store) => store.readPeriodReport(since, until));
+  const report = await readReport(since, until);
   if (format === 'csv' && !json) process.stdout.write(toCsv(report));
   else printAnswer(json, report, () => toText(report));
+}
+
+async function readReport(since: string, until: string): Promise<PeriodReport> {
+  const api = getApiAccessRequiringToken(readConfig(process.env));
+  if (api === undefined) return withStore((store) => store.readPeriodReport(since, until));
+  const { createApiCaller } = await import('../../client/api-client.ts');
+  return createApiCaller(api)('periodReport', {}, { since, until });
 }
 
 /** A day begins at local midnight. */

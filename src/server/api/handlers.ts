@@ -195,6 +195,19 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
       yield* store.ledger.streamEntries(run);
     },
 
+    async periodReport({ caller, input }) {
+      // The database compares times as texts, so they need one form.
+      const since = new Date(input.since).toISOString();
+      const until = new Date(input.until ?? now()).toISOString();
+      if (since >= until)
+        throw new MandateError(
+          'InvalidInput',
+          `since must be before ${until}, given ${since}; choose an earlier start`,
+        );
+      await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'report', since, until });
+      return store.readPeriodReport(since, until);
+    },
+
     standstill: () => mandate.standstill(),
   };
 }

@@ -1,34 +1,15 @@
 import { sql } from 'kysely';
 import type { Action } from '../../contract/action.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { OpenItem, PeriodReport } from '../../contract/period-report.ts';
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { DecisionCounter } from '../../policy/period-report.ts';
-import type { KindRow, PersonRow } from '../../policy/period-report.ts';
 import type { Database } from '../database/database.ts';
 import { createPauses } from '../run/pauses.ts';
 import { createStandingApprovals } from '../standing-approvals.ts';
 import { PAGE, readPages } from './pages.ts';
-
-export interface OpenItem {
-  readonly type: 'request' | 'action' | 'unknown outcome' | 'run' | 'pause' | 'standing approval';
-  readonly id: string;
-  readonly kind: string;
-  readonly title: string;
-  readonly since: string;
-  /** What it waits for, or what is left of it. */
-  readonly detail: string;
-}
-
-export interface PeriodReport {
-  readonly since: string;
-  readonly until: string;
-  readonly people: readonly PersonRow[];
-  readonly kinds: readonly KindRow[];
-  /** Everything that is open now, whenever it began; the oldest first. */
-  readonly open: readonly OpenItem[];
-}
 
 interface Row {
   readonly id: string;
