@@ -2,6 +2,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import { TEAM_KEY_FILE } from '../../judge/secrets.ts';
+import { loadClient, openTunnel, ProxyFailure } from './tunnel.ts';
 
 /** The server that the hooks of this machine ask, and their key. */
 export interface TeamServer {
@@ -51,7 +52,8 @@ export async function askTeam(
     return { failure: 'refused', message: why === undefined ? unknown : `${name} refuses the request: ${why}` };
   } catch (error) {
     if (signal.aborted) return { failure: 'silent', message: `${name} does not answer.` };
-    return { failure: 'down', message: `${name} cannot be reached (${(error as NodeJS.ErrnoException).code}).` };
+    const cause = error instanceof ProxyFailure ? error.message : (error as NodeJS.ErrnoException).code;
+    return { failure: 'down', message: `${name} cannot be reached (${cause}).` };
   }
 }
 
@@ -69,14 +71,18 @@ function parseBody(text: string): Partial<HookAnswer> & { readonly error?: { rea
   }
 }
 
-function post({ url, key }: TeamServer, body: string, signal: AbortSignal): Promise<{ status: number; text: string }> {
-  // `fetch` would take longer to load than the hook takes to judge.
-  const { request } = url.startsWith('https:')
-    ? process.getBuiltinModule('node:https')
-    : process.getBuiltinModule('node:http');
-  const headers = { Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' };
+async function post(
+  { url, key }: TeamServer,
+  body: string,
+  signal: AbortSignal,
+): Promise<{ status: number; text: string }> {
+  const target = new URL(`${url}/api/hook`);
+  const tunnel = await openTunnel(target, process.env, signal);
+  const route = tunnel === undefined ? { agent: false } : { createConnection: () => tunnel };
+  // Without an agent, Node would put port 80 into the header.
+  const headers = { Host: target.host, Authorization: `Bearer ${key}`, 'Content-Type': 'application/json' };
   return new Promise((resolve, reject) => {
-    const sent = request(`${url}/api/hook`, { method: 'POST', headers, agent: false, signal }, (response) => {
+    const sent = loadClient(target).request(target, { method: 'POST', headers, signal, ...route }, (response) => {
       let text = '';
       response.setEncoding('utf8').on('data', (part: string) => (text += part));
       response.on('end', () => resolve({ status: response.statusCode ?? 0, text })).on('error', reject);
