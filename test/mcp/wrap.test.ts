@@ -53,7 +53,8 @@ describe('mandate mcp wrap', () => {
       mandate: { env: { MANDATE_DATA: world.cli.folder } },
     });
     expect(codex).toMatchObject({
-      bank: { args: words('codex'), env_vars: ['REGION'], tool_timeout_sec: 90 },
+      bank: { args: words('codex'), env_vars: ['REGION'], tool_timeout_sec: 90, required: true },
+      mandate: { required: true },
       off: { command: 'none' },
     });
     expect(gemini).toMatchObject({

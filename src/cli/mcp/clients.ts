@@ -85,6 +85,8 @@ export const CLIENT_FORMATS: readonly ClientFormat[] = [
       args,
       ...withEnv('env', env),
       ...(variables.length > 0 && { env_vars: variables }),
+      // Otherwise Codex starts its turn after a second, without the tools of a process that is still loading.
+      required: true,
     }),
   },
   {

@@ -117,6 +117,8 @@ export class Pipe {
     }
     if (message.method === undefined) {
       const request = this.unanswered.get(message.id);
+      // Codex ends its session if a required server fails at the start. With the known tools, their calls tell the cause.
+      if (request && message.result === undefined && this.standIn.isHurried()) this.answerEarly(request);
       this.unanswered.delete(message.id);
       if (request === undefined) return;
       const isNew = this.standIn.noteAnswer(request.message, message);

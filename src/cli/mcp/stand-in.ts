@@ -46,7 +46,7 @@ export class StandIn {
     return OPENING.includes(method) && this.tools === undefined;
   }
 
-  /** Codex leaves out a server whose start takes about two seconds. */
+  /** Codex leaves out a server that takes a second to start, and waits for one that is required. */
   isHurried(): boolean {
     return this.client === 'codex';
   }

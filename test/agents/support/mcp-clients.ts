@@ -105,9 +105,13 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
   writeFileSync(path('a.txt'), 'old text');
   setServer('files', DIALECTS[id].local(['node', filesystem, project]));
   await workplace.mandate('mcp', 'wrap', '--yes');
-  // Otherwise Codex leaves out a server whose process needs two seconds to start, as on a busy machine.
-  if (id === 'codex')
-    for (const [server, entry] of readEntries(place, read(name))) setServer(server, { ...entry, required: true });
+  // As on a busy machine: by itself, Codex waits only a second for a server.
+  if (id === 'codex') {
+    for (const [server, entry] of readEntries(place, read(name))) {
+      const args = ['-c', 'sleep 3; exec "$@"', 'sh', entry['command'], entry['args']].flat();
+      setServer(server, { ...entry, command: 'sh', args });
+    }
+  }
 
   let results: readonly string[] | undefined;
   const findRequest = (title: string): Promise<string> =>

@@ -97,6 +97,8 @@ export class McpWorld {
 /** A folder with rules, in which clients start sessions. */
 export class Project {
   readonly folder = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-mcp-')));
+  /** The client that later sessions claim to be. */
+  clientName = CLIENT.name;
   private readonly world: McpWorld;
   private readonly clients: Client[] = [];
 
@@ -171,7 +173,7 @@ export class Project {
   }
 
   private async open(transport: Transport, options: ClientOptions): Promise<Session> {
-    const client = new Client(CLIENT, options);
+    const client = new Client({ ...CLIENT, name: this.clientName }, options);
     this.clients.push(client);
     await client.connect(transport, PATIENT);
     return {
