@@ -118,3 +118,14 @@ export function listOfferedTools(tools: readonly Tool[]): Tool[] {
   const others = tools.filter(({ name }) => name !== GATEWAY_CHECK.name);
   return [...others.map(({ outputSchema: _schema, execution: _tasks, ...tool }) => tool), GATEWAY_CHECK];
 }
+
+/** What the rules need to know about a tool of a server. */
+export interface ServerTool {
+  readonly server: string;
+  readonly name: string;
+  readonly isReading: boolean;
+  /** The folder of the session. */
+  readonly folder: string;
+  /** Set if the server runs on Mandate's machine, where it could reach this folder. */
+  readonly dataFolder?: string;
+}

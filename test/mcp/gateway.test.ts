@@ -111,6 +111,17 @@ describe('reading', () => {
     expect(await session.call('balance')).toEqual(done('balance  0'));
   });
 
+  it('lists the known tools of a failing server for Codex, whose session would otherwise end', async () => {
+    const project = world.addProject();
+    const { tools } = await (await project.connect()).client.listTools();
+    project.write('tools.json', 'not JSON');
+    project.clientName = 'codex-mcp-client';
+    const session = await project.connect();
+    expect(await session.call('balance')).toEqual(saying('does not list its tools', true));
+
+    expect(await session.client.listTools()).toMatchObject({ tools });
+  });
+
   it('names the cause if the server cannot start', async () => {
     const session = await world.addProject().connect(['--for', 'no-such-program']);
 
@@ -178,24 +189,23 @@ describe('changing', () => {
     expect(project.calls()).toEqual([]);
   });
 
-  it('judges edits by the built-in rules, and a waiting call by the current rules', async () => {
+  it('refuses edits by the built-in rules, and judges a waiting call by the current rules', async () => {
     const project = world.addProject(
       'deny:\n  - rule: drop-data\nask:\n  - { tool: bank/note, editable: [sql, path] }\n',
     );
     const session = await project.connect();
 
-    for (const [to, edit, rule] of [
-      ['max', 'sql=DROP TABLE users', 'drop-data'],
-      ['nils', 'path=mandate.rules.yaml', 'change-guardrails'],
+    const waiting = session.call('note', { to: 'oda', sql: 'SELECT 1', path: 'a.md' });
+    const requestId = await world.findRequest('oda');
+    for (const [edit, rule] of [
+      ['sql=DROP TABLE users', 'drop-data'],
+      ['path=mandate.rules.yaml', 'change-guardrails'],
     ] as const) {
-      const [edited] = await Promise.all([
-        session.call('note', { to, sql: 'SELECT 1', path: 'a.md' }),
-        world.decide(to, 'approve', '--edit', edit),
-      ]);
-      expect(edited).toEqual(saying(`Denied by rule ${rule}`, true));
+      const { exitCode, stdout, stderr } = await world.cli.run(['approve', requestId, '--edit', edit]);
+      expect(exitCode).not.toBe(0);
+      expect(stdout + stderr).toContain(`Rule ${rule} denies the edited arguments`);
     }
-    const waiting = session.call('note', { to: 'oda' });
-    await world.findRequest('oda');
+    expect(await world.listRequests('oda')).toHaveLength(1);
     project.write('mandate.rules.yaml', 'deny:\n  - tool: bank/note\n');
     expect(await waiting).toEqual(saying('Denied by rule bank/note', true));
     expect(project.calls()).toEqual([]);

@@ -4,6 +4,7 @@ import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
+import { judgeServerCall } from '../../judge/server-call.ts';
 import { refuseEdit } from '../../judge/tool-rules.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { tightenTerms } from '../../policy/approval/call-terms.ts';
@@ -55,5 +56,9 @@ function applyApprovalRules({ request, call: { question } }: CallDraft, { approv
 export function refuseCallEdit(draft: DraftState | undefined, { payload }: Action): string | undefined {
   if (draft?.call?.rules === undefined) return undefined;
   const rules = withConditions(JSON.parse(draft.call.rules) as RuleSet);
-  return refuseEdit({ tool: getTool(draft), input: draft.request.action.payload }, payload, { rules });
+  const given = draft.request.action.payload;
+  const { serverTool } = draft.call;
+  if (serverTool === undefined) return refuseEdit({ tool: getTool(draft), input: given }, payload, { rules });
+  const { verdict, rule, because } = judgeServerCall(serverTool, { given, input: payload }, { rules });
+  return verdict === 'deny' ? `Rule ${rule} denies the edited arguments: ${because}.` : undefined;
 }

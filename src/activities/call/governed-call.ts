@@ -6,6 +6,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
@@ -28,6 +29,8 @@ export interface GovernOptions {
   readonly rules?: LoadedRules | undefined;
   /** Replaces the judgement by the rules. Called until the claim, with the edits of approvers. */
   readonly judge?: ((input: JsonObject) => ToolJudgement) | undefined;
+  /** Set for the tool of an MCP server, whose edits the built-in rules judge too. */
+  readonly serverTool?: ServerTool | undefined;
   /** Why people must decide, even if a line or a standing approval allows the call. */
   readonly concern?: string | undefined;
   /** Replaces fields of the request to people. Its `context` is added to the usual one. */
@@ -106,7 +109,7 @@ export class GovernedCall {
       ...options.request,
       context: { agent, session: sessionId, ...options.request?.context },
     };
-    const lines = loaded.rules.lines.filter(({ kind }) => kind === 'tool');
+    const lines = loaded.rules.lines.filter(({ kind }) => kind === 'tool' || options.serverTool !== undefined);
     const rules = terms.editable?.length ? JSON.stringify({ ...loaded.rules, lines }) : undefined;
     const { concern, folder = '' } = options;
     const isAllowed = verdict === 'allow' && required === undefined && concern === undefined;
@@ -122,7 +125,7 @@ export class GovernedCall {
         rule,
         because,
         question,
-        ...omitUndefined({ concern, rules }),
+        ...omitUndefined({ concern, rules, serverTool: rules === undefined ? undefined : options.serverTool }),
       },
     };
   }

@@ -1,4 +1,5 @@
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
 export type CallQuestion = Omit<ApprovalRequestInput, 'action' | 'approvers'> & {
@@ -23,6 +24,8 @@ export interface CallState {
   readonly concern?: string;
   /** The rules by which edits are judged, as JSON. */
   readonly rules?: string;
+  /** Set with `rules` for the tool of an MCP server. */
+  readonly serverTool?: ServerTool;
   /** The digest of the attempt that has claimed the call. */
   readonly holder?: string;
   /** Set once the holder has asked for its claim a second time. */

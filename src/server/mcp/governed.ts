@@ -4,6 +4,7 @@ import { MAX_REPORT_BYTES } from '../../contract/call/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
@@ -33,6 +34,7 @@ export interface GovernedCall {
   readonly input: JsonObject;
   readonly rules: LoadedRules;
   readonly judge: (input: JsonObject) => ToolJudgement;
+  readonly serverTool?: ServerTool;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;
   readonly title?: string;
@@ -98,7 +100,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
   await executions.get(open.key)?.catch(() => undefined);
   if (open.attempt !== undefined)
     await report(open, { outcome: 'unknown', error: 'Mandate was interrupted during the call.' }, exchange);
-  const { tool, input, rules, judge, concern, title } = call;
+  const { tool, input, rules, judge, serverTool, concern, title } = call;
   const attempt = randomUUID();
   const waitSeconds = waits ? Math.min(rules.rules.waitSeconds, exchange.patienceSeconds) : 0;
   const answer = await calls.govern(
@@ -118,6 +120,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
     {
       signal,
       judge,
+      serverTool,
       rules,
       folder: session.folder,
       concern,

@@ -47,7 +47,10 @@ export async function callServerTool(
   const isReading = isReadingTool(definition);
   const concern = upstream.describeChange(definition, known);
   const tool = `${server.name}/${name}`;
-  const judge = createJudge(server, { name, input, isReading }, exchange.session);
+  const { folder, gateway } = exchange.session;
+  const local = 'command' in server.launch && { dataFolder: gateway.dataFolder };
+  const serverTool = { server: server.name, name, isReading, folder, ...local };
+  const judge = createJudge(serverTool, input, exchange.session);
   const judgement = judge(input);
   if (
     isReading &&
@@ -55,7 +58,7 @@ export async function callServerTool(
     judgement.budget === undefined &&
     concern === undefined &&
     continuation === undefined &&
-    !exchange.session.gateway.calls.hasApprovalRule(tool) &&
+    !gateway.calls.hasApprovalRule(tool) &&
     (await admitReading(exchange, tool))
   )
     return read({ method: 'tools/call', params: { name, arguments: input } }, name, upstream, exchange);
@@ -79,6 +82,7 @@ export async function callServerTool(
     input,
     rules: exchange.session.loadRules(),
     judge,
+    serverTool,
     concern,
     definition: sha256Hex(formatDefinition(definition)),
     execute,

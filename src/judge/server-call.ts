@@ -1,0 +1,83 @@
+import { resolve, sep } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import type { JsonObject } from '../contract/json.ts';
+import type { ServerTool } from '../contract/mcp.ts';
+import { expandHome } from '../files/home.ts';
+import type { Context } from './context.ts';
+import { findGuardrailFile } from './detect/guardrails.ts';
+import { createLocalContext, toPosixPath } from './local-context.ts';
+import { readSmallFile } from './project.ts';
+import { completeTerms, mergeTerms, namesPeople } from './rule-line.ts';
+import type { LineTerms } from './rule-line.ts';
+import { judgeCall } from './rule-set.ts';
+import type { LoadedRules } from './rule-set.ts';
+import { judgeTool, satisfies } from './tool-rules.ts';
+import type { ToolJudgement } from './tool-rules.ts';
+
+const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
+
+type GetContext = (tool: string, input: JsonObject) => Context;
+
+/** Judges the arguments of a call to an MCP server. They differ from those that the agent has `given` after an edit. */
+export function judgeServerCall(
+  tool: ServerTool,
+  { given, input }: { readonly given: JsonObject; readonly input: JsonObject },
+  loaded: LoadedRules,
+  getContext: GetContext = () => createLocalContext(tool.folder, true),
+): ToolJudgement {
+  const after = judgeInput(tool, input, loaded, getContext);
+  if (after.verdict !== 'ask' || isDeepStrictEqual(input, given)) return after;
+  if (satisfies(judgeInput(tool, given, loaded, getContext).terms, after.terms)) return after;
+  return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
+}
+
+/** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the gateway. */
+function judgeInput(
+  serverTool: ServerTool,
+  input: JsonObject,
+  loaded: LoadedRules,
+  getContext: GetContext,
+): ToolJudgement {
+  const { server, name, isReading } = serverTool;
+  const { approvers, ...rules } = loaded.rules;
+  const byLine = judgeTool({ tool: `${server}/${name}`, input }, { ...loaded, rules });
+  if (byLine.verdict === 'deny') return byLine;
+  const guarded = describeGuardedPath(input, serverTool);
+  if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
+  const tool = `mcp__${server}__${name}`;
+  const byRule = judgeCall({ tool, input }, getContext(tool, input), loaded.rules);
+  const { verdict, rule, because, budget, isIrreversible } = byRule;
+  if (verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
+    const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;
+    return { verdict: 'deny', rule, because: conflict, terms: {} };
+  }
+  const terms = completeTerms(mergeTerms(byRule.terms, byLine.terms), approvers);
+  const isStricter = verdict === 'deny' || (verdict === 'ask' && budget === undefined && byLine.verdict !== 'ask');
+  if (isStricter) return { verdict, rule, because, terms, ...(isIrreversible && { isIrreversible }) };
+  if (byLine.verdict !== 'unmatched') return { ...byLine, terms };
+  return isReading
+    ? { verdict: 'allow', rule: 'reading-tool', because: 'the server declares that this tool only reads', terms }
+    : {
+        verdict: 'ask',
+        rule: 'changing-tool',
+        because: 'this tool may change something, and no rule allows it',
+        terms,
+      };
+}
+
+function isConflict(a: LineTerms, b: LineTerms): boolean {
+  return namesPeople(a) && namesPeople(b) && !(satisfies(a, b) && satisfies(b, a));
+}
+
+/** Returns why a call must not touch one of its paths. No line allows this, or an agent could change its own rules. */
+function describeGuardedPath(input: JsonObject, { isReading, folder, dataFolder }: ServerTool): string | undefined {
+  if (dataFolder === undefined) return undefined;
+  const given = Object.entries(input).flatMap(([field, value]) => (PATH_FIELD.test(field) ? [value].flat() : []));
+  for (const path of given.flatMap((each) => (typeof each === 'string' ? [resolve(folder, expandHome(each))] : []))) {
+    const isInside = (parent: string): boolean => `${path}${sep}`.startsWith(`${resolve(dataFolder, parent)}${sep}`);
+    if (isInside('.') && !isInside('workspaces')) return "the call names Mandate's data folder, which has credentials";
+    const guardrail = isReading ? undefined : findGuardrailFile(toPosixPath(path), { readFile: readSmallFile });
+    if (guardrail !== undefined) return `the call ${guardrail.what}`;
+  }
+  return undefined;
+}
