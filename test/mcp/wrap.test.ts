@@ -1,6 +1,7 @@
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { HOOK_FOLDER, STOPPED_FILE } from '../../src/cli/agent/hook-server.ts';
 import { CLIENT_FORMATS } from '../../src/cli/mcp/clients.ts';
 import { readEntries, writeEntry } from '../../src/cli/mcp/settings-file.ts';
 import { findTarget } from '../../src/cli/mcp/target.ts';
@@ -41,8 +42,13 @@ describe('mandate mcp wrap', () => {
     expect(judge()).toEqual(['allow', 'allow', 'deny', 'deny']);
     expect(await project.run(['mcp', 'wrap'])).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--yes') });
 
+    const stopped = join(world.cli.folder, HOOK_FOLDER, STOPPED_FILE);
+    mkdirSync(dirname(stopped), { recursive: true });
+    writeFileSync(stopped, '');
+
     const wrapped = await project.run(['mcp', 'wrap', '--yes']);
 
+    expect(existsSync(stopped)).toBe(false);
     expect(wrapped).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('bank: 1 of 4 tools only read') });
     const [claude, codex, gemini, opencode] = Object.keys(SETTINGS).map((file, index) =>
       Object.fromEntries(readEntries({ file, field: CLIENT_FORMATS[index]?.field ?? '' }, project.read(file) ?? '')),

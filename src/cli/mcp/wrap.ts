@@ -1,4 +1,4 @@
-import { existsSync, realpathSync, writeFileSync } from 'node:fs';
+import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
 import { readConfig } from '../../config/config.ts';
@@ -15,6 +15,7 @@ import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { createRedactor } from '../../server/mcp/credentials.ts';
 import { isReadingTool } from '../../server/mcp/judgement.ts';
+import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printToStderr } from '../output.ts';
@@ -85,6 +86,8 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
     });
   }
   if (!isChanged) return;
+  // After an earlier `mandate dev --stop`, the client could not start Mandate.
+  rmSync(join(dataFolder, HOOK_FOLDER, STOPPED_FILE), { force: true });
   print(`The servers' settings and credentials are now in ${dataFolder}, so do not commit these changes.`);
   print(
     `From the next start of a client, calls that change something wait for your approval. Allow or deny tools in ${RULES_FILE}.`,
@@ -127,7 +130,7 @@ function probeOnce(
       saveKnownServer(dataFolder, server.id, { ...known, pinned: known.tools });
       const changing = known.tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
       print(
-        `${server.name}: ${known.tools.length - changing.length} of ${known.tools.length} tools only read.${changing.length > 0 ? ` These ask: ${abbreviateNameList(changing)}` : ''}`,
+        `${server.name}: ${known.tools.length - changing.length} of ${known.tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
       );
       return true;
     } catch (error) {
