@@ -28,6 +28,8 @@ export interface TemporalServerOptions {
   readonly uiPort?: number | null | undefined;
   /** Registered in every namespace. Default: none. */
   readonly searchAttributes?: SearchAttributeTypes | undefined;
+  /** Further values of the server's dynamic configuration, as `name=value`. */
+  readonly settings?: readonly string[];
   /** Receives the server's output. Default: a temporary file, removed when the server stops. */
   readonly logFile?: string | undefined;
   /** Default: the environment of this process. */
@@ -165,6 +167,7 @@ function createServerArguments(options: TemporalServerOptions, port: number, uiP
   // Workers cannot answer an update above 2 MiB. With the server's default of 20 MiB, such an update would be retried
   // forever and block all decisions about its request.
   args.push('--dynamic-config-value', 'history.maxInFlightUpdatePayloads=1572864');
+  for (const setting of options.settings ?? []) args.push('--dynamic-config-value', setting);
   if (options.dataFile) {
     // Doubles the throughput. If the whole machine crashes, the last transactions may be lost.
     args.push('--db-filename', options.dataFile);

@@ -66,6 +66,9 @@ describe('mandate restored', () => {
     const { runId, requestId } = await completeRun();
     const request = aDispatch(`${receiver.url}/ok`, { agent: 'packer' });
     const effect = await (await startDispatch(mandate.client, request)).result();
+    const lost = [`approval/${requestId}`, `run/${runId}`, `action/${request.draftId}`];
+    const query = `WorkflowId IN ("${lost.join('", "')}") AND ExecutionStatus = "Completed"`;
+    await until('the list of Temporal', async () => (await mandate.client.workflow.count(query)).count === lost.length);
     backup.restore();
 
     const listed = await cli.run(['restored']);
@@ -77,7 +80,6 @@ describe('mandate restored', () => {
     }
     const after = await cli.run(['restored']);
 
-    const lost = [`approval/${requestId}`, `run/${runId}`, `action/${request.draftId}`];
     expect(effect).toMatchObject({ status: 'completed', mandate: once.id });
     expect(listed).toMatchObject({ exitCode: 3, stderr: '' });
     expect(listed.stdout.split('\n').map((line) => line.split('  ')[1] ?? line)).toEqual([

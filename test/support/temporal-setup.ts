@@ -38,6 +38,8 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     namespaces: ['default', ...POOLS, ...SPARE],
     uiPort: null,
     searchAttributes: SEARCH_ATTRIBUTES,
+    // Otherwise the server waits half a minute before it deletes a workflow that has just ended.
+    settings: ['history.transferProcessorEnsureCloseBeforeDelete=false'],
   });
   const [server, { code }] = await Promise.all([starting, bundleWorkflows()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);
