@@ -6,6 +6,7 @@ import { countPollers } from '../temporal/pollers.ts';
 import { formatDuration } from './frame/clock.ts';
 import { Frame } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
+import { ResultIcon } from './frame/result.tsx';
 import type { Readiness } from './health.ts';
 import type { Page, ServerOptions } from './routes.ts';
 
@@ -56,7 +57,7 @@ function describeRole(role: string, count: number): Part {
 
 function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {
   return (
-    <table class="records">
+    <table class="records status">
       <thead>
         <tr>
           <th scope="col">Part</th>
@@ -67,7 +68,9 @@ function PartsTable({ parts }: { readonly parts: readonly Part[] }): Html {
         {parts.map(([name, state, isFine]) => (
           <tr>
             <td>{name}</td>
-            <td>{isFine ? state : <b class="danger">{state}</b>}</td>
+            <td>
+              <ResultIcon kind={isFine ? 'done' : 'failed'} /> {isFine ? state : <b class="danger">{state}</b>}
+            </td>
           </tr>
         ))}
       </tbody>
@@ -84,7 +87,7 @@ function BacklogTable({ status }: { readonly status: Status }): Html {
     ['Undelivered notifications', status.undelivered],
   ];
   return (
-    <table class="records">
+    <table class="records status">
       <thead>
         <tr>
           <th scope="col">Open now</th>

@@ -75,7 +75,7 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
 function Alarm({ children }: PropsWithChildren): Html {
   return (
     <li>
-      <Icon name="no" says="Alarm:" tone="danger" /> <p>{children}</p>
+      <Icon name="alert" says="Alarm:" tone="danger" /> <p>{children}</p>
     </li>
   );
 }

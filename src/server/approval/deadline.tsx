@@ -9,13 +9,13 @@ export function Deadline({ deadline, clock }: { deadline: string; clock: Clock }
   if (left < 0) {
     return (
       <time class="deadline deadline-over" datetime={deadline}>
-        {clock.formatDistance(deadline)} over
+        {clock.formatDistance(deadline)} overdue
       </time>
     );
   }
   return (
     <time class="deadline" datetime={deadline} data-counts={left < HOUR_MS ? '' : undefined}>
-      {left < HOUR_MS ? clock.formatDistance(deadline) : clock.formatDateTime(deadline)}
+      Due {left < HOUR_MS ? `in ${clock.formatDistance(deadline)}` : clock.formatDateTime(deadline)}
     </time>
   );
 }

@@ -1,10 +1,10 @@
 import type { DecidedRequest } from '../../store/approval/request-pages.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { decisionSourceText } from '../record/outcome.ts';
-import { getKindIcon, requestPath, summarizeRequest } from './request-summary.ts';
+import { ResultIcon } from '../frame/result.tsx';
+import { decisionSourceText, getRequestOutcome } from '../record/outcome.ts';
+import { requestPath, summarizeRequest } from './request-summary.ts';
 import type { FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
 
@@ -17,7 +17,7 @@ export function DecidedRow({ decided, clock }: { decided: Decided; clock: Clock 
   const by = decisionSourceText(state);
   return (
     <li class="row">
-      <Icon name={getKindIcon(item.kind)} />
+      <ResultIcon kind={getRequestOutcome(state).group} />
       <p class="row-title">
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
       </p>
@@ -28,7 +28,7 @@ export function DecidedRow({ decided, clock }: { decided: Decided; clock: Clock 
         {clock.formatDateTime(decidedAt)}
       </time>
       <p class="row-result small">
-        <Result state={state} />
+        <Result state={state} hasIcon={false} />
       </p>
     </li>
   );

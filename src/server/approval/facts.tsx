@@ -5,6 +5,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { summarizeNames } from './decision-state.ts';
 import { Result } from './result.tsx';
 import { countMissingApprovals } from './request-summary.ts';
@@ -83,7 +84,7 @@ function Votes({ item, person }: { item: InboxItem; person: string }): Html {
       <ul class="voters">
         {approvals.map(({ by, group }) => (
           <li>
-            <Icon name="yes" says="Approved:" />{' '}
+            <ResultIcon kind="done" says="Approved:" />{' '}
             {escapeMisleadingCharacters(group === undefined ? by : `${by}, ${group}`)}
           </li>
         ))}

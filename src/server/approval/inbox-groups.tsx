@@ -1,11 +1,11 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { BatchDecisionForm } from './batch.tsx';
 import { Deadline } from './deadline.tsx';
 import { getKindIcon, isIrreversible, countMissingApprovals, requestPath } from './request-summary.ts';
@@ -74,9 +74,9 @@ export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: Grou
 }
 
 const ON_TIMEOUT: Readonly<Record<string, string>> = {
-  approve: 'Approved at the deadline if not decided',
-  suspend: 'Stays open after the deadline if not decided',
-  cancelRun: 'Ends the run at the deadline if not decided',
+  approve: 'Approves on timeout',
+  suspend: 'Stays open',
+  cancelRun: 'Timeout ends run',
 };
 
 function formatOrigin(row: InboxRow | undefined, pipelines: ReadonlyMap<string, string>): string {
@@ -95,9 +95,7 @@ function Row({ row, who, clock }: { row: InboxRow; who: string; clock: Clock }):
         {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
         {isIrreversible(row) && <span class="badge badge-final">Cannot be undone</span>}{' '}
         {ON_TIMEOUT[onTimeout] !== undefined && <span class="badge">{ON_TIMEOUT[onTimeout]}</span>}{' '}
-        {warning !== undefined && (
-          <span class="badge badge-warning">{escapeMisleadingCharacters(capitalizeFirstLetter(warning))}</span>
-        )}
+        {warning !== undefined && <ResultBadge kind="unknown">Warning</ResultBadge>}
       </p>
       <p class="row-meta small">
         <span>{escapeMisleadingCharacters(who)}</span>
@@ -114,9 +112,9 @@ function ApprovalProgress({ row: { votes, needs } }: { row: Pick<InboxItem, 'vot
   if (total < 2) return <></>;
   return (
     <span class="votes">
-      {Array.from({ length: Math.min(total, 5) }, (_, index) => (
-        <Icon name={index < approvals ? 'yes' : 'open'} />
-      ))}{' '}
+      {Array.from({ length: Math.min(total, 5) }, (_, index) =>
+        index < approvals ? <ResultIcon kind="done" /> : <Icon name="open" />,
+      )}{' '}
       {approvals} of {total}
     </span>
   );

@@ -122,6 +122,7 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
         tab={tab}
         rows={rows}
         decided={decided}
+        hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
         alarms={await loadAlarmsExceptGlobalStop(store)}
         pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}
         alike={tab === 'mine' && mayDecide ? await findRequestsForBatchDecision(rows) : new Map()}

@@ -1,6 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
+import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -25,6 +26,8 @@ export interface InboxProps {
   readonly tab: InboxTab;
   readonly rows: readonly InboxRow[];
   readonly decided: readonly Decided[];
+  /** Whether any request was ever closed. */
+  readonly hasDecided: boolean;
   readonly alarms: Alarms;
   /** The pipelines of the runs, by run id. */
   readonly pipelines: ReadonlyMap<string, string>;
@@ -73,15 +76,19 @@ export function InboxPage(props: InboxProps): Html {
         <Tab tab="mine" now={tab} count={mine}>
           For me
         </Tab>
-        <Tab tab="all" now={tab} count={all}>
-          Everyone’s
-        </Tab>
-        <Tab tab="decided" now={tab}>
-          Decided
-        </Tab>
+        {(all > mine || tab === 'all') && (
+          <Tab tab="all" now={tab} count={all}>
+            Everyone’s
+          </Tab>
+        )}
+        {(props.hasDecided || tab === 'decided') && (
+          <Tab tab="decided" now={tab}>
+            Decided
+          </Tab>
+        )}
       </div>
       {tab !== 'decided' && (
-        <p class="small" data-new>
+        <p class="new-rows" data-new>
           <a href={`/inbox?tab=${tab}`} hidden></a>
         </p>
       )}
@@ -90,7 +97,7 @@ export function InboxPage(props: InboxProps): Html {
       )}
       <div data-live="rows">
         {rows.length + decided.length === 0 ? (
-          <Empty tab={tab} search={search} only={only} />
+          <NoRequests {...props} />
         ) : tab === 'decided' ? (
           <ul class="rows">
             {decided.map((each) => (
@@ -147,30 +154,26 @@ const EMPTY = {
   decided: ['No decisions yet', 'Requests appear here once they are approved, rejected or expired.'],
 } as const;
 
-function Empty({ tab, search, only }: Pick<InboxProps, 'tab' | 'search' | 'only'>): Html {
+function NoRequests({ tab, search, only, hasDecided, viewer: { counts } }: InboxProps): Html {
   if (search !== '' || only !== undefined) {
     const what = only === undefined ? 'No requests' : `No ${only} requests`;
     return (
-      <section class="empty">
-        <h2>
-          {what} {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
-        </h2>
-        <p>
-          <a href={`/inbox?tab=${tab}`}>Show all</a>
-        </p>
-      </section>
+      <Empty
+        icon="filter"
+        title={
+          <>
+            {what} {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
+          </>
+        }
+      >
+        <a href={`/inbox?tab=${tab}`}>Show all</a>
+      </Empty>
     );
   }
   const [title, text] = EMPTY[tab];
   return (
-    <section class="empty">
-      <h2>{title}</h2>
-      <p>{text}</p>
-      {tab === 'mine' && (
-        <p>
-          <a href="/inbox?tab=all">Requests to others</a>
-        </p>
-      )}
-    </section>
+    <Empty icon="inbox" title={title} commands={hasDecided || counts.all > 0 ? undefined : FIRST_COMMANDS}>
+      {text} {tab === 'mine' && counts.all > 0 && <a href="/inbox?tab=all">Requests to others</a>}
+    </Empty>
   );
 }

@@ -97,10 +97,10 @@ export function RequestPage(props: RequestProps): Html {
               <TextWithUnbrokenWords text={summary.sentence} />
             )}
           </h1>
-          <Warnings item={item} />
-          <p>
+          <p class="byline">
             <Asker item={item} pipeline={pipeline} />
           </p>
+          <Warnings item={item} />
         </header>
         <div class="request-body">
           {item.review !== undefined && <EvidenceSections review={item.review} />}

@@ -5,6 +5,7 @@ import { causeText, checkText, countText, denialText, NOT_SANDBOXED, usageText }
 import { escapeMisleadingCharacters, escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { Diff } from './diff.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { requestPath } from './request-summary.ts';
@@ -85,8 +86,7 @@ function Check({ check }: { check: RecordedCheck }): Html {
   const { passed, detail } = check;
   const result = (
     <>
-      <Icon name={passed ? 'yes' : 'no'} tone={passed ? 'added' : 'danger'} />{' '}
-      <b>{escapeMisleadingCharacters(checkText(check))}</b>
+      <ResultIcon kind={passed ? 'done' : 'failed'} /> <b>{escapeMisleadingCharacters(checkText(check))}</b>
     </>
   );
   if (detail === '') return <p>{result}</p>;

@@ -49,7 +49,7 @@ export function Warnings({ item }: { item: InboxItem }): Html {
 function Warning({ children }: PropsWithChildren): Html {
   return (
     <li>
-      <Icon name="no" says="Warning:" tone="danger" /> <div>{children}</div>
+      <Icon name="alert" says="Warning:" tone="danger" /> <div>{children}</div>
     </li>
   );
 }

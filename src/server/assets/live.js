@@ -3,7 +3,7 @@
 setInterval(() => {
   for (const time of document.querySelectorAll('time[data-counts]')) {
     const minutes = Math.floor((Date.parse(time.dateTime) - Date.now()) / 60_000);
-    time.textContent = minutes >= 0 ? `${minutes} min` : `${-minutes - 1} min over`;
+    time.textContent = minutes >= 0 ? `Due in ${minutes} min` : `${-minutes - 1} min overdue`;
     time.classList.toggle('deadline-over', minutes < 0);
   }
 }, 10_000);

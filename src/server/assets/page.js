@@ -25,8 +25,10 @@ addEventListener('keydown', (event) => {
   else if (step && rows.length > 0) {
     rows[Math.min(Math.max(rows.indexOf(document.activeElement) + step, 0), rows.length - 1)].focus();
   } else if (!marked) return;
-  else if (event.key === 'a' || event.key === '/') marked.focus();
-  else marked.click();
+  else if (event.key === 'a' || event.key === '/') {
+    marked.closest('details')?.setAttribute('open', '');
+    marked.focus();
+  } else marked.click();
   if (event.key === 'r') document.querySelector('#reject textarea')?.focus();
   event.preventDefault();
 });

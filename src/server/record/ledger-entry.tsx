@@ -3,10 +3,10 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { Values } from '../approval/values.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { escapeNonAscii } from '../frame/escape-text.tsx';
-import { entryTitle } from './ledger.tsx';
+import { entryTitle } from './entry-sentence.tsx';
 
 /** Shows one entry, and whether its hashes match the neighbouring entries. */
 export function EntryPage({
@@ -31,10 +31,12 @@ export function EntryPage({
           <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>.
         </p>
       </header>
-      <Values value={body} />
+      <div class="card">
+        <Values value={body} />
+      </div>
       <section class="group">
         <h2>Place in the chain</h2>
-        <ul class="findings">
+        <ul class="findings card">
           <HashCheckResult
             holds={computeLedgerHash(entry) === hash}
             good="The hash of this entry matches its content."
@@ -86,7 +88,7 @@ function HashCheckResult({
 }): Html {
   return (
     <li>
-      <Icon name={holds ? 'yes' : 'no'} tone={holds ? '' : 'danger'} />
+      <ResultIcon kind={holds ? 'done' : 'failed'} />
       <span>
         {holds ? good : <b class="danger">{bad}</b>} <small class="digest">{hash}</small>
       </span>

@@ -69,10 +69,11 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
       after: Number(query['before']) || undefined,
       limit: PAGE,
     });
+    const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(rows.map((row) => row.run))]);
     const search = { run, agent, type: type ?? '', technical };
     const next = new URLSearchParams({ ...search, ...shown.query, before: String(rows.at(-1)?.position) });
     const more = rows.length < PAGE ? undefined : `/ledger?${next.toString()}`;
-    return context.html(<LedgerPage {...{ viewer, search, shown, rows, notice }} next={more} />);
+    return context.html(<LedgerPage {...{ viewer, search, shown, rows, pipelines, notice }} next={more} />);
   }
 
   app.get('/ledger/:position{[1-9][0-9]{0,14}}', async (context) => {

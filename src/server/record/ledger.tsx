@@ -1,15 +1,16 @@
 import { LedgerEntryType } from '../../contract/ledger.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import type { JsonObject } from '../../contract/json.ts';
-import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
 import { Values } from '../approval/values.tsx';
 import type { Clock } from '../frame/clock.ts';
+import { Empty } from '../frame/empty.tsx';
 import { Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Notice } from '../frame/message.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import { describeEntry, entryTitle, findTitles } from './entry-sentence.tsx';
 import { DateFields, PeriodTabs } from './period.tsx';
 import type { ShownPeriod } from './period.tsx';
 import type { VerificationProgress } from './verification.ts';
@@ -28,17 +29,63 @@ interface LedgerProps {
   readonly search: LedgerSearch;
   readonly shown: ShownPeriod;
   readonly rows: readonly LedgerEntry[];
+  /** The pipelines of the entries' runs, by run id. */
+  readonly pipelines: ReadonlyMap<string, string>;
   readonly next: string | undefined;
   readonly notice?: Html | undefined;
 }
 
 /** Shows the entries of the ledger that a search finds, the latest first. */
-export function LedgerPage({ viewer, search, shown, rows, next, notice }: LedgerProps): Html {
-  const { run, agent, type, technical } = search;
+export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notice }: LedgerProps): Html {
+  const { run, type, technical } = search;
   const download = run === '' ? '/ledger.jsonl' : `/ledger.jsonl?run=${encodeURIComponent(run)}`;
   return (
     <Frame title="Ledger" place="Ledger" viewer={viewer} notice={notice}>
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
+      <Filters search={search} shown={shown} />
+      {rows.length === 0 ? (
+        <Empty icon="ledger" title="No entries found">
+          {technical === '' && type === '' && 'Technical entries are hidden.'}
+        </Empty>
+      ) : (
+        <LedgerRows rows={rows} pipelines={pipelines} clock={viewer.clock} />
+      )}
+      <div class="hint buttons">
+        {next !== undefined && (
+          <a class="button" href={next}>
+            Show more
+          </a>
+        )}
+        <a class="button" href="/ledger/verify">
+          Verify
+        </a>
+        <a class="button" href={download} download="ledger.jsonl">
+          Download {run === '' ? 'all' : 'this run'}
+        </a>
+      </div>
+      <p class="small hint">
+        Each entry holds the hash of the previous one, so that later changes show. To verify a download without this
+        server, run <code>mandate ledger verify ledger.jsonl</code>.
+      </p>
+    </Frame>
+  );
+}
+
+/** Shows the search form folded, with the filters in use beside its button. */
+function Filters({ search, shown }: Pick<LedgerProps, 'search' | 'shown'>): Html {
+  const { run, agent, type, technical } = search;
+  const dates = shown.query.period === '' ? shown.text : '';
+  const used = [run, agent, entryTitle(type), dates, technical && 'Technical'].filter((text) => text !== '');
+  return (
+    <details class="filter-fold">
+      <summary>
+        <span class="button">
+          <Icon name="filter" /> Filter
+        </span>
+        {used.map((text) => (
+          <span class="badge">{escapeMisleadingCharacters(text)}</span>
+        ))}
+      </summary>
       <form class="filter" role="search" action="/ledger">
         <input type="hidden" name="period" value={shown.query.period} />
         <label>
@@ -62,34 +109,14 @@ export function LedgerPage({ viewer, search, shown, rows, next, notice }: Ledger
         <label class="check">
           <input type="checkbox" name="technical" value="yes" checked={technical !== ''} /> Technical entries
         </label>
-        <button class="button">Search</button>
-      </form>
-      {rows.length === 0 ? (
-        <section class="empty">
-          <h2>No entries found</h2>
-          {technical === '' && type === '' && <p>Technical entries are hidden.</p>}
-        </section>
-      ) : (
-        <LedgerRows rows={rows} clock={viewer.clock} />
-      )}
-      <div class="hint buttons">
-        {next !== undefined && (
-          <a class="button" href={next}>
-            Show more
+        <p class="buttons">
+          <a class="button" href="/ledger">
+            Clear
           </a>
-        )}
-        <a class="button" href="/ledger/verify">
-          Verify
-        </a>
-        <a class="button" href={download} download="ledger.jsonl">
-          Download {run === '' ? 'all' : 'this run'}
-        </a>
-      </div>
-      <p class="small hint">
-        Each entry holds the hash of the previous one, so that later changes show. To verify a download without this
-        server, run <code>mandate ledger verify ledger.jsonl</code>.
-      </p>
-    </Frame>
+          <button class="button button-primary">Search</button>
+        </p>
+      </form>
+    </details>
   );
 }
 
@@ -133,61 +160,45 @@ export function VerificationNotice({
   );
 }
 
-export function LedgerRows({ rows, clock }: { rows: readonly LedgerEntry[]; clock: Clock }): Html {
+interface RowsProps {
+  readonly rows: readonly LedgerEntry[];
+  readonly pipelines?: ReadonlyMap<string, string>;
+  readonly clock: Clock;
+}
+
+/** Shows each entry as a sentence that opens to its fields. */
+export function LedgerRows({ rows, pipelines = new Map(), clock }: RowsProps): Html {
+  const names = { pipelines, titles: findTitles(rows) };
   return (
     <ul class="rows">
-      {rows.map(({ position, type, run, agent, time, body }) => (
-        <li>
-          <details class="stage entry">
-            <summary>
-              <span class="stage-name">
-                {entryTitle(type)} <small>{escapeNonAscii(agent ?? run)}</small>
-              </span>
-              <span class="stage-status small">{escapeMisleadingCharacters(summarizeEntryBody(body))}</span>
-              <span></span>
-              <span class="stage-time">
-                {clock.formatDateTimeWithSeconds(time)} <Icon name="right" tone="arrow" />
-              </span>
-            </summary>
-            <Values value={body} />
-            <p class="small">
-              <a href={`/ledger/${position}`}>Entry {position}</a>, of{' '}
-              <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>
-            </p>
-          </details>
-        </li>
-      ))}
+      {rows.map((entry) => {
+        const { position, type, run, time, body } = entry;
+        const { kind, sentence, detail } = describeEntry(entry, names);
+        return (
+          <li>
+            <details class="entry">
+              <summary>
+                <ResultIcon kind={kind} />
+                <span class="entry-text">
+                  {sentence}
+                  {detail !== '' && <small> {escapeMisleadingCharacters(detail)}</small>}
+                </span>
+                <time class="deadline" datetime={time}>
+                  {clock.formatDateTimeWithSeconds(time)}
+                </time>
+                <Icon name="right" tone="arrow" />
+              </summary>
+              <div>
+                <Values value={body} />
+                <p class="small">
+                  {entryTitle(type)}: <a href={`/ledger/${position}`}>entry {position}</a> of{' '}
+                  <a href={`/ledger?run=${encodeURIComponent(run)}`}>{escapeNonAscii(run)}</a>
+                </p>
+              </div>
+            </details>
+          </li>
+        );
+      })}
     </ul>
   );
-}
-
-// Fields that distinguish entries of one type, the most useful first.
-const TELLING = [
-  'call',
-  'rule',
-  'phase',
-  'pipeline',
-  'name',
-  'title',
-  'status',
-  'verdict',
-  'by',
-  'kind',
-  'message',
-  'reason',
-  'error',
-];
-const MAX_GIST = 80;
-
-/** Returns the most useful texts of an entry, shortened. */
-function summarizeEntryBody(body: JsonObject): string {
-  const words = TELLING.flatMap((name) => (typeof body[name] === 'string' ? [body[name]] : []));
-  const gist = words.slice(0, 2).join(', ');
-  return gist.length > MAX_GIST ? `${truncate(gist, MAX_GIST)}…` : gist;
-}
-
-/** Returns, for example, `Approval requested` for `approval.requested`. */
-export function entryTitle(type: string): string {
-  const text = type.replaceAll(/[._]/g, ' ');
-  return capitalizeFirstLetter(text);
 }

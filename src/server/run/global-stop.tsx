@@ -6,8 +6,8 @@ import { describePausedScope } from '../../policy/pause.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -143,10 +143,10 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
               <h2>
                 Stopped <span class="count">{stopped.length}</span>
               </h2>
-              <ul class="stopped">
+              <ul class="rows stopped">
                 {stopped.map(({ runId, pipeline }) => (
                   <li>
-                    <Icon name="yes" /> <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
+                    <ResultIcon kind="done" /> <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
                   </li>
                 ))}
               </ul>

@@ -10,14 +10,20 @@ import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { getApprovalOutcome, getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
 import type { Outcome } from '../record/outcome.ts';
-import { runPath, statusText } from './run-text.ts';
+import { getRunResult, STAGE_KINDS } from './run-result.ts';
+import { runPath } from './run-text.ts';
 
 /** Shows the report of a run, to read and to print. */
 export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunReport }): Html {
   const { runId, pipeline, status, requester, startedAt, endedAt, inputs, ledgerHead } = report;
   const { clock } = viewer;
+  const result = getRunResult(
+    status,
+    report.effects.map((effect) => effect.status),
+  );
   const took = formatDuration(Date.parse(endedAt) - Date.parse(startedAt));
   return (
     <Frame
@@ -34,12 +40,10 @@ export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunRepo
       }
     >
       <header class="head">
-        <h1>
-          {pipeline}: {statusText(status)}
-        </h1>
-        <p>
-          Started by {escapeNonAscii(requester)}, {clock.formatDateTime(startedAt)} to {clock.formatDateTime(endedAt)} (
-          {took}).
+        <h1>{pipeline}</h1>
+        <p class="byline">
+          <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started by {escapeNonAscii(requester)},{' '}
+          {clock.formatDateTime(startedAt)} to {clock.formatDateTime(endedAt)} ({took}).
         </p>
         <p class="small">
           Run {escapeNonAscii(runId)}. Hash of its last ledger entry: <span class="digest">{ledgerHead}</span>
@@ -100,6 +104,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
         escapeMisleadingCharacters(name),
         escapeNonAscii(agentId),
         <span class={status === 'failed' ? 'danger' : ''}>
+          <ResultIcon kind={STAGE_KINDS[status]} />{' '}
           {escapeMisleadingCharacters(
             outcomeText({
               group: 'open',
@@ -147,7 +152,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
 function outcomeHtml(outcome: Outcome): Html {
   return (
     <span class={needsAttention(outcome.group) ? 'danger' : ''}>
-      {escapeMisleadingCharacters(outcomeText(outcome))}
+      <ResultIcon kind={outcome.group} /> {escapeMisleadingCharacters(outcomeText(outcome))}
     </span>
   );
 }

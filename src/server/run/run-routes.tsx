@@ -41,11 +41,17 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
       reads.readRuns({ limit: PAGE, after: splitCursor(after, RUNS_ORDER), only, ...found }),
       store.runs.countRunsByFilter(found),
     ]);
-    const waiting = await store.runs.findWaitingRunIds(runs.map(({ runId }) => runId));
+    const ids = runs.map(({ runId }) => runId);
+    const [waiting, actions] = await Promise.all([
+      store.runs.findWaitingRunIds(ids),
+      store.runs.mapActionStatuses(ids),
+    ]);
     const last = runs.length < PAGE ? undefined : runs.at(-1);
     const more = last && { tab: only ?? 'all', q: search, after: createCursor(last, RUNS_ORDER) };
     const next = more && `/runs?${new URLSearchParams(more).toString()}`;
-    return context.html(<RunsPage {...{ viewer: context.get('viewer'), runs, waiting, counts, only, search, next }} />);
+    return context.html(
+      <RunsPage {...{ viewer: context.get('viewer'), runs, waiting, actions, counts, only, search, next }} />,
+    );
   });
 
   app.get('/runs/:id', (context) => showRun(context, context.req.param('id')));

@@ -6,13 +6,14 @@ import type { Clock } from '../frame/clock.ts';
 import { formatDuration } from '../frame/clock.ts';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from '../approval/request-summary.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
 import { EarlierRunLink, RunFailure } from './failure.tsx';
-import { runPath, statusText } from './run-text.ts';
+import { getRunResult } from './run-result.ts';
+import { runPath } from './run-text.ts';
 import { Stages } from './stages.tsx';
 
 interface RunProps {
@@ -35,17 +36,23 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
   const { clock } = viewer;
   const { runId, pipeline, status, startedAt, endedAt, pause } = run;
   const cost = totalCostText(Object.values(run.activity ?? {}));
+  const result = getRunResult(
+    status,
+    run.effects.map((effect) => effect.status),
+    waits.length > 0,
+  );
   const startMs = Date.parse(startedAt);
   const endMs = endedAt === undefined ? clock.nowMs : Date.parse(endedAt);
+  const took = formatDuration(endMs - startMs);
   return (
     <Frame title={pipeline} place="Runs" viewer={viewer} top={<BackLink href="/runs">Runs</BackLink>} notice={notice}>
       <header class="head head-split">
         <div>
           <h1>{pipeline}</h1>
-          <p data-live="state">
-            {statusText(status)} {endedAt === undefined ? 'for' : 'after'} {formatDuration(endMs - startMs)}, started{' '}
-            {clock.formatDateTime(startedAt)}. {cost !== undefined && `Cost: ${cost}. `}
-            <span class="small">{runId}</span>
+          <p class="byline" data-live="state">
+            <ResultBadge kind={result.kind}>{result.label}</ResultBadge> Started {clock.formatDateTime(startedAt)},{' '}
+            {endedAt === undefined ? `${took} ago` : `took ${took}`}. {cost !== undefined && `Cost: ${cost}. `}
+            <code>{runId}</code>
           </p>
           {continues !== undefined && <EarlierRunLink earlierRunId={continues.of} firstStage={continues.from} />}
         </div>
@@ -163,14 +170,14 @@ function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>)
   return (
     <section class="group">
       <h2>Actions</h2>
-      <ul class="stopped effects" data-live="effects">
+      <ul class="rows stopped effects" data-live="effects">
         {effects.map((effect) => {
           const outcome = getDraftOutcome(effect);
           const { requestId, kind } = effect;
           const name = escapeMisleadingCharacters(titles.get(requestId ?? '') ?? kind.replaceAll('_', ' '));
           return (
             <li>
-              <Icon name={outcome.group === 'done' ? 'yes' : outcome.group === 'open' ? 'open' : 'no'} />
+              <ResultIcon kind={outcome.group} />
               {/* Actions without an approval request have no page. */}
               <span>{requestId === undefined ? name : <a href={requestPath(requestId)}>{name}</a>}</span>
               <span class={needsAttention(outcome.group) ? 'danger' : ''}>

@@ -1,22 +1,28 @@
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
 import type { RunCounts } from '../../store/run/run-states.ts';
 import { formatDuration } from '../frame/clock.ts';
+import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { listInnermostFailedStages, splitFailureReason } from './failure.tsx';
+import { getRunResult } from './run-result.ts';
+import type { RunResult } from './run-result.ts';
 import { RunListTabs, runsPath } from './run-tabs.tsx';
-import { runPath, statusText } from './run-text.ts';
+import { runPath } from './run-text.ts';
 
 interface RunsProps {
   readonly viewer: Viewer;
   readonly runs: readonly RunState[];
   /** Ids of the runs that wait for people. */
   readonly waiting: ReadonlySet<string>;
+  /** The statuses of the runs' actions, by run id. */
+  readonly actions: ReadonlyMap<string, readonly DraftStatus[]>;
   readonly counts: RunCounts;
   readonly only: RunFilter | undefined;
   readonly search: string;
@@ -30,8 +36,13 @@ const NONE: Readonly<Record<RunFilter | 'all', string>> = {
   all: 'No runs yet',
 };
 
+const COMMANDS = [
+  ['mandate do "Fix the failing test"', 'Give a coding agent a task'],
+  ['mandate run PIPELINE', 'Run a pipeline'],
+] as const;
+
 /** Lists runs, the newest first. */
-export function RunsPage({ viewer, runs, waiting, counts, only: filter, search, next }: RunsProps): Html {
+export function RunsPage({ viewer, runs, waiting, actions, counts, only: filter, search, next }: RunsProps): Html {
   const only = filter ?? 'all';
   return (
     <Frame
@@ -56,25 +67,22 @@ export function RunsPage({ viewer, runs, waiting, counts, only: filter, search, 
       }
     >
       <RunListTabs currentTab={only} counts={counts} search={search} />
-      {runs.length === 0 && (
-        <section class="empty">
-          <h2>{search === '' ? NONE[only] : 'No runs found'}</h2>
-          {search !== '' && (
-            <p>
-              No pipeline or run id contains “{escapeMisleadingCharacters(search)}” here.{' '}
-              <a href={runsPath(only, '')}>Clear the search</a>
-            </p>
-          )}
-          {search === '' && only === 'all' && (
-            <p>
-              Start one with <code>mandate run PIPELINE</code>.
-            </p>
-          )}
-        </section>
+      {runs.length === 0 && search === '' && (
+        <Empty icon="play" title={NONE[only]} commands={counts.all === 0 ? COMMANDS : undefined} />
+      )}
+      {runs.length === 0 && search !== '' && (
+        <Empty icon="filter" title="No runs found">
+          No pipeline or run id contains “{escapeMisleadingCharacters(search)}” here.{' '}
+          <a href={runsPath(only, '')}>Clear the search</a>
+        </Empty>
       )}
       <ul class="rows runs" data-live="runs">
         {runs.map((run) => (
-          <RunRow run={run} isWaiting={waiting.has(run.runId)} viewer={viewer} />
+          <RunRow
+            run={run}
+            result={getRunResult(run.status, actions.get(run.runId) ?? [], waiting.has(run.runId))}
+            viewer={viewer}
+          />
         ))}
       </ul>
       <ShowMoreLink next={next} />
@@ -82,21 +90,16 @@ export function RunsPage({ viewer, runs, waiting, counts, only: filter, search, 
   );
 }
 
-function RunRow({ run, isWaiting, viewer }: { run: RunState; isWaiting: boolean; viewer: Viewer }): Html {
+function RunRow({ run, result: { kind, label }, viewer }: { run: RunState; result: RunResult; viewer: Viewer }): Html {
   const { runId, pipeline, status, startedAt, endedAt } = run;
   const { clock } = viewer;
+  const isPlain = kind === 'done' || kind === 'running';
   const hasFailed = endedAt !== undefined && status !== 'completed';
   return (
     <li class="row">
-      <Icon
-        name={status === 'completed' ? 'yes' : hasFailed ? 'no' : isWaiting ? 'open' : 'now'}
-        tone={status === 'failed' ? 'danger' : status === 'running' && !isWaiting ? 'accent' : ''}
-      />
+      <ResultIcon kind={kind} says={isPlain ? label : undefined} />
       <p class="row-title">
-        <a href={runPath(runId)}>{pipeline}</a> {isWaiting && <span class="badge">Waiting for people</span>}
-        {!isWaiting && status !== 'running' && status !== 'completed' && (
-          <span class="badge">{statusText(status)}</span>
-        )}
+        <a href={runPath(runId)}>{pipeline}</a> {!isPlain && <span class={`badge is-${kind}`}>{label}</span>}
       </p>
       <p class="row-meta small">
         <span>
@@ -108,7 +111,9 @@ function RunRow({ run, isWaiting, viewer }: { run: RunState; isWaiting: boolean;
         </span>
       </p>
       <span class="deadline">
-        {endedAt === undefined ? formatDuration(clock.nowMs - Date.parse(startedAt)) : clock.formatDateTime(endedAt)}
+        {endedAt === undefined
+          ? `For ${formatDuration(clock.nowMs - Date.parse(startedAt))}`
+          : clock.formatDateTime(endedAt)}
       </span>
     </li>
   );

@@ -8,7 +8,9 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultBadge } from '../frame/result.tsx';
 import { LedgerRows } from '../record/ledger.tsx';
+import { STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -38,8 +40,8 @@ export function StagePage({ viewer, run, stage, outputs, events, log }: StagePro
     >
       <header class="head">
         <h1>{name}</h1>
-        <p>
-          {capitalizeFirstLetter(status)}, by{' '}
+        <p class="byline">
+          <ResultBadge kind={STAGE_KINDS[status]}>{capitalizeFirstLetter(status)}</ResultBadge> Agent{' '}
           <a href={`/agents/${encodeURIComponent(agentId)}`}>{escapeNonAscii(agentId)}</a>
           {error !== undefined && <>: {escapeMisleadingCharacters(error)}</>}
         </p>
@@ -47,7 +49,7 @@ export function StagePage({ viewer, run, stage, outputs, events, log }: StagePro
       {log !== '' && (
         <section class="group" id="log" data-live="log">
           <h2>Log</h2>
-          <pre>
+          <pre class="log">
             <code>{escapeMisleadingCharacters(log)}</code>
           </pre>
         </section>
@@ -57,7 +59,7 @@ export function StagePage({ viewer, run, stage, outputs, events, log }: StagePro
           Results <span class="count">{outputs.length}</span>
         </h2>
         {outputs.length === 0 && <p>No results.</p>}
-        <ul>
+        <ul class="rows">
           {outputs.map((output) => (
             <li>
               <OutputDetails output={output} />

@@ -1,5 +1,4 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunView, StageResult } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
@@ -9,7 +8,9 @@ import { formatDuration } from '../frame/clock.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon } from '../frame/icon.tsx';
-import type { Html, IconName } from '../frame/icon.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import { STAGE_KINDS } from './run-result.ts';
 import { stagePagePath } from './run-text.ts';
 
 interface StagesProps {
@@ -49,26 +50,18 @@ export function Stages(props: StagesProps): Html {
 
 const HOLDS: Readonly<Record<string, string>> = { parallel: ', in parallel', forEach: ', for each entry' };
 
-const LOOKS: Readonly<Record<StageResult['status'], readonly [IconName, string]>> = {
-  pending: ['later', ''],
-  running: ['now', 'accent'],
-  completed: ['yes', ''],
-  failed: ['no', 'danger'],
-  skipped: ['later', ''],
-};
-
 function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { stage: StageResult }): Html {
   const { name, kind, agentId, status, startedAt, endedAt, error, note, phase } = stage;
   const wait = status === 'running' ? waits.find((item) => item.stage === name && isOpen(item)) : undefined;
-  const [icon, tone] = wait === undefined ? LOOKS[status] : (['open', ''] as const);
+  const result = wait === undefined ? STAGE_KINDS[status] : 'open';
   const activity = run.activity?.[name] ?? {};
   const progress = progressText(activity);
   const from = startedAt === undefined ? endMs : Date.parse(startedAt);
   const to = endedAt === undefined ? endMs : Date.parse(endedAt);
   const waitsSince = wait === undefined ? to : Math.max(Date.parse(wait.createdAt), from);
   const bars = [
-    { from, to: waitsSince, look: status === 'failed' ? 'bar-revoked' : status === 'running' ? 'bar-running' : '' },
-    ...(wait === undefined ? [] : [{ from: waitsSince, to, look: 'bar-waiting' }]),
+    { from, to: waitsSince, look: STAGE_KINDS[status] },
+    ...(wait === undefined ? [] : [{ from: waitsSince, to, look: 'open' }]),
   ];
   const toTimelinePercentage = (durationMs: number): string =>
     `${Math.round((1_000 * durationMs) / Math.max(endMs - startMs, 1)) / 10}%`;
@@ -76,15 +69,13 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
     <details class="stage" open={status === 'running' || status === 'failed'}>
       <summary>
         <span class="stage-name">
-          <Icon name={icon} tone={tone} /> {name} <small>{escapeNonAscii(agentId ?? kind)}</small>
+          <ResultIcon kind={result} /> {name} <small>{escapeNonAscii(agentId ?? kind)}</small>
         </span>
-        <span class="stage-status">
+        <span class={`stage-status is-${result}`}>
           {wait !== undefined ? (
-            <b>Waiting for people</b>
+            'Waiting for people'
           ) : status === 'running' ? (
-            <>
-              <b>Running</b> {phase !== undefined && `(${phase.toLowerCase()})`}
-            </>
+            <>Running {phase !== undefined && `(${phase.toLowerCase()})`}</>
           ) : status === 'pending' ? (
             'Not started'
           ) : (
@@ -95,7 +86,7 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
           {startedAt !== undefined &&
             bars.map((bar) => (
               <rect
-                {...omitUndefined({ class: bar.look || undefined })}
+                class={`is-${bar.look}`}
                 x={toTimelinePercentage(bar.from - startMs)}
                 width={toTimelinePercentage(bar.to - bar.from)}
               />

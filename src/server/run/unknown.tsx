@@ -1,9 +1,11 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { requestPath } from '../approval/request-summary.ts';
+import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
 
@@ -27,10 +29,9 @@ export function UnknownOutcomesPage({ viewer, actions, notice, refused }: Unknow
   return (
     <Frame title="Unknown outcomes" place="Unknown outcomes" viewer={viewer} notice={notice}>
       {actions.length === 0 ? (
-        <section class="empty">
-          <h2>No unknown outcomes</h2>
-          <p>When Mandate cannot tell whether an action took effect, it appears here.</p>
-        </section>
+        <Empty icon="question" title="No unknown outcomes">
+          When Mandate cannot tell whether an action took effect, it appears here.
+        </Empty>
       ) : (
         <ul class="not-stopped">
           {actions.map((state) => (
@@ -64,7 +65,8 @@ function UnknownOutcomeForm({
     <>
       <h2>{question === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
       <p>
-        <b class="danger">It is unknown whether this happened.</b> {escapeMisleadingCharacters(draft?.error ?? '')}
+        <ResultIcon kind="unknown" /> <b>It is unknown whether this happened.</b>{' '}
+        {escapeMisleadingCharacters(draft?.error ?? '')}
       </p>
       <p class="small">
         By {escapeNonAscii(agent)} in run <a href={runPath(run)}>{escapeNonAscii(run)}</a>. Check the service that it

@@ -1,6 +1,7 @@
 import type { OpenSession } from '../../store/approval/sessions.ts';
 import { Document, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
+import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
@@ -16,6 +17,7 @@ export function SignInPage({ fault, next, provider }: SignInProps): Html {
   return (
     <Document title="Sign in">
       <main id="main" class="sign-in">
+        <Icon name="shield" tone="logo" />
         <h1>Sign in to Mandate</h1>
         {fault !== undefined && (
           <p class="notice danger" role="alert">

@@ -1,5 +1,6 @@
 import { sql } from 'kysely';
 import type { Kysely, RawBuilder } from 'kysely';
+import { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunFilter, RunsQuery } from '../../contract/read-activities.ts';
 import { StageResult } from '../../contract/run/run.ts';
@@ -65,6 +66,24 @@ export function createRunStateQueries(database: Database) {
         db.selectFrom('runs').select('id').where('id', 'in', ids).where(FILTERS.waiting).execute(),
       );
       return new Set(rows.map(({ id }) => id));
+    },
+
+    /** Returns the different statuses of each run's actions. */
+    async mapActionStatuses(ids: readonly string[]): Promise<ReadonlyMap<string, readonly DraftStatus[]>> {
+      if (ids.length === 0) return new Map();
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('requests')
+          .select(['run', 'status'])
+          .distinct()
+          .where('run', 'in', ids)
+          .where('workflowId', 'like', 'action/%')
+          .execute(),
+      );
+      // While approvers are asked, the column has the status of the approval.
+      const statusesOf = (id: string): DraftStatus[] =>
+        rows.flatMap(({ run, status }) => (run === id ? [DraftStatus.safeParse(status).data ?? 'pending'] : []));
+      return new Map(ids.map((id) => [id, statusesOf(id)]));
     },
 
     async mapRunsToPipelineNames(ids: readonly string[]): Promise<ReadonlyMap<string, string>> {

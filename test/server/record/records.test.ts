@@ -130,7 +130,7 @@ describeOnEachDatabase('the page of the ledger', (fresh) => {
     const ana = `${await world.signIn('ana')}; zone=UTC`;
     const titles = async (query: string): Promise<string[]> => {
       const page = await (await world.get(`/ledger?${query}`, ana)).text();
-      return Array.from(page.matchAll(/<span class="stage-name">([^<]*) </g), ([, title = '']) => title);
+      return Array.from(page.matchAll(/<span class="entry-text">(.*?)<time/g), ([, text = '']) => textOf(text).trim());
     };
 
     const shown = await titles('from=2020-12-23&to=2020-12-23&run=7719204416350938');

@@ -1,0 +1,188 @@
+import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
+import { ownValue } from '../../contract/own-value.ts';
+import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import type { ResultKind } from '../frame/result.tsx';
+
+/** Names that entries only refer to. */
+export interface EntryNames {
+  /** By run id. */
+  readonly pipelines: ReadonlyMap<string, string>;
+  /** By the id of a request or an action. */
+  readonly titles: ReadonlyMap<string, string>;
+}
+
+// `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs.
+const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, ResultKind?]>>> = {
+  'run.started': ['{requester} started the run {run}', 'running'],
+  'run.ended': ['The run {run} {ended}'],
+  'run.refused': ['The run {run} was refused', 'rejected'],
+  'run.paused': ['{by} paused the run {run}', 'open'],
+  'run.resumed': ['{by} resumed the run {run}', 'running'],
+  'run.revoked': ['{by} revoked the run {run}', 'rejected'],
+  'run.cancelled': ['{by} cancelled the run {run}'],
+  'stage.started': ['The stage {name} started', 'running'],
+  'stage.ended': ['The stage {name} {ended}'],
+  'phase.entered': ['{agent} entered the phase {phase}'],
+  'preflight.checked': ['The prerequisites of {agent} were checked'],
+  'plan.accepted': ['The plan of {agent} was accepted', 'done'],
+  'plan.refused': ['The plan of {agent} was refused', 'rejected'],
+  'plan.clarified': ['The plan of {agent} was corrected'],
+  'plan.acknowledged': ['{agent} acknowledged its plan'],
+  'output.recorded': ['{agent} produced {name}'],
+  'check.ran': ['The check {name} {ended}'],
+  'package.made': ['The results of {agent} were packaged'],
+  'agent.event': ['{agent} sent the event {event}'],
+  'agent.paused': ['{agent} was paused', 'open'],
+  'agent.recovering': ['{agent} is recovering', 'open'],
+  'agent.waits': ['{agent} is waiting', 'open'],
+  'agent.ended': ['The work of {agent} {ended}'],
+  'agent.revoked': ['{by} revoked {agent}', 'rejected'],
+  'agent.reinstated': ['{by} reinstated {agent}', 'done'],
+  'agent.promoted': ['{agent} was promoted', 'done'],
+  'proposal.judged': ['Enforcement judged {what} of {agent}'],
+  'proposal.accepted': ['{agent} proposed {what}'],
+  'proposal.refused': ['A proposal of {agent} was refused', 'rejected'],
+  violation: ['{agent} broke the rule {type}', 'failed'],
+  'approval.requested': ['{asker} asked for approval of {what}', 'open'],
+  'approval.decision': ['{by} {decided} {what}'],
+  'approval.refused': ['A decision about {what} was refused', 'rejected'],
+  'approval.edited': ['{by} edited {what}'],
+  'approval.escalated': ['More approvers were asked about {what}', 'open'],
+  'approval.suspended': ['The deadline of {what} passed', 'open'],
+  'approval.superseded': ['A newer request replaced {what}'],
+  'approval.ended': ['The request {what} {ended}'],
+  'approval.allowed_again': ['{by} let the agent ask again'],
+  'approval.vote_removed': ['The vote of {by} was removed'],
+  'approval.undelivered': ['Approvers were not notified of {what}', 'failed'],
+  'draft.created': ['The action {what} was recorded'],
+  'draft.edited': ['{by} edited {what}'],
+  'draft.deferred': ['The action {what} was delayed', 'open'],
+  'draft.confirmed': ['{by} confirmed {what}'],
+  'draft.ended': ['The action {what} {ended}'],
+  'attestation.given': ['{founder} signed an exception for {scope}'],
+  'attestation.used': ['The exception of {founder} was used for {what}'],
+  'effect.claimed': ['The action {what} started', 'running'],
+  'effect.settled': ['The action {what} {ended}'],
+  'effect.unknown': ['The outcome of {what} is unknown', 'unknown'],
+  'effect.reconciled': ['The action {what} was reconciled and {ended}'],
+  'effect.late_truth': ['The outcome of {what} arrived late'],
+  'executor.stopped': ['{by} stopped the executors', 'rejected'],
+  'executor.started': ['{by} started the executors', 'running'],
+  'executor.missing': ['No executor is running', 'failed'],
+  'executor.returned': ['An executor is running again', 'done'],
+  'everything.stopped': ['{by} stopped everything', 'rejected'],
+  'everything.started': ['{by} allowed {step} again', 'running'],
+  'limits.paused': ['{by} paused actions', 'open'],
+  'limits.resumed': ['{by} resumed actions', 'running'],
+  'limits.reset': ['{by} reset the limits'],
+  'notification.sent': ['A notification was sent'],
+  'notification.failed': ['A notification failed', 'failed'],
+  'route.changed': ['A route of notifications was changed'],
+  'principal.changed': ['{by} changed the account of {principal}'],
+  'token.issued': ['{principal} received a token'],
+  'token.revoked': ['A token of {principal} was revoked'],
+  'mandate.granted': ['The standing approval {mandate} was granted', 'done'],
+  'mandate.used': ['A standing approval covered {what}', 'done'],
+  'mandate.withdrawn': ['{by} withdrew a standing approval'],
+  'call.allowed': ['{agent} was allowed to call {call}', 'done'],
+  'call.denied': ['{agent} was denied the call {call}', 'rejected'],
+  'call.asked': ['{agent} asked before the call {call}', 'open'],
+  'call.approved': ['{agent} made the approved call {call}', 'done'],
+  'mail.refused': ['An incoming mail was refused', 'rejected'],
+  'message.refused': ['An incoming message was refused', 'rejected'],
+  'data.pruned': ['Old data was removed'],
+  'data.exported': ['{by} exported data'],
+  'rules.changed': ['The rules were changed'],
+  'limit.near': ['A limit is nearly reached', 'unknown'],
+  'limit.eased': ['A limit has room again'],
+  'pause.lasting': ['A pause is still in effect', 'unknown'],
+};
+
+// By the status of a run, stage, agent, request or action, or by a verdict.
+const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
+  approve: ['approved', 'done'],
+  reject: ['rejected', 'rejected'],
+  passed: ['passed', 'done'],
+  completed: ['completed', 'done'],
+  approved: ['was approved', 'done'],
+  failed: ['failed', 'failed'],
+  completed_with_error: ['failed', 'failed'],
+  terminal_unrecoverable: ['failed', 'failed'],
+  verify_failed: ['was refused', 'rejected'],
+  rejected: ['was rejected', 'rejected'],
+  revoked: ['was revoked', 'rejected'],
+  expired: ['reached its deadline', 'idle'],
+  cancelled: ['was cancelled', 'idle'],
+  superseded: ['was replaced', 'idle'],
+  skipped: ['was skipped', 'idle'],
+};
+
+const MAX_TEXT = 80;
+
+interface EntrySentence {
+  readonly kind: ResultKind;
+  readonly sentence: Html;
+  /** The reason, or empty. */
+  readonly detail: string;
+}
+
+/** Describes an entry. If a text of its sentence is missing, for example after pruning, returns the title of its type. */
+export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySentence {
+  const texts = readTexts(entry, names);
+  const [verb = 'ended', result] = ownValue(VERBS, texts.get('status') ?? '') ?? [];
+  const [template = entryTitle(entry.type), fixed] = SENTENCES[entry.type] ?? [];
+  const parts = template.split(/\{(\w+)\}/).map((part, index) => {
+    // Every second part is a name.
+    if (index % 2 === 0) return part;
+    if (part === 'ended' || part === 'decided') return verb;
+    const text = texts.get(part);
+    return text && <b>{escapeMisleadingCharacters(text)}</b>;
+  });
+  const detail = ['reason', 'because', 'error', 'message', 'change'].map((name) => texts.get(name)).find(Boolean);
+  return {
+    kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined) ?? 'idle',
+    sentence: <>{parts.includes(undefined) ? entryTitle(entry.type) : parts}</>,
+    detail: detail ?? '',
+  };
+}
+
+/** Returns the shortened texts of an entry's body, and those that sentences need besides. */
+function readTexts({ run, agent, body }: LedgerEntry, { pipelines, titles }: EntryNames): Map<string, string> {
+  const read = (name: string): string | undefined => (typeof body[name] === 'string' ? body[name] : undefined);
+  const checked = typeof body['passed'] === 'boolean' ? (body['passed'] ? 'passed' : 'failed') : undefined;
+  const title = read('title') ?? titles.get(read('requestId') ?? read('draftId') ?? '');
+  const all = {
+    ...body,
+    run: pipelines.get(run) ?? read('pipeline') ?? run,
+    agent: agent ?? /^session\/([^/]+)/.exec(run)?.[1] ?? read('agent'),
+    asker: agent ?? read('requester'),
+    what: title ?? read('kind')?.replaceAll('_', ' ') ?? 'a request',
+    phase: read('phase')?.toLowerCase(),
+    status: read('status')?.toLowerCase() ?? read('verdict') ?? checked,
+  };
+  return new Map(
+    Object.entries(all).flatMap(([name, text]) =>
+      typeof text !== 'string' || text === ''
+        ? []
+        : [[name, text.length > MAX_TEXT ? `${truncate(text, MAX_TEXT)}…` : text]],
+    ),
+  );
+}
+
+/** Returns the titles of the requests that entries name, by request id. */
+export function findTitles(entries: readonly LedgerEntry[]): ReadonlyMap<string, string> {
+  return new Map(
+    entries.flatMap(({ type, body: { requestId, title } }) =>
+      type.startsWith('approval.') && typeof requestId === 'string' && typeof title === 'string'
+        ? [[requestId, title]]
+        : [],
+    ),
+  );
+}
+
+/** Returns, for example, `Approval requested` for `approval.requested`. */
+export function entryTitle(type: string): string {
+  return capitalizeFirstLetter(type.replaceAll(/[._]/g, ' '));
+}
