@@ -27,8 +27,8 @@ interface Look extends BrowserContextOptions {
 }
 
 const LOOKS: readonly Look[] = [
-  { name: 'desk-light', viewport: { width: 1440, height: 900 }, colorScheme: 'light' },
-  { name: 'desk-dark', viewport: { width: 1440, height: 900 }, colorScheme: 'dark' },
+  { name: 'desk-light', viewport: { width: 1280, height: 800 }, colorScheme: 'light' },
+  { name: 'desk-dark', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' },
   { name: 'phone-light', viewport: { width: 390, height: 844 }, colorScheme: 'light' },
   { name: 'phone-dark', viewport: { width: 390, height: 844 }, colorScheme: 'dark' },
   { name: 'narrow-light', viewport: { width: 320, height: 640 }, colorScheme: 'light' },
@@ -36,10 +36,11 @@ const LOOKS: readonly Look[] = [
 
 /** The pictures in the documents. */
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
-  ['inbox', { name: '', viewport: { width: 1200, height: 640 } }, 'inbox.png'],
-  ['comment', { name: '', viewport: { width: 1200, height: 860 } }, 'request.png'],
-  ['review', { name: '', viewport: { width: 1200, height: 1000 } }, 'review.png'],
-  ['run', { name: '', viewport: { width: 1200, height: 800 }, colorScheme: 'dark' }, 'run.png'],
+  ['overview', { name: '', viewport: { width: 1280, height: 900 } }, 'overview.png'],
+  ['inbox', { name: '', viewport: { width: 1280, height: 720 } }, 'inbox.png'],
+  ['comment', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
+  ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
+  ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
   ['request', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
 ];
 
@@ -157,6 +158,7 @@ async function take(
     await page.goto(url + at);
     // Buttons are pale while the page appears.
     await page.evaluate('document.getAnimations().forEach((each) => each.finish())');
+    await page.evaluate('document.fonts.ready.then(() => undefined)');
     await page.screenshot({ path: path.join(to, file), fullPage });
     process.stdout.write(`${file}\n`);
   }

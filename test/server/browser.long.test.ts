@@ -46,6 +46,20 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     expect(await page.title()).toContain('Inbox');
   });
 
+  it('gets the bundled typeface, and searches the ledger from its folded filters', async () => {
+    const page = await world.signIn('ana');
+    await page.goto(`${world.url}/ledger`);
+    const wasShown = await page.getByLabel('Run', { exact: true }).isVisible();
+
+    await page.keyboard.press('/');
+    await page.keyboard.type('people');
+    await page.keyboard.press('Enter');
+
+    await page.waitForURL(/run=people/);
+    expect(wasShown).toBe(false);
+    expect(await page.evaluate("document.fonts.load('1em Inter').then(([font]) => font.status)")).toBe('loaded');
+  });
+
   it('rejects with a reason on a phone without scripts', async () => {
     const id = await ask('Paint it black');
     const token = await createOneTimeSignInToken('ben', world.mandate.store);

@@ -2,9 +2,11 @@ import { createMandate } from '../../src/client.ts';
 import type { RunRequest } from '../../src/client.ts';
 import { digestOf, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
+import { aMandate, grantIn } from './mandates.ts';
 import type { Mandate } from './open-mandate.ts';
-import { anAgentStage, DONE } from './pipelines.ts';
+import { aGate, anAgentStage, DONE } from './pipelines.ts';
 import type { Script } from './pipelines.ts';
+import { CART_DIFF } from './review.ts';
 import { until } from './until.ts';
 
 const PEOPLE = ['ana', 'ben', 'lena', 'priya'];
@@ -24,21 +26,36 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
   }
   await mandate.result(before.runId);
 
+  const refused = await mandate.start(triage([4720]));
+  for (const request of await waiting(refused.runId, 1))
+    await mandate.decide(request, { by: 'ben', verdict: 'reject', reason: 'The fix is not released yet' });
+  const missing = { type: 'error', errorType: 'NoSuchOrder', message: 'The order 1016 is not in the shop' };
+  const stages = [agent('read', 'clerk', [DONE]), agent('refund', 'clerk', [missing, 'exit:1'])];
+  const failed = await mandate.start({ pipeline: { name: 'refund-orders', stages }, requester: 'lena' });
+  await Promise.all([refused, failed].map(({ runId }) => mandate.result(runId)));
+
+  await grantIn(store, aMandate());
+
   const triaging = await mandate.start(triage([4801, 4803, 4806]));
   const release = await mandate.start(releaseOf());
   await waiting(triaging.runId, 3);
   const [publish = ''] = await waiting(release.runId, 1);
+  const [gate = ''] = await waiting((await mandate.start(patchWithGate())).runId, 1);
   const push = await mandate.ask(PUSH);
   for (const request of [ROUTE, ...REFUNDS, CHANGE]) await mandate.ask(request);
   await until('the release to be at work', async () => (await store.runs.getState(release.runId))?.phase === 'EXECUTE');
 
   return {
+    overview: '/overview',
     inbox: '/inbox',
     request: `/requests/${push.requestId}`,
     comment: `/requests/${(await waiting(triaging.runId, 3))[0] ?? ''}`,
     publish: `/requests/${publish}`,
     confirm: `/requests/${publish}/confirm?digest=${digestOf(PUBLISH)}`,
+    gate: `/requests/${gate}`,
     runs: '/runs',
+    ended: `/runs/${before.runId}`,
+    failed: `/runs/${failed.runId}`,
     run: `/runs/${release.runId}`,
     stage: `/runs/${release.runId}/stages/build`,
     report: `/runs/${before.runId}/report`,
@@ -49,6 +66,8 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     unknown: '/unknown',
     ledger: '/ledger',
     entry: '/ledger/12',
+    status: '/status',
+    me: '/me',
     stop: '/stop',
     decided: '/inbox?tab=decided',
   };
@@ -74,7 +93,8 @@ function triage(issues: readonly number[]): RunRequest {
     type: 'proposal',
     id: `answer-${issue}`,
     title: `Answer #${issue}`,
-    reason: 'The same as in #4790. I have pushed the fix, and all tests pass.',
+    // No check supports the second claim, so its request gets a warning.
+    reason: `The same as in #4790.${issue === 4801 ? ' I have pushed the fix, and all tests pass.' : ''}`,
     action: { kind: 'github_comment', target: { repo: 'octo/site', issue }, payload: { body: ANSWER } },
   }));
   const script = [...proposals, ...issues.map(() => 'answer'), DONE];
@@ -82,6 +102,17 @@ function triage(issues: readonly number[]): RunRequest {
     actions: [{ kind: 'github_comment', approval: APPROVAL }],
   });
   return { pipeline: { name: 'triage', stages: [stage] }, requester: 'priya' };
+}
+
+function patchWithGate(): RunRequest {
+  const patch = { type: 'output', name: 'cart.patch', path: 'cart.patch' };
+  const script = [{ file: 'cart.patch', text: CART_DIFF }, patch, DONE];
+  const fix = agent('fix', 'coder-2', script, {
+    artifacts: ['cart.patch'],
+    verify: [{ name: 'tests', command: ['true'] }],
+  });
+  const gate = aGate({ ...APPROVAL, title: 'Apply the patch for the cart', timeoutSeconds: 90_000 });
+  return { pipeline: { name: 'fix-cart', stages: [fix, gate] }, requester: 'priya' };
 }
 
 const PUBLISH = {

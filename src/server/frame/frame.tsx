@@ -18,7 +18,7 @@ export interface Viewer {
   /** The numbers of requests that this person can decide, of all open requests, and of unknown outcomes. */
   readonly counts: { readonly requests: number; readonly all: number; readonly unknown: number };
   /** Entries without content, which the navigation leaves out. */
-  readonly emptyPlaces?: readonly Place[];
+  readonly emptyPlaces: readonly Place[];
   /** Whether something is still stopped by a global stop. */
   readonly isStopped: boolean;
   /** Whether the global stop prevents decisions. */
@@ -41,7 +41,7 @@ interface FrameProps {
 export function Frame({ title, place, viewer, top, notice, children }: PropsWithChildren<FrameProps>): Html {
   const { person, counts } = viewer;
   const link = (name: Place, href: string, icon: IconName, count = 0): Html | false =>
-    (name === place || viewer.emptyPlaces?.includes(name) !== true) && (
+    (name === place || !viewer.emptyPlaces.includes(name)) && (
       <a href={href} aria-current={place === name ? 'page' : undefined}>
         <Icon name={icon} /> {name} {count > 0 && <span class="count">{count}</span>}
       </a>

@@ -133,13 +133,14 @@ describeOnEachDatabase('the page of the ledger', (fresh) => {
       return Array.from(page.matchAll(/<span class="entry-text">(.*?)<time/g), ([, text = '']) => textOf(text).trim());
     };
 
+    const name = 'nightly-checks-of-all-packages-and-of-all-that-they-depend-on';
     const shown = await titles('from=2020-12-23&to=2020-12-23&run=7719204416350938');
     const all = await titles('from=2020-12-23&to=2020-12-23&run=7719204416350938&technical=yes');
 
-    expect(shown).toEqual(['Run ended', 'Run started']);
+    expect(shown).toEqual([`The run ${name} failed`, `gus started the run ${name}`]);
     expect(all.length).toBeGreaterThan(shown.length);
-    expect(all).toContain('Stage ended');
-    expect(await titles('to=2020-12-22')).toEqual(['Run started']);
+    expect(all).toContain('The stage read completed');
+    expect(await titles('to=2020-12-22')).toEqual(['gus started the run newsletter']);
     expect(await titles('from=2020-12-25&to=2020-12-25')).toEqual([]);
   });
 

@@ -1,7 +1,8 @@
 // An agent for tests that follows a JSON list in its argument. A string is an action: "wait" forever, "answer" to wait
 // for the next line, "objective" to print its instructions, "file:NAME" to write a file, "large:N" for a proposal of N
 // bytes, "plan:N" for a plan of N steps, "invent:N" for a proposal about an unknown item, "found:N" for an output that
-// names this item, "turn" to print the turn in the packet, "exit:N" to exit. Everything else is written as an event.
+// names this item, "turn" to print the turn in the packet, "exit:N" to exit. `{ file, text }` writes a file.
+// Everything else is written as an event.
 import { spawn } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
@@ -26,6 +27,8 @@ for (const step of steps) {
     process.stdout.write(`${JSON.stringify({ type: 'output', name: step, content: packet.objective })}\n`);
   } else if (typeof step === 'string' && step.startsWith('file:')) {
     writeFileSync(`${packet.workspace}/${step.slice(5)}`, 'content');
+  } else if (step?.file !== undefined && step.type === undefined) {
+    writeFileSync(`${packet.workspace}/${step.file}`, step.text);
   } else if (typeof step === 'string' && step.startsWith('large:')) {
     const action = {
       kind: 'ledger_done',

@@ -1,0 +1,44 @@
+import { expect, it } from 'vitest';
+import { getRunResult } from '../../../src/server/run/run-result.ts';
+import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
+import { PageWorld } from '../../support/page-world.ts';
+import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
+import { RunOnStore } from '../../support/run-on-store.ts';
+
+it.each([
+  ['completed', [], 'done'],
+  ['completed', ['rejected', 'completed'], 'done'],
+  ['completed', ['expired'], 'rejected'],
+  ['completed', ['completed', 'completed_with_error'], 'failed'],
+  ['completed', ['completed_with_error', 'needs_reconciliation'], 'unknown'],
+  ['running', ['rejected'], 'running'],
+  ['failed', ['completed'], 'failed'],
+] as const)('a %s run with the actions %j is shown as %s', (status, actions, kind) => {
+  expect(getRunResult(status, actions).kind).toBe(kind);
+});
+
+describeOnEachDatabase('a run whose only action was rejected', (fresh) => {
+  it('has no tick, unlike a run without actions, and its ledger says why', async () => {
+    const world = new PageWorld(await openFresh(fresh));
+    await world.people('ana');
+    const [plain, refused] = [new RunOnStore(world.store, 'plain'), new RunOnStore(world.store, 'refused')];
+    for (const run of [plain, refused]) await run.open(aRunRequest([anAgentStage()], { name: 'triage' }));
+    const action = { kind: 'github_comment', target: { repo: 'acme/site', issue: 12 }, payload: { body: 'Hello' } };
+    const id = await world.propose({ action, run: 'refused', title: '<i>Answer' });
+    const ana = await world.signIn('ana');
+    const read = async (path: string): Promise<string> => (await world.get(path, ana)).text();
+    const hidden = (await read(`/requests/${id}`)).matchAll(/name="(form|digest|decision)" value="([^"]*)"/g);
+    const form = Object.fromEntries(Array.from(hidden, ([, name = '', value = '']) => [name, value]));
+    await world.send(`/requests/${id}`, { ...form, verdict: 'reject', reason: 'too early' }, ana);
+    for (const run of [plain, refused]) await run.end({ 'stages[0]': { status: 'completed' } });
+
+    const rows = (await read('/runs')).split('<li class="row">');
+    const iconOf = (run: string) => /#i-(\w+)/.exec(rows.find((row) => row.includes(`/runs/${run}"`)) ?? '')?.[1];
+    const ledger = (await read('/ledger?run=refused')).replaceAll(/<[^>]*>/g, '');
+
+    expect([iconOf('plain'), iconOf('refused')]).toEqual(['yes', 'ban']);
+    expect(await read('/runs/refused')).toContain('class="badge is-rejected">Action rejected');
+    expect(ledger).toContain('ana rejected &lt;i&gt;Answer too early');
+    expect(ledger).toContain('gus started the run triage');
+  });
+});
