@@ -41,6 +41,9 @@ export function addStatusRoute(
       <Frame title="Status" place="Status" viewer={context.get('viewer')}>
         <PartsTable parts={parts} />
         <BacklogTable status={status} />
+        <p class="hint">
+          <a href="/limits">Limits and pauses</a>
+        </p>
       </Frame>,
     );
   });
@@ -86,6 +89,8 @@ function BacklogTable({ status }: { readonly status: Status }): Html {
     ['Runs', status.runs, '/runs'],
     ['Undelivered notifications', status.undelivered],
   ];
+  const open = rows.filter(([, { count }]) => count > 0);
+  if (open.length === 0) return <p class="hint">No request, action, run or notification is open.</p>;
   return (
     <table class="records status">
       <thead>
@@ -96,11 +101,11 @@ function BacklogTable({ status }: { readonly status: Status }): Html {
         </tr>
       </thead>
       <tbody>
-        {rows.map(([name, { count, oldestSeconds }, href]) => (
+        {open.map(([name, { count, oldestSeconds }, href]) => (
           <tr>
-            <td>{href === undefined || count === 0 ? name : <a href={href}>{name}</a>}</td>
+            <td>{href === undefined ? name : <a href={href}>{name}</a>}</td>
             <td>{count}</td>
-            <td>{count > 0 && formatDuration(oldestSeconds * 1_000)}</td>
+            <td>{formatDuration(oldestSeconds * 1_000)}</td>
           </tr>
         ))}
       </tbody>

@@ -111,7 +111,9 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(late.status).toBe(409);
     expect(await late.text()).toContain('What was requested');
     expect((await world.store.requests.get(id))?.state.question?.approval.approvals).toMatchObject([{ by: 'ana' }]);
-    expect(await (await world.get('/inbox?tab=decided', ana)).text()).toContain('<b>Approved</b>');
+    expect(await (await world.get('/inbox?tab=decided', ana)).text()).toContain(
+      '<b class="verdict is-done">Approved</b>',
+    );
   });
 
   it('saves comments with plain line ends', async () => {

@@ -19,11 +19,9 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     await store.principals.add({ id, kind: 'person', groups: [], email: null }, { by: 'ana', time });
 
   // What the agent did before: one comment was approved, and one rejected.
-  const before = await mandate.start(triage([1, 4715]));
-  for (const [index, request] of (await waiting(before.runId, 2)).entries()) {
-    const decision = index === 0 ? { verdict: 'approve' } : { verdict: 'reject', reason: 'Lena has answered already' };
-    await mandate.decide(request, { by: 'ana', ...decision } as never);
-  }
+  const before = await mandate.start(triage([1]));
+  for (const request of await waiting(before.runId, 1))
+    await mandate.decide(request, { by: 'ana', verdict: 'approve' });
   await mandate.result(before.runId);
 
   const refused = await mandate.start(triage([4720]));

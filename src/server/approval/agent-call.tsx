@@ -101,7 +101,7 @@ export function OtherCalls({ session, requestId, clock }: OtherCallsProps): Html
   return (
     <section>
       <h2>Other calls of this session</h2>
-      <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} isBrief />
+      <CallTable calls={calls.slice(0, MAX_OTHER_CALLS)} clock={clock} />
       {calls.length > MAX_OTHER_CALLS && (
         <p>
           <a href={sessionPagePath(session.sessionId)}>Show all calls</a>

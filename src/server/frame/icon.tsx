@@ -9,6 +9,7 @@ export type IconName =
   | 'clock'
   | 'command'
   | 'comment'
+  | 'dot'
   | 'down'
   | 'filter'
   | 'gauge'

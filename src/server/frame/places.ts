@@ -11,7 +11,7 @@ export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'st
     Object.keys(limits ?? {}).length > 0 ||
       store.limits
         .listActiveLimits({ limits: undefined, perAgent: undefined, tools: listKindNames(), now })
-        .then((pauses) => pauses.length > 0),
+        .then((layers) => layers.some(({ state }) => state !== 'off')),
   ]);
   const empty: Place[] = [];
   if (runs.length === 0) empty.push('Runs');

@@ -119,10 +119,14 @@ const VERBS: Readonly<Record<string, readonly [string, ResultKind]>> = {
   skipped: ['was skipped', 'idle'],
 };
 
+// The first of these texts follows the sentence.
+const DETAILS = ['reason', 'rule', 'error', 'message', 'change', 'doing'];
+
 const MAX_TEXT = 80;
 
 interface EntrySentence {
-  readonly kind: ResultKind;
+  /** Undefined if the entry has no result. */
+  readonly kind: ResultKind | undefined;
   readonly sentence: Html;
   /** The reason, or empty. */
   readonly detail: string;
@@ -140,16 +144,16 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
     const text = texts.get(part);
     return text && <b>{escapeMisleadingCharacters(text)}</b>;
   });
-  const detail = ['reason', 'because', 'error', 'message', 'change'].map((name) => texts.get(name)).find(Boolean);
+  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean);
   return {
-    kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined) ?? 'idle',
+    kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined),
     sentence: <>{parts.includes(undefined) ? entryTitle(entry.type) : parts}</>,
     detail: detail ?? '',
   };
 }
 
 /** Returns the shortened texts of an entry's body, and those that sentences need besides. */
-function readTexts({ run, agent, body }: LedgerEntry, { pipelines, titles }: EntryNames): Map<string, string> {
+function readTexts({ type, run, agent, body }: LedgerEntry, { pipelines, titles }: EntryNames): Map<string, string> {
   const read = (name: string): string | undefined => (typeof body[name] === 'string' ? body[name] : undefined);
   const checked = typeof body['passed'] === 'boolean' ? (body['passed'] ? 'passed' : 'failed') : undefined;
   const title = read('title') ?? titles.get(read('requestId') ?? read('draftId') ?? '');
@@ -159,6 +163,8 @@ function readTexts({ run, agent, body }: LedgerEntry, { pipelines, titles }: Ent
     agent: agent ?? /^session\/([^/]+)/.exec(run)?.[1] ?? read('agent'),
     asker: agent ?? read('requester'),
     what: title ?? read('kind')?.replaceAll('_', ' ') ?? 'a request',
+    rule: read('rule') && `rule ${read('rule')}`,
+    doing: type === 'agent.event' ? (read('title') ?? read('text')) : undefined,
     phase: read('phase')?.toLowerCase(),
     status: read('status')?.toLowerCase() ?? read('verdict') ?? checked,
   };

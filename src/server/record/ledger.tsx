@@ -40,7 +40,20 @@ export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notic
   const { run, type, technical } = search;
   const download = run === '' ? '/ledger.jsonl' : `/ledger.jsonl?run=${encodeURIComponent(run)}`;
   return (
-    <Frame title="Ledger" place="Ledger" viewer={viewer} notice={notice}>
+    <Frame
+      title="Ledger"
+      place="Ledger"
+      viewer={viewer}
+      notice={notice}
+      top={
+        <>
+          <h1>Ledger</h1>
+          <a class="button" href="/ledger/verify">
+            Verify
+          </a>
+        </>
+      }
+    >
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
       <Filters search={search} shown={shown} />
       {rows.length === 0 ? (
@@ -56,9 +69,6 @@ export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notic
             Show more
           </a>
         )}
-        <a class="button" href="/ledger/verify">
-          Verify
-        </a>
         <a class="button" href={download} download="ledger.jsonl">
           Download {run === '' ? 'all' : 'this run'}
         </a>
@@ -178,7 +188,7 @@ export function LedgerRows({ rows, pipelines = new Map(), clock }: RowsProps): H
           <li>
             <details class="entry">
               <summary>
-                <ResultIcon kind={kind} />
+                {kind === undefined ? <Icon name="dot" /> : <ResultIcon kind={kind} />}
                 <span class="entry-text">
                   {sentence}
                   {detail !== '' && <small> {escapeMisleadingCharacters(detail)}</small>}

@@ -1,75 +1,60 @@
-import type { PropsWithChildren } from 'hono/jsx';
 import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { formatDuration } from '../frame/clock.ts';
-import { Frame, ShowMoreLink } from '../frame/frame.tsx';
-import type { Place, Viewer } from '../frame/frame.tsx';
+import { Empty } from '../frame/empty.tsx';
+import { Frame } from '../frame/frame.tsx';
+import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import type { ResultKind } from '../frame/result.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
-interface ListProps {
+interface ListProps<Row> {
   readonly viewer: Viewer;
-  readonly place: Place;
   readonly notice?: Html | undefined;
-  readonly next?: string | undefined;
-  /** The text for an empty list. */
-  readonly none: string;
-  readonly isEmpty: boolean;
+  readonly rows: readonly Row[];
 }
-
-/** A list with a link to the next page. */
-function ListPage({ viewer, place, notice, next, none, isEmpty, children }: PropsWithChildren<ListProps>): Html {
-  return (
-    <Frame title={place} place={place} viewer={viewer} notice={notice}>
-      {isEmpty ? (
-        <section class="empty">
-          <p>{none}</p>
-        </section>
-      ) : (
-        <ul class="rows">{children}</ul>
-      )}
-      <ShowMoreLink next={next} />
-    </Frame>
-  );
-}
-
-type Shown<Row> = Pick<ListProps, 'viewer' | 'notice' | 'next'> & { readonly rows: readonly Row[] };
 
 /** Lists active standing approvals. */
-export function ActiveStandingApprovalsPage({ rows, ...shown }: Shown<StandingApprovalRecord>): Html {
-  const { viewer } = shown;
+export function ActiveStandingApprovalsPage({ viewer, notice, rows }: ListProps<StandingApprovalRecord>): Html {
   return (
-    <ListPage
-      {...shown}
-      place="Standing approvals"
-      isEmpty={rows.length === 0}
-      none="No standing approvals are active. To request a standing approval, see: mandate grant --help"
-    >
-      {rows.map((standingApproval) => (
-        <li class="row">
-          <Icon name="plan" />
-          <p class="row-title">{escapeMisleadingCharacters(standingApprovalText(standingApproval))}</p>
-          <p class="row-meta small">
-            <span>
-              {standingApproval.uses} of {standingApproval.maxUses} uses, until{' '}
-              {viewer.clock.formatDateTime(standingApproval.expiresAt)}
-            </span>
-          </p>
-          {(viewer.isOperator ||
-            (!viewer.isAuditor && permissionNeededToWithdraw(viewer.person, standingApproval) === 'decide')) && (
-            <form method="post" action="/mandates">
-              <input type="hidden" name="form" value={viewer.formToken} />
-              <button class="button" name="withdraw" value={standingApproval.id}>
-                Withdraw
-              </button>
-            </form>
-          )}
-        </li>
-      ))}
-    </ListPage>
+    <Frame title="Standing approvals" place="Standing approvals" viewer={viewer} notice={notice}>
+      {rows.length === 0 && (
+        <Empty
+          icon="item"
+          title="No standing approvals are active"
+          commands={[['mandate standing grant --help', 'See how to request one']]}
+        >
+          A standing approval approves matching actions in advance, until it expires or is used up.
+        </Empty>
+      )}
+      <ul class="rows">
+        {rows.map((standingApproval) => (
+          <li class="row">
+            <Icon name="item" />
+            <p class="row-title">{escapeMisleadingCharacters(standingApprovalText(standingApproval))}</p>
+            <p class="row-meta small">
+              <span>
+                {standingApproval.uses} of {standingApproval.maxUses} uses, until{' '}
+                {viewer.clock.formatDateTime(standingApproval.expiresAt)}
+              </span>
+            </p>
+            {(viewer.isOperator ||
+              (!viewer.isAuditor && permissionNeededToWithdraw(viewer.person, standingApproval) === 'decide')) && (
+              <form method="post" action="/mandates">
+                <input type="hidden" name="form" value={viewer.formToken} />
+                <button class="button" name="withdraw" value={standingApproval.id}>
+                  Withdraw
+                </button>
+              </form>
+            )}
+          </li>
+        ))}
+      </ul>
+    </Frame>
   );
 }
 
@@ -82,62 +67,64 @@ const LAYERS: Readonly<Record<LimitView['layer'], string>> = {
   thermal: 'Automatic pause after too many actions in a short time',
 };
 
-const STATES: Readonly<Record<LimitView['state'], string>> = {
-  off: 'Not set',
-  ready: 'Actions are allowed',
-  closed: 'Actions are allowed',
-  waiting: 'Actions wait',
-  paused: 'Actions wait',
-  open: 'Actions wait',
-  half_open: 'Testing one action',
-  probing: 'Testing one action',
+const STATES: Readonly<Record<LimitView['state'], readonly [ResultKind, string]>> = {
+  off: ['idle', 'Not set'],
+  ready: ['done', 'Actions are allowed'],
+  closed: ['done', 'Actions are allowed'],
+  waiting: ['open', 'Actions wait'],
+  paused: ['open', 'Actions wait'],
+  open: ['failed', 'Actions wait'],
+  half_open: ['running', 'Testing one action'],
+  probing: ['running', 'Testing one action'],
 };
 
 /** Shows rate limits, pauses and circuit breakers. */
-export function LimitsPage({ rows, ...shown }: Shown<LimitView>): Html {
-  const { viewer } = shown;
+export function LimitsPage({ viewer, notice, rows }: ListProps<LimitView>): Html {
   return (
-    <ListPage
-      {...shown}
-      place="Limits"
-      isEmpty={rows.length === 0}
-      none='No limits are configured, so actions run as often as they are approved. To set limits, add the section "hardening" to the file that MANDATE_CONFIG names.'
-    >
-      {rows.map(({ scope, layer, tool, state, retryInSeconds, used, of, by, reason }) => (
-        <li class="row">
-          <Icon name={state === 'paused' || state === 'open' ? 'no' : 'open'} />
-          <p class="row-title">
-            {LAYERS[layer]} {tool !== null && <small>{tool.replaceAll('_', ' ')}</small>}
-          </p>
-          <p class="row-meta small">
-            <span>
-              {STATES[state]}
-              {used !== undefined && `, ${used} of ${of ?? 0}`}
-              {scope !== 'all' && escapeMisleadingCharacters(`, ${scope.replace('/', ' ')}`)}
-              {by !== undefined && escapeMisleadingCharacters(`, by ${by}: ${reason ?? ''}`)}
-            </span>
-          </p>
-          <span class="deadline">
-            {retryInSeconds !== null && retryInSeconds > 0 ? formatDuration(retryInSeconds * 1_000) : ''}
+    <Frame title="Limits" place="Limits" viewer={viewer} notice={notice}>
+      {rows.every(({ state }) => state === 'off') && (
+        <p class="head byline">
+          <span>
+            No limits are configured, so actions run as often as they are approved. To set limits, add the section{' '}
+            <code>hardening</code> to the file that <code>MANDATE_CONFIG</code> names.
           </span>
-        </li>
-      ))}
-      {viewer.isOperator && (
-        <li class="hint">
-          <form class="buttons" method="post" action="/limits">
-            <input type="hidden" name="form" value={viewer.formToken} />
-            <button class="button" name="order" value="pause">
-              Pause all actions
-            </button>
-            <button class="button" name="order" value="resume">
-              Resume
-            </button>
-            <button class="button" name="order" value="reset">
-              Reset counters
-            </button>
-          </form>
-        </li>
+        </p>
       )}
-    </ListPage>
+      <ul class="rows">
+        {rows.map(({ scope, layer, tool, state, retryInSeconds, used, of, by, reason }) => (
+          <li class="row">
+            <ResultIcon kind={STATES[state][0]} />
+            <p class="row-title">
+              {LAYERS[layer]} {tool !== null && <small>{tool.replaceAll('_', ' ')}</small>}
+            </p>
+            <p class="row-meta small">
+              <span>
+                {STATES[state][1]}
+                {used !== undefined && `, ${used} of ${of ?? 0}`}
+                {scope !== 'all' && escapeMisleadingCharacters(`, ${scope.replace('/', ' ')}`)}
+                {by !== undefined && escapeMisleadingCharacters(`, by ${by}: ${reason ?? ''}`)}
+              </span>
+            </p>
+            <span class="deadline">
+              {retryInSeconds !== null && retryInSeconds > 0 ? formatDuration(retryInSeconds * 1_000) : ''}
+            </span>
+          </li>
+        ))}
+      </ul>
+      {viewer.isOperator && (
+        <form class="hint buttons" method="post" action="/limits">
+          <input type="hidden" name="form" value={viewer.formToken} />
+          <button class="button" name="order" value="pause">
+            Pause all actions
+          </button>
+          <button class="button" name="order" value="resume">
+            Resume
+          </button>
+          <button class="button" name="order" value="reset">
+            Reset counters
+          </button>
+        </form>
+      )}
+    </Frame>
   );
 }

@@ -11,6 +11,7 @@ import { extractInboxItems } from '../approval/requests.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
+import { actionTitle } from '../record/action-title.ts';
 import { ordersOf } from '../orders.ts';
 import { addCodingAgentSessionRoutes } from '../session/session-routes.tsx';
 import { ReportPage } from './report.tsx';
@@ -137,17 +138,18 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
   ): Promise<Response> {
     const run = await reads.readRun({ runId });
     if (run === null) return context.html(<MessagePage title="Not found" text="Run not found." />, 404);
-    const asked = run.effects.flatMap(({ requestId }) => requestId ?? []);
+    const ids = run.effects.map(({ draftId }) => draftId);
     const [waiting, proposed, continues, record] = await Promise.all([
       store.requests.listStates({ ids: run.waitingForRequests, limit: PAGE }),
-      store.requests.listStates({ ids: asked, limit: asked.length }),
+      store.requests.listStates({ ids, limit: ids.length }),
       findEarlierContinuedRun(runId),
       store.runs.get(runId),
     ]);
     const waits = extractInboxItems(waiting);
-    const titles = new Map(
-      extractInboxItems(proposed).map((item) => [item.requestId, summarizeRequest(item).sentence]),
-    );
+    const titles = new Map([
+      ...proposed.map((state) => [state.requestId, actionTitle(state)] as const),
+      ...extractInboxItems(proposed).map((item) => [item.requestId, summarizeRequest(item).sentence] as const),
+    ]);
     const viewer = context.get('viewer');
     const stopping = record?.stopping;
     return context.html(

@@ -4,7 +4,7 @@ import type { Html } from '../frame/icon.tsx';
 
 const TABS: readonly (readonly [RunFilter | 'all', string])[] = [
   ['running', 'Running'],
-  ['waiting', 'Waiting for people'],
+  ['waiting', 'Waiting'],
   ['failed', 'Failed'],
   ['all', 'All'],
 ];

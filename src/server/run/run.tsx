@@ -21,7 +21,7 @@ interface RunProps {
   readonly run: RunView;
   /** The requests for which the run waits. */
   readonly waits: readonly InboxItem[];
-  /** The titles of its actions with an approval request, by request id. */
+  /** The titles of its actions, by their ids. */
   readonly titles: ReadonlyMap<string, string>;
   /** The run that this one continues, and the first repeated stage. */
   readonly continues?: { readonly of: string; readonly from: string } | undefined;
@@ -173,8 +173,8 @@ function Effects({ run: { effects }, titles }: Pick<RunProps, 'run' | 'titles'>)
       <ul class="rows stopped effects" data-live="effects">
         {effects.map((effect) => {
           const outcome = getDraftOutcome(effect);
-          const { requestId, kind } = effect;
-          const name = escapeMisleadingCharacters(titles.get(requestId ?? '') ?? kind.replaceAll('_', ' '));
+          const { requestId, draftId, kind } = effect;
+          const name = escapeMisleadingCharacters(titles.get(draftId) ?? kind.replaceAll('_', ' '));
           return (
             <li>
               <ResultIcon kind={outcome.group} />

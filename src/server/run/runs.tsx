@@ -103,11 +103,13 @@ function RunRow({ run, result: { kind, label }, viewer }: { run: RunState; resul
       </p>
       <p class="row-meta small">
         <span>
-          {hasFailed
-            ? escapeMisleadingCharacters(runSubtitle(run))
-            : endedAt === undefined
-              ? workingStagesText(run)
-              : escapeNonAscii(runId)}
+          {hasFailed ? (
+            escapeMisleadingCharacters(runSubtitle(run))
+          ) : endedAt === undefined ? (
+            workingStagesText(run)
+          ) : (
+            <code>{escapeNonAscii(runId)}</code>
+          )}
         </span>
       </p>
       <span class="deadline">
@@ -127,8 +129,8 @@ function runSubtitle(run: RunState): string {
 /** Returns the names of the running stages, without those that only contain others. */
 function workingStagesText({ stages }: RunState): string {
   const running = stages.filter(({ status }) => status === 'running');
-  return running
+  const names = running
     .filter(({ path }) => !running.some((each) => each.path.startsWith(`${path}.`)))
-    .map(({ name }) => name)
-    .join(', ');
+    .map(({ name }) => name);
+  return names.length === 0 ? '' : `${names.length === 1 ? 'Stage' : 'Stages'} ${names.join(', ')}`;
 }

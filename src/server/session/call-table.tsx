@@ -5,14 +5,7 @@ import { describeCall } from '../record/timeline-event.ts';
 import { Timeline } from '../record/timeline.tsx';
 
 /** Lists calls of a session with their results and the start of what each tool returned. */
-export function CallTable({
-  calls,
-  clock,
-}: {
-  calls: readonly AgentSessionCall[];
-  clock: Clock;
-  isBrief?: boolean;
-}): Html {
+export function CallTable({ calls, clock }: { calls: readonly AgentSessionCall[]; clock: Clock }): Html {
   const events = calls.map((call) => ({
     ...describeCall(call),
     notes: call.output === undefined ? [] : [call.output],

@@ -30,7 +30,9 @@ describeOnEachDatabase('the navigation', (fresh) => {
   });
 
   it('lists the limits if they are configured', async () => {
-    const read = await openAsAna(new PageWorld(await openFresh(fresh), { limits: Hardening.parse({}) }));
+    const read = await openAsAna(
+      new PageWorld(await openFresh(fresh), { limits: Hardening.parse({ alerts: ['log'] }) }),
+    );
 
     expect(listPlaces(await read('/inbox'))).toContain('limits');
   });
@@ -71,7 +73,13 @@ describeOnSqlite('the page', (fresh) => {
     const world = new PageWorld(await openFresh(fresh));
     const read = await openAsAna(world);
     const concern = 'the agent says that tests pass, but no check ran';
-    const id = await world.ask({ context: { concern }, onTimeout: 'approve', timeoutSeconds: 200_000 });
+    const action = { kind: 'github_comment', target: { repo: 'acme/site', issue: 12 }, payload: { body: 'Hello' } };
+    const id = await world.propose({
+      action,
+      concern,
+      approval: { approvers: [{ id: 'ana' }], timeoutSeconds: 200_000 },
+    });
+    await world.ask({ onTimeout: 'approve', timeoutSeconds: 100_000 });
 
     const inbox = await read('/inbox');
 
