@@ -1,13 +1,15 @@
 #!/usr/bin/env node
-// A script in the place of a coding agent: it uses no model, and can only repair the cart of `npm start`.
+// A script in the place of a coding agent: it uses no model, and knows only the shop of `npm start` and the playground.
 // It speaks the protocol of Claude Code, so Mandate judges each of its calls as it would for the real client.
 import { spawnSync } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 
 const INTRODUCTION = 'I am a scripted agent, not a model.';
+const WAITING = 'This call waits for you. In another terminal, run "mandate inbox", then "mandate approve ID".';
+const SETTINGS = '.claude/settings.local.json';
 const CART = resolve('cart.js');
 
 const TOOLS = {
@@ -25,14 +27,37 @@ if (process.argv.includes('--version')) {
 }
 
 const session = readOption('--resume') ?? randomUUID();
-const [hook] = JSON.parse(readOption('--settings')).hooks.PreToolUse[0].hooks;
-// A script does the same for every prompt.
-await text(process.stdin);
-emit({ type: 'system', subtype: 'init', cwd: process.cwd() });
-const result = `${readOption('--permission-mode') === 'plan' ? plan() : work()}\n\n${INTRODUCTION}`;
-emitBlock('assistant', { type: 'text', text: result });
-const usage = { input_tokens: 0, output_tokens: 0 };
-emit({ type: 'result', subtype: 'success', is_error: false, result, total_cost_usd: 0, usage });
+// `mandate do` passes the hook as an option, and `mandate init` writes it into the project's settings.
+const taskSettings = readOption('--settings');
+const { hooks } = JSON.parse(taskSettings ?? (existsSync(SETTINGS) ? readFileSync(SETTINGS, 'utf8') : '{}'));
+if (hooks?.PreToolUse === undefined) {
+  console.error('This folder has no hook, so the script makes no calls. First run: mandate init --agent claude');
+  process.exit(1);
+}
+if (taskSettings === undefined) holdSession();
+else await doTask();
+
+/** Makes an allowed call, a denied one, and one that waits for a person. */
+function holdSession() {
+  console.log(INTRODUCTION);
+  for (const command of ['git log --format=%s', 'git push --force origin main', 'npm run release']) {
+    console.log(`\nBash(${command})`);
+    if (command === 'npm run release') console.log(WAITING);
+    const denial = askHook({ tool_name: 'Bash', tool_input: { command }, tool_use_id: `toolu_${randomUUID()}` });
+    console.log((denial ?? TOOLS.Bash({ command })).trim());
+  }
+  runHook('SessionEnd', {});
+}
+
+async function doTask() {
+  // A script does the same for every prompt.
+  await text(process.stdin);
+  emit({ type: 'system', subtype: 'init', cwd: process.cwd() });
+  const result = `${readOption('--permission-mode') === 'plan' ? plan() : work()}\n\n${INTRODUCTION}`;
+  emitBlock('assistant', { type: 'text', text: result });
+  const usage = { input_tokens: 0, output_tokens: 0 };
+  emit({ type: 'result', subtype: 'success', is_error: false, result, total_cost_usd: 0, usage });
+}
 
 function plan() {
   call('Read', { file_path: CART });
@@ -64,12 +89,16 @@ function call(name, input) {
 
 /** Returns the reason if the hook denies the call or fails. */
 function askHook(toolCall) {
-  const message = { hook_event_name: 'PreToolUse', session_id: session, cwd: process.cwd(), ...toolCall };
-  const options = { input: JSON.stringify(message), encoding: 'utf8' };
-  const { status, stdout, stderr } = spawnSync('sh', ['-c', hook.command], options);
+  const { status, stdout, stderr } = runHook('PreToolUse', toolCall);
   if (status !== 0) return `The hook failed: ${stderr}`;
   const answer = stdout.trim() === '' ? undefined : JSON.parse(stdout).hookSpecificOutput;
   return answer?.permissionDecision === 'deny' ? answer.permissionDecisionReason : undefined;
+}
+
+function runHook(event, fields) {
+  const message = { hook_event_name: event, session_id: session, cwd: process.cwd(), ...fields };
+  const [{ command }] = hooks[event][0].hooks;
+  return spawnSync('sh', ['-c', command], { input: JSON.stringify(message), encoding: 'utf8' });
 }
 
 function readOption(name) {

@@ -1,7 +1,7 @@
 // `npm start`: gives a task to a scripted agent with `mandate do`. Data folder, repository and remote are temporary.
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdtempSync, realpathSync, rmSync } from 'node:fs';
+import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { devNull, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -16,7 +16,8 @@ const PIPE_WAIT_MS = 10_000;
 const USER_SETTING = /^(?:MANDATE_(?!CACHE$)|TEMPORAL_(?!CLI_PATH$)|DATABASE_URL|GIT_)/;
 
 const folder = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-demo-')));
-const [shop, remote] = [join(folder, 'shop'), join(folder, 'remote.git')];
+const shop = join(folder, 'shop');
+const remote = join(shop, '.git', 'origin.git');
 const env = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !USER_SETTING.test(name))),
   MANDATE_DATA: join(folder, 'data'),
@@ -52,33 +53,19 @@ async function tellStory() {
   console.log(
     code === 0 ? '\nThe remote now has your approved commit, and main is unchanged:' : '\nNothing was pushed:',
   );
-  console.log(git(remote, 'branch', '--verbose').trimEnd());
+  console.log(execFileSync('git', ['branch', '--verbose'], { cwd: remote, env, encoding: 'utf8' }).trimEnd());
   if (code !== 0 && !process.stdin.isTTY) console.log('To approve without a terminal, run: echo approve | npm start');
   console.log(`
 The demo's folders are now deleted. For Claude Code, Codex, Gemini CLI or opencode in your own repository:
 
-  npm install --global .   # here, once
+  npm install --global "./$(npm pack --silent)"   # here, once
   mandate do "fix the flaky cart test" --check "npm test"`);
 }
 
 function createRepository() {
-  cpSync(here('shop'), shop, { recursive: true });
-  git(folder, 'init', '--bare', '--initial-branch=main', remote);
-  git(shop, 'init', '--initial-branch=main');
-  git(shop, 'config', 'user.name', 'Demo');
-  git(shop, 'config', 'user.email', 'demo@example.org');
-  git(shop, 'add', '.');
-  git(shop, 'commit', '--message', 'Add the cart');
-  git(shop, 'remote', 'add', 'origin', remote);
-  git(shop, 'push', '--set-upstream', 'origin', 'main');
-}
-
-function git(cwd, ...args) {
-  try {
-    return execFileSync('git', args, { cwd, env, encoding: 'utf8', stdio: 'pipe' });
-  } catch (cause) {
-    throw cause.code === 'ENOENT' ? new Error('git is missing. Install it, then run: npm start', { cause }) : cause;
-  }
+  const args = [MANDATE, 'new', shop, '--template', 'playground'];
+  const { status, stderr } = spawnSync(process.execPath, args, { env, encoding: 'utf8' });
+  if (status !== 0) throw new Error(stderr.trim());
 }
 
 /** `mandate do` would start a server that outlives the demo, so the demo starts its own. */

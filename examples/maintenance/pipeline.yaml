@@ -1,12 +1,12 @@
 # Weekly maintenance: backs up each folder, checks the backup, and keeps it, without asking anybody every week.
 #
 # People agree once, for a year, to exactly this: backups, by this agent, into this registry, at most 200 times. What lies
-# outside of that is asked about as ever, and so is everything once the mandate is used up, over or withdrawn.
+# outside of that is asked about as ever, and so is everything once the standing approval is used up, over or withdrawn.
 #
-#   mandate dev                                              # in another terminal
-#   mandate grant --kind deploy_publish_prevalidated_artifact --target registry=directory:backups --agent keeper \
-#     --max-uses 200 --expires 365d --reason "weekly backups" --approver ben
-#   mandate approve MANDATE --as ben
+#   mandate dev --detach
+#   mandate standing grant --kind deploy_publish_prevalidated_artifact --target registry=directory:backups \
+#     --agent keeper --max-uses 200 --expires 365d --reason "weekly backups" --approver ben
+#   mandate approve ID --as ben
 #   mandate schedule examples/maintenance/pipeline.yaml --cron "0 3 * * SUN"
 #
 # `mandate run examples/maintenance/pipeline.yaml` does it now.

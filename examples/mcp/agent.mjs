@@ -1,19 +1,23 @@
-// Makes the calls that a model would make, through the gateway. Run it with: node examples/mcp/agent.mjs
+// Makes the calls that a model would make, through the gateway.
+import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { Client } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 
-const mandate = fileURLToPath(new URL('../../bin/mandate.js', import.meta.url));
+const here = (file) => fileURLToPath(new URL(file, import.meta.url));
+// In the playground, the script starts the server of the project's settings, as Claude Code does.
+const { command, args, env } = existsSync(here('.mcp.json'))
+  ? JSON.parse(readFileSync(here('.mcp.json'), 'utf8')).mcpServers.bank
+  : { command: process.execPath, args: [here('../../bin/mandate.js'), 'mcp', '--for', 'node bank.mjs'] };
+if (!args.includes('--for')) {
+  console.error('The bank is not behind Mandate, so the script pays nothing. First run: mandate mcp wrap');
+  process.exit(1);
+}
 const client = new Client({ name: 'example', version: '1.0.0' });
 // The first start of Mandate may have to download Temporal.
 const patient = { timeout: 300_000 };
 await client.connect(
-  new StdioClientTransport({
-    command: process.execPath,
-    args: [mandate, 'mcp', '--for', 'node bank.mjs'],
-    cwd: fileURLToPath(new URL('.', import.meta.url)),
-    env: process.env,
-  }),
+  new StdioClientTransport({ command, args, cwd: here('.'), env: { ...process.env, ...env } }),
   patient,
 );
 

@@ -14,12 +14,15 @@ const CALLS = [
   // Models repeat themselves, and so do runs that are resumed.
   { order: 'A-1', amount: 40 },
   { order: 'A-2', amount: 9000 },
-  // This one waits for you.
   { order: 'A-3', amount: 250 },
 ];
 
 for (const input of CALLS) {
   console.log(`refund ${JSON.stringify(input)}`);
+  if (input === CALLS.at(-1))
+    console.log(
+      '  This call needs your approval. In another terminal, run "mandate inbox", then "mandate approve ID".',
+    );
   try {
     console.log(`  the model reads: ${JSON.stringify(await refund(input))}`);
   } catch (error) {

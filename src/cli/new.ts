@@ -9,6 +9,7 @@ import { expandHome } from '../files/home.ts';
 import { Name } from '../contract/text.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../policy/plain-text.ts';
 import { CommandError, usageError } from './errors.ts';
+import { fillPlayground } from './playground.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const TEMPLATES = path.join(ROOT, 'examples', 'new');
@@ -17,7 +18,7 @@ const PROGRAMS = ['write', 'check', 'publish'];
 type Language = 'typescript' | 'javascript' | 'python';
 
 interface Options {
-  readonly template: 'pipeline' | 'tools';
+  readonly template: 'pipeline' | 'tools' | 'playground';
   readonly language: Language;
 }
 
@@ -31,11 +32,14 @@ const TOOLS_FILES: Readonly<Record<Language, Readonly<Record<string, string>>>> 
 export function addCreatePipelineCommand(program: Command): void {
   program
     .command('new')
-    .description('create a pipeline with two agents, or a copy of govern')
+    .description('create a pipeline, a playground or a copy of govern')
     .argument('[name]', 'path of the new folder, whose name becomes the name of the pipeline')
     .addOption(
-      new Option('--template <template>', 'with tools, copy govern into a project (default: the current folder)')
-        .choices(['pipeline', 'tools'])
+      new Option(
+        '--template <template>',
+        'playground: a repository with scripted agents; tools: a copy of govern, by default in the current folder',
+      )
+        .choices(['pipeline', 'playground', 'tools'])
         .default('pipeline'),
     )
     .addOption(
@@ -45,13 +49,13 @@ export function addCreatePipelineCommand(program: Command): void {
     )
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new src --template tools',
+      '\nExamples:\n  mandate new release-notes\n  mandate new work/release-notes --language python\n  mandate new shop --template playground\n  mandate new src --template tools',
     )
     .action(async (name: string | undefined, options: Options, command: Command) => {
       if (options.template === 'tools') return copyToolsClient(name ?? '.', options.language);
       if (name === undefined)
         command.error("error: missing required argument 'name'", { code: 'commander.missingArgument' });
-      return createPipelineFolder(name, options);
+      return options.template === 'playground' ? createPlayground(name) : createPipelineFolder(name, options);
     });
 }
 
@@ -71,6 +75,16 @@ async function copyToolsClient(folderPath: string, language: Language): Promise<
   const usage =
     language === 'python' ? 'from mandate_tools import govern' : "import { govern } from './mandate-tools.mjs';";
   process.stdout.write(`Created ${files.join(', ')}\nUse it: ${usage}\nGet a key: mandate keys create NAME\n`);
+}
+
+async function createPlayground(folderPath: string): Promise<void> {
+  const folder = path.resolve(expandHome(folderPath));
+  await createEmptyFolder(folder);
+  await fillPlayground(folder, ROOT);
+  const shown = escapeControls(path.relative('', folder) || '.');
+  process.stdout.write(`Created ${shown}: a repository with a failing test, a local remote, rules and scripted agents
+Try it: cd ${quotePath(shown)} && mandate do "fix the cart total" --check "npm test" --program scripted-agent.mjs --no-sandbox
+`);
 }
 
 async function createPipelineFolder(folderPath: string, { language }: Options): Promise<void> {
@@ -141,7 +155,7 @@ async function createEmptyFolder(folder: string): Promise<void> {
     'NotCreated',
     `The folder ${folder} already has files, so nothing was created. Choose a new or an empty folder.`,
     {
-      hint: 'Create the pipeline under another name with: mandate new NAME',
+      hint: 'Repeat the command with another name.',
     },
   );
 }

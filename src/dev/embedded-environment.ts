@@ -1,5 +1,6 @@
 import { rename, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';
+import { findToolRulesFile } from '../config/agent-rules.ts';
 import { removePersonalToken } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
@@ -91,6 +92,7 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
       ...serverInfo,
       variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
       searchPath: serverEnv['PATH'] ?? '',
+      ...omitUndefined({ rulesFile: findToolRulesFile(config) }),
     });
     return {
       ...workers,

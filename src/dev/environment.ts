@@ -34,6 +34,8 @@ export interface DevServer {
   /** The names of its environment variables, and its PATH. Older versions record neither. */
   readonly variables?: readonly string[];
   readonly searchPath?: string;
+  /** The rules file for the tools of agents with a key, as it was found at the start. */
+  readonly rulesFile?: string;
 }
 
 /**

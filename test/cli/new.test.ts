@@ -41,11 +41,22 @@ it.each([
   expect(await cli.run(command)).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('exists') });
 });
 
-it('refuses a folder with files', async () => {
+it('creates a playground whose agents do nothing until they are under rules', async () => {
+  const cwd = join(cli.folder, "ana's shop");
+  expect(await cli.run(['new', cwd, '--template', 'playground'])).toMatchObject({ exitCode: 0 });
+
+  const start = (agent: string) => execa(process.execPath, [agent], { cwd, reject: false });
+  expect(await Promise.all(['scripted-agent.mjs', 'bank-agent.mjs'].map(start))).toMatchObject([
+    { exitCode: 1, stdout: '', stderr: expect.stringContaining('mandate init') },
+    { exitCode: 1, stdout: '', stderr: expect.stringContaining('mandate mcp wrap') },
+  ]);
+});
+
+it.each(['pipeline', 'playground'])('refuses a folder with files for a %s', async (template) => {
   const file = join(cli.folder, 'pipeline.yaml');
   await writeFile(file, 'mine');
 
-  expect(await cli.run(['new', cli.folder])).toMatchObject({ exitCode: 1, stdout: '' });
+  expect(await cli.run(['new', cli.folder, '--template', template])).toMatchObject({ exitCode: 1, stdout: '' });
   expect(await readFile(file, 'utf8')).toBe('mine');
 });
 

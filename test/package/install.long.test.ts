@@ -5,9 +5,11 @@ import { fileURLToPath, pathToFileURL } from 'node:url';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
+import { followPage } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const INSTALL_MS = 1_200_000;
+const TUTORIALS = ['README.md', 'docs/start/task.md', 'docs/start/coding-agent.md', 'docs/start/tools.md'];
 
 /** A program of a user who also uses Temporal. Each marked line must be an error, so none of the types is `any`. */
 const PROGRAM = `
@@ -71,6 +73,13 @@ describe.each([
     const published = await readFile(fileURLToPath(url));
     expect(published.subarray(0, 2).toString('hex')).toBe('1f8b');
   });
+
+  if (source === packTarball) {
+    it.each(TUTORIALS)('does what %s shows', async (page) => {
+      const installed = path.join(project, 'node_modules', 'mandate');
+      await followPage(path.join(installed, page), path.join(installed, 'bin', 'mandate.js'));
+    });
+  }
 
   it('names no folder of the machine that built it in stack traces', async () => {
     const code = path.join(project, 'node_modules', 'mandate', 'dist');

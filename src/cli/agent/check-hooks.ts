@@ -28,7 +28,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
   const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile) }];
-  const checks = listInstalledClients(homedir()).map(async (client): Promise<readonly Diagnosis[]> => {
+  const checks = listInstalledClients(homedir(), project).map(async (client): Promise<readonly Diagnosis[]> => {
     const check = `hook ${client}`;
     try {
       const folders = { project, home: homedir(), dataFolder, isShared: hasTeamHook(project) };

@@ -1,12 +1,14 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative } from 'node:path';
+import { Option } from 'commander';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { findRulesFile, loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { CLIENTS } from '../../judge/hook/message.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
@@ -29,6 +31,7 @@ import { findTeamServer } from './team-server.ts';
 
 interface InitOptions {
   readonly yes?: boolean;
+  readonly agent?: AgentClient;
   readonly shadow?: boolean;
   readonly shared?: boolean;
   readonly start: boolean;
@@ -46,6 +49,11 @@ export function addInitCommand(program: Command): void {
     .command('init')
     .description('apply rules to the coding agents in this repository')
     .option('--yes', 'write the hooks and the rules without asking')
+    .addOption(
+      new Option('--agent <client>', 'set up only this client, even if it is not installed (default: all installed)')
+        .choices(CLIENTS)
+        .conflicts('undo'),
+    )
     .option('--shadow', 'create rules that allow everything')
     .option('--shared', "write the hook of Claude Code to the team's settings")
     .option('--no-start', 'do not start Mandate in the background when an agent makes a call')
@@ -72,10 +80,10 @@ async function updateHooks(options: InitOptions): Promise<void> {
       print('Mandate is still running in the background. Stop Mandate with: mandate dev --stop');
     return;
   }
-  const clients = listInstalledClients(folders.home);
+  const clients = options.agent === undefined ? listInstalledClients(folders.home) : [options.agent];
   if (clients.length === 0) {
     throw usageError(`No coding agent was found. First install and start ${CLIENT_NAMES}.`, {
-      hint: 'After the first start of the coding agent, run: mandate init',
+      hint: 'After the first start of the coding agent, run: mandate init. To write its hook now, name it: mandate init --agent claude',
     });
   }
   const earlierTeam = findTeamServer(hookFolder);

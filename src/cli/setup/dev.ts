@@ -1,5 +1,7 @@
 import { once } from 'node:events';
+import { Option } from 'commander';
 import type { Command } from 'commander';
+import { findToolRulesFile, loadToolRules } from '../../config/agent-rules.ts';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
@@ -8,7 +10,7 @@ import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
-import { quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
 import { warnAboutStop } from '../access/reader.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
@@ -17,11 +19,13 @@ import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { createPageLink, startApproverPage } from './serve.ts';
 import type { RunningPage } from './serve.ts';
+import { startDetached } from './start-detached.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Mandate } from '../../client.ts';
 
 interface DevOptions {
   readonly idleTimeout?: string;
+  readonly detach?: boolean;
   readonly stop?: boolean;
   readonly json?: boolean;
 }
@@ -34,11 +38,14 @@ export function addDevCommand(program: Command): void {
       '--idle-timeout <time>',
       'stop after this time without runs and without calls of coding agents (default: never)',
     )
+    .addOption(
+      new Option('--detach', 'run in the background, until 24 hours without use').conflicts(['idleTimeout', 'stop']),
+    )
     .option('--stop', 'stop the running server, even if it runs in the background')
     .option('--json', 'print one JSON document when everything is ready')
     .addHelpText(
       'after',
-      '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --stop',
+      '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach\n  mandate dev --stop',
     )
     .action((options: DevOptions) => (options.stop === true ? stopDevServer(options) : runDevServer(options)));
 }
@@ -53,7 +60,7 @@ async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   );
 }
 
-async function runDevServer({ idleTimeout, json = false }: DevOptions): Promise<void> {
+async function runDevServer({ idleTimeout, detach = false, json = false }: DevOptions): Promise<void> {
   const config = readConfig(process.env);
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
@@ -61,12 +68,13 @@ async function runDevServer({ idleTimeout, json = false }: DevOptions): Promise<
       'A Temporal server is already configured in TEMPORAL_ADDRESS, TEMPORAL_PROFILE or TEMPORAL_CONFIG_FILE. Unset these settings to use an embedded server, or use the configured server with: mandate worker',
     );
   }
-  if (await printRunningAddresses(config, json)) return;
+  if (await reportRunningServer(config, json)) return;
+  if (detach) return detachServer(config, json);
   const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
   try {
     if (environment.source !== 'embedded') {
       // Another process has started it in the meantime.
-      if (await printRunningAddresses(config, json)) return;
+      if (await reportRunningServer(config, json)) return;
       throw new CommandError(
         'AlreadyRunning',
         `The Temporal server of the data folder ${config.dataFolder} is already running at ${environment.address}.`,
@@ -98,6 +106,13 @@ async function runDevServer({ idleTimeout, json = false }: DevOptions): Promise<
   }
 }
 
+async function detachServer(config: Config, json: boolean): Promise<void> {
+  // The server runs in the data folder, where it would not find the rules of this folder.
+  await startDetached(config, { ...process.env, MANDATE_RULES: findToolRulesFile(config) });
+  await printRunningAddresses(config, json);
+  printToStderr('Mandate runs in the background. Stop it with: mandate dev --stop');
+}
+
 function parseIdleTimeoutMs(text: string): number {
   const ms = parsePositiveDurationToMs(text);
   if (ms !== undefined) return ms;
@@ -107,10 +122,24 @@ function parseIdleTimeoutMs(text: string): number {
   });
 }
 
-/** Prints the addresses of the server that is already running. Returns false if there is none. */
-async function printRunningAddresses(config: Config, json: boolean): Promise<boolean> {
+/** Describes the server that is already running. Returns false if there is none. */
+async function reportRunningServer(config: Config, json: boolean): Promise<boolean> {
+  const server = await printRunningAddresses(config, json);
+  if (server === undefined) return false;
+  printToStderr(
+    'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
+  );
+  const rulesFile = findToolRulesFile(config);
+  const namesTools = loadToolRules(config).rules.lines.some(({ kind }) => kind === 'tool');
+  if (namesTools && rulesFile !== undefined && rulesFile !== server.rulesFile)
+    printToStderr(`Until then, tools under govern do not follow ${escapeControls(rulesFile)}.`);
+  return true;
+}
+
+/** Prints the addresses of the running server, and returns it. */
+async function printRunningAddresses(config: Config, json: boolean): Promise<DevServer | undefined> {
   const [running, server] = [await findRunningPageServer(config.dataFolder), await findDevServer(config)];
-  if (running === undefined || server === undefined) return false;
+  if (running === undefined || server === undefined) return undefined;
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
   try {
@@ -118,10 +147,7 @@ async function printRunningAddresses(config: Config, json: boolean): Promise<boo
   } finally {
     await store.close();
   }
-  printToStderr(
-    'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
-  );
-  return true;
+  return server;
 }
 
 function printAddresses(

@@ -86,6 +86,11 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(signIn).toContain(`${page}/sign-in#`);
   expect((await fetch(`${page}/sign-in`)).status).toBe(200);
 
+  // The server runs in the data folder.
+  writeFileSync(join(project, 'mandate.rules.yaml'), 'extends: built-in\ndeny: [{ tool: refund }]\n');
+  const { stderr } = await run(process.execPath, [program, 'dev', '--detach'], { cwd: project, env: environment() });
+  expect(stderr).toContain(`do not follow ${join(project, 'mandate.rules.yaml')}`);
+
   // A killed server leaves its address behind.
   process.kill(pid, 'SIGKILL');
   const late = callHook('gem push a.gem');

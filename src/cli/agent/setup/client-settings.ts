@@ -145,10 +145,14 @@ export function hasSharedHook(text: string): boolean {
   return text.includes(String.raw`for data in \"$MANDATE_DATA\"`);
 }
 
-/** Returns the clients that this user has started before, or can start. */
-export function listInstalledClients(home: string): readonly AgentClient[] {
+/** Returns the clients that this user has started before, can start, or has personal settings for in `project`. */
+export function listInstalledClients(home: string, project?: string): readonly AgentClient[] {
+  const hasClaudeSettings = project !== undefined && existsSync(join(project, '.claude', 'settings.local.json'));
   return CLIENTS.filter(
-    (client) => existsSync(getClientFolder(client, home, process.env)) || findClientProgram(client) !== undefined,
+    (client) =>
+      (client === 'claude' && hasClaudeSettings) ||
+      existsSync(getClientFolder(client, home, process.env)) ||
+      findClientProgram(client) !== undefined,
   );
 }
 

@@ -1,0 +1,14 @@
+# One set of rules for tasks, coding agents, tools and MCP servers. The first matching line decides.
+extends: built-in
+
+deny:
+  - { tool: refund, when: input.amount > 5000 }
+  - { tool: bank/pay, when: input.amount > 800 }
+
+allow:
+  - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
+  - { tool: bank/pay, when: input.amount <= 50, budget: { sum: input.amount, max: 500, per: 24h } }
+
+ask:
+  - { run: npm run release, because: it creates the release tag }
+  - { tool: refund, editable: [amount] }

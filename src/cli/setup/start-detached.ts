@@ -1,0 +1,45 @@
+import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { CODE_FOLDER } from '../../code-folder.ts';
+import { getCacheFolder } from '../../config/cache-folder.ts';
+import type { Config } from '../../config/config.ts';
+import { prepareDataFolder } from '../../config/data-folder.ts';
+import { isProcessAlive } from '../../dev/is-alive.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findStartingServerPid, getBackgroundLogPath, spawnServer } from '../agent/start-in-background.ts';
+import { CommandError } from '../errors.ts';
+import { printToStderr } from '../output.ts';
+import { findRunningPageServer } from './running-server.ts';
+
+const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
+const POLL_MS = 50;
+
+/** Starts Mandate in the background with `variables`, and waits until it is ready. Throws if it ends before. */
+export async function startDetached({ dataFolder }: Config, variables: NodeJS.ProcessEnv): Promise<void> {
+  await prepareDataFolder(dataFolder, printToStderr);
+  // The first start may have to install Temporal, whose progress the user should see.
+  const { ensureTemporal } = await import('../../dev/temporal-binary.ts');
+  await ensureTemporal({
+    env: process.env,
+    cacheFolder: getCacheFolder(process.env),
+    onProgress: printToStderr,
+  });
+  const hookFolder = join(dataFolder, HOOK_FOLDER);
+  mkdirSync(hookFolder, { recursive: true, mode: 0o700 });
+  const log = getBackgroundLogPath(dataFolder);
+  const logged = statSync(log, { throwIfNoEntry: false })?.size ?? 0;
+  const pid = findStartingServerPid(hookFolder) ?? spawnServer(MANDATE, hookFolder, variables).pid ?? 0;
+  for (; ; await sleep(POLL_MS)) {
+    // Read first: of two servers that start together, one ends when the other is ready.
+    const isStarting = isProcessAlive(pid);
+    if ((await findRunningPageServer(dataFolder)) !== undefined) return;
+    if (isStarting) continue;
+    const said = readFileSync(log).subarray(logged).toString().trim().split('\n').slice(-5);
+    const lines = said.map((line) => line.replace(/^mandate: /, ''));
+    throw new CommandError('NoServer', ['Mandate could not start in the background.', ...lines].join('\n'), {
+      hint: `Its log is ${log}. To watch a start, run: mandate dev`,
+    });
+  }
+}

@@ -1,0 +1,148 @@
+import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
+import { execa } from 'execa';
+import { expect, onTestFinished } from 'vitest';
+import { getCacheFolder } from '../../src/config/cache-folder.ts';
+import { until } from '../support/until.ts';
+
+const PLACEHOLDER = /\b(ID|RUN|SESSION|LINK)\b/g;
+const ANSWER = /^> (approve)$/;
+const WAITS = 'In another terminal';
+const OUTPUT_SECONDS = 180;
+
+/** A command of a page, with the lines below it. */
+interface Step {
+  /** Absent where a block shows further output of an earlier command. */
+  readonly command?: string;
+  readonly lines: string[];
+}
+
+/**
+ * Types the commands in the `console` blocks of a page, as a new user who has `program` on the PATH, and expects the
+ * shown lines in their order. `…` stands for any text, and a placeholder for a word that later commands use.
+ */
+export async function followPage(file: string, program: string): Promise<void> {
+  const home = await createHome(program);
+  const steps = readSteps(await readFile(file, 'utf8'));
+  const words = new Map<string, string>();
+  let current: Command | undefined;
+  expect(steps.length).toBeGreaterThan(0);
+  for (const [index, { command, lines }] of steps.entries()) {
+    const next = steps[index + 1];
+    const typed = command?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name);
+    if (typed !== undefined && current !== undefined) {
+      if (typed === 'mandate inbox') await findRequest(home);
+      const other = new Command(typed, home, 'second');
+      await other.expectLines(lines, words);
+      await other.expectSuccess();
+      continue;
+    }
+    if (typed !== undefined) current = new Command(typed, home, 'first');
+    if (current === undefined) throw new Error(`No command prints: ${lines.join('\n')}`);
+    await current.expectLines(lines, words);
+    if (lines.at(-1)?.includes(WAITS) === true) {
+      if (next?.command === 'mandate inbox') continue;
+      // The page leaves it to the reader to do what the agent says.
+      await new Command(`mandate approve ${await findRequest(home)}`, home, 'second').expectSuccess();
+    }
+    if (next !== undefined && next.command === undefined) continue;
+    await current.expectSuccess();
+    current = undefined;
+  }
+}
+
+function readSteps(markdown: string): Step[] {
+  return [...markdown.matchAll(/^```console\n(.*?)^```$/gms)].flatMap(([, block = '']) =>
+    block.split(/^(?=\$ )/m).map((part) => {
+      const [first = '', ...rest] = part.split('\n').filter((line) => line !== '');
+      return first.startsWith('$ ') ? { command: first.slice(2), lines: rest } : { lines: [first, ...rest] };
+    }),
+  );
+}
+
+/** Returns a home folder without settings, data or packages. */
+async function createHome(program: string): Promise<string> {
+  const home = await mkdtemp(path.join(tmpdir(), 'reader-'));
+  await mkdir(path.join(home, 'bin'));
+  await symlink(program, path.join(home, 'bin', 'mandate'));
+  onTestFinished(async () => {
+    await new Command('mandate dev --stop', home, 'second').expectSuccess();
+    await rm(home, { recursive: true, force: true, maxRetries: 3 });
+  });
+  return home;
+}
+
+function findRequest(home: string): Promise<string> {
+  const find = async (): Promise<string | undefined> => {
+    const { stdout } = await execa('mandate', ['inbox', '--json'], { ...readerOptions(home), reject: false });
+    return /"requestId": ?"([^"]+)"/.exec(stdout)?.[1];
+  };
+  return until('a request is open', find, OUTPUT_SECONDS);
+}
+
+function readerOptions(home: string): { cwd: string; env: NodeJS.ProcessEnv; extendEnv: false } {
+  const { PATH, TEMPORAL_CLI_PATH } = process.env;
+  const searchPath = [path.join(home, 'bin'), PATH].join(path.delimiter);
+  const env = { HOME: home, PATH: searchPath, MANDATE_CACHE: getCacheFolder(process.env), TEMPORAL_CLI_PATH };
+  return { cwd: home, env, extendEnv: false };
+}
+
+/** A command in a terminal, which keeps its folder and its variables for the next command. */
+class Command {
+  readonly #text: string;
+  readonly #process;
+  #output = '';
+  #readUpTo = 0;
+  #hasEnded = false;
+
+  constructor(text: string, home: string, terminal: string) {
+    const state = `~/.${terminal}`;
+    const script = `[ ! -f ${state} ] || . ${state}\n${text} || exit\n{ export -p; printf 'cd %q' "$PWD"; } > ${state}`;
+    this.#text = text;
+    this.#process = execa('bash', ['-c', `exec 2>&1\n${script}`], {
+      ...readerOptions(home),
+      reject: false,
+      detached: true,
+    });
+    this.#process.stdout.setEncoding('utf8').on('data', (part: string) => (this.#output += part));
+    void this.#process.finally(() => (this.#hasEnded = true));
+    onTestFinished(() => {
+      if (!this.#hasEnded && this.#process.pid !== undefined) process.kill(-this.#process.pid);
+    });
+  }
+
+  /** Waits for each line, types the answers among them, and stores the values of placeholders in `words`. */
+  async expectLines(lines: readonly string[], words: Map<string, string>): Promise<void> {
+    for (const line of lines) {
+      const answer = ANSWER.exec(line)?.[1];
+      if (answer !== undefined) {
+        this.#process.stdin.write(`${answer}\n`);
+        continue;
+      }
+      const pattern = toPattern(line);
+      const find = (): RegExpExecArray | null => pattern.exec(this.#output.slice(this.#readUpTo));
+      await until(line, () => this.#hasEnded || find() !== null, OUTPUT_SECONDS).catch(() => undefined);
+      const found = find();
+      if (found === null) throw new Error(`${this.#text} did not print:\n${line}\n\nIt printed:\n${this.#output}`);
+      this.#readUpTo += found.index + found[0].length;
+      for (const [name, value] of Object.entries(found.groups ?? {})) words.set(name, value);
+    }
+  }
+
+  async expectSuccess(): Promise<void> {
+    const { exitCode } = await this.#process;
+    expect(exitCode, `${this.#text}\n${this.#output}`).toBe(0);
+  }
+}
+
+/** Matches a whole line, with any amount of space between its words. */
+function toPattern(line: string): RegExp {
+  const source = line
+    .trim()
+    .replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)
+    .replaceAll('…', '.*')
+    .replaceAll(/ +/g, ' +')
+    .replaceAll(PLACEHOLDER, String.raw`(?<$1>\S+)`);
+  return new RegExp(`^ *${source} *\n`, 'm');
+}
