@@ -1,4 +1,4 @@
-// Takes the pictures of the page that the documents show, from real runs: `npm run page-images`. With a folder after `--`,
+// Takes the pictures of the page that the documents show, from real runs and a made-up past: `npm run page-images`. With a folder after `--`,
 // every screen goes there instead, in both colour schemes, from a phone to a wide screen. Further arguments select screens.
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
@@ -20,6 +20,7 @@ import { createOneTimeSignInToken } from '../src/server/sign-in/session.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { openMandate } from './support/open-mandate.ts';
 import { fillPage } from './support/page-example.ts';
+import { fillHistory } from './support/page-history.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
 
 interface Look extends BrowserContextOptions {
@@ -51,6 +52,12 @@ const [into, ...only] = process.argv.slice(2);
 const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-images-'));
 const bundle = path.join(folder, 'workflow-bundle.js');
 await writeFile(bundle, (await bundleWorkflows()).code);
+const project = path.join(folder, 'storefront');
+await mkdir(project);
+await writeFile(
+  path.join(project, 'mandate.rules.yaml'),
+  'wait: 1s\ndeny: [skip-checks]\nask: [publish, npm run release]\n',
+);
 const binary = await ensureTemporal({
   env: process.env,
   cacheFolder: getCacheFolder(process.env),
@@ -84,6 +91,7 @@ const server = await startPageServer(
 );
 const browser = await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] });
 try {
+  await fillHistory(store, project);
   const screens: Record<string, string> = {
     ...(await fillPage(world)),
     ...(await makeAgentCalls()),
@@ -109,9 +117,6 @@ try {
 
 /** Makes the calls of a session of Claude Code. Returns the paths of its screens. */
 async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
-  const project = path.join(folder, 'storefront');
-  await mkdir(project);
-  await writeFile(path.join(project, 'mandate.rules.yaml'), 'wait: 1s\ndeny: [skip-checks]\nask: [publish]\n');
   for (const command of ['git commit --no-verify -m wip', 'npm test', 'npm publish --access public']) {
     await fetch(`http://127.0.0.1:${server.port}/agent-calls`, {
       method: 'POST',
