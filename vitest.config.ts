@@ -24,6 +24,7 @@ const PROGRAM_SETUP = [
   'test/support/dovecot-notice.ts',
   'test/support/chromium-notice.ts',
   'test/support/ntfy-notice.ts',
+  'test/support/shells-notice.ts',
 ];
 
 // Reading extra certificates delays the start of each Node process, and these tests reach no registry.

@@ -74,8 +74,8 @@ await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'exter
 cpSync(src, dist, { recursive: true, filter: (file) => !/\.tsx?$/.test(file) });
 const { bundleWorkflows, getPrebuiltBundlePath } = await built('worker/workflow-bundle.js');
 writeFileSync(getPrebuiltBundlePath(), shortenMap((await bundleWorkflows()).code));
-const { helpOutputsByArguments } = await built('cli/commands.js');
-writeFileSync(join(dist, 'cli', 'help.json'), JSON.stringify(await helpOutputsByArguments()));
+const { listStoredOutputs } = await built('cli/commands.js');
+writeFileSync(join(dist, 'cli', 'help.json'), JSON.stringify(await listStoredOutputs()));
 
 async function compile(entries, options) {
   const { metafile } = await build({

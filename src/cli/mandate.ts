@@ -14,8 +14,8 @@ export async function mandate(): Promise<void> {
   });
 
   const words = process.argv.slice(2);
-  const texts = existsSync(HELP) ? (JSON.parse(readFileSync(HELP, 'utf8')) as Record<string, string>) : {};
-  const text = ownValue(texts, words.join(' '));
+  const key = toStoredKey(words);
+  const text = key === undefined ? undefined : ownValue(await loadStoredOutputs(), key);
   if (text !== undefined) {
     // Without arguments, the help is an error message.
     const isAsked = words.length > 0;
@@ -25,4 +25,21 @@ export async function mandate(): Promise<void> {
   }
   const { runCommandLine } = await import('./commands.ts');
   await runCommandLine(words[0]);
+}
+
+/** Returns the usual spelling of a command line whose output may be stored. */
+function toStoredKey(words: readonly string[]): string | undefined {
+  const isHelp = (word: string): boolean => word === '--help' || word === '-h';
+  if (words.every((word) => isHelp(word) || word === 'help' || word === '--all'))
+    return words.includes('--all') ? '--help --all' : '--help';
+  if (words[0] === 'help') return [...words.slice(1), '--help'].join(' ');
+  if (isHelp(words.at(-1) ?? '')) return [...words.slice(0, -1), '--help'].join(' ');
+  const line = words.join(' ');
+  if (line === '--version' || line === '-V') return '--version';
+  return words[0] === 'completion' ? line : undefined;
+}
+
+async function loadStoredOutputs(): Promise<Record<string, string>> {
+  if (existsSync(HELP)) return JSON.parse(readFileSync(HELP, 'utf8')) as Record<string, string>;
+  return (await import('./commands.ts')).listStoredOutputs();
 }

@@ -53,7 +53,7 @@ export function warnOfLimit(view: LimitView): Warning[] {
 
 export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRecord): Warning[] {
   if (!isNear(uses, maxUses)) return [];
-  const message = `Standing approval ${id} is at ${uses} of ${maxUses} uses. After that, approvers are asked again. See: mandate mandates`;
+  const message = `Standing approval ${id} is at ${uses} of ${maxUses} uses. After that, approvers are asked again. See: mandate standing`;
   return [{ type: 'limit.near', key: `standing/${id}`, message }];
 }
 

@@ -216,7 +216,26 @@ describe('an invalid command line', () => {
       () => ['people', 'add', 'ana', '--name', 'Ana'],
       `unknown option '--name'\n${helpOf('mandate people add')}`,
     ],
-    ['an unknown command', () => ['rejct'], `unknown command 'rejct' (Did you mean reject?)\n${helpOf('mandate')}`],
+    [
+      'an unknown command',
+      () => ['rejct'],
+      "unknown command 'rejct' (Did you mean reject?)\n  List all commands with: mandate --help --all",
+    ],
+    [
+      'the help of an unknown command',
+      () => ['help', 'rejct'],
+      "unknown command 'rejct' (Did you mean reject?)\n  List all commands with: mandate --help --all",
+    ],
+    [
+      'a missing choice',
+      () => ['completion'],
+      `missing required argument 'shell'; use bash, zsh, fish\n${helpOf('mandate completion')}`,
+    ],
+    [
+      'an unknown subcommand',
+      () => ['standing', 'revoke', 'x'],
+      `unknown command "revoke"; use list, grant, withdraw\n${helpOf('mandate standing')}`,
+    ],
     [
       'a rejection without a reason',
       () => ['reject', 'x'],

@@ -1,24 +1,45 @@
-import { execa } from 'execa';
+import { readFile } from 'node:fs/promises';
 import { describe, expect, it } from 'vitest';
-import { helpOutputsByArguments } from '../../src/cli/commands.ts';
+import { listStoredOutputs } from '../../src/cli/commands.ts';
 import { built } from './support/built.ts';
+import { runHosted } from './support/hosts.ts';
 
 const WIDTH = 80;
+const HEIGHT = 24;
+const ALIASES = /^(?:grant|mandates|withdraw) /;
 
 const VERBS =
   /^(add|allow|apply|approve|cancel|change|check|create|deactivate|decrypt|delete|find|follow|govern|link|list|manage|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|test|update|validate|verify)\b/;
 
-const texts = await helpOutputsByArguments();
-const commands = Object.keys(texts).filter((words) => words.endsWith(' --help'));
+const texts = await listStoredOutputs();
+const commands = Object.keys(texts).filter((words) => words.endsWith(' --help') && !ALIASES.test(words));
 const leaves = commands.filter((words) => !texts[words]?.includes('\nCommands:\n'));
 
 describe('the help', () => {
-  it('has six groups, with one line of at most 80 characters for each command', () => {
+  it('fits a terminal together with the next prompt, and shows the three ways in', () => {
     const lines = (texts['--help'] ?? '').split('\n');
 
-    const groups = lines.filter((line) => /^\S.*:$/.test(line) && line !== 'Options:');
-    expect(groups).toEqual(['Run:', 'Decide:', 'Control:', 'Policy:', 'Audit:', 'Set up:']);
+    expect(lines.length).toBeLessThanOrEqual(HEIGHT);
+    expect(lines.filter((line) => line.length > WIDTH)).toEqual([]);
+    expect(texts['--help']).toMatch(/mandate do [^]*mandate init[^]*govern\(tool\).*mandate mcp wrap/);
+    expect(listCommands('--help')).toEqual(expect.arrayContaining(['status', 'inbox', 'approve', 'show', 'rules']));
+    expect(listCommands('--help')).not.toContain('calls');
+  });
+
+  it('lists every command but the aliases with --all, each in one line of at most 80 characters', () => {
+    const names = commands.map((words) => words.split(' ')).flatMap(([name, , third]) => (third ? [] : [name]));
+    const lines = (texts['--help --all'] ?? '').split('\n');
+
+    expect(listCommands('--help --all')).toEqual(names);
     expect(lines.filter((line) => line.length > WIDTH || /^ {4,}/.test(line))).toEqual([]);
+  });
+
+  it('has the same groups and commands as the reference', async () => {
+    const page = await readFile(new URL('../../docs/reference/commands.md', import.meta.url), 'utf8');
+
+    const inHelp = (texts['--help --all'] ?? '').match(/^(?!Options)\S.*(?=:$)|(?<=^ {2})[a-z][\w-]*/gm);
+    const table = page.split('## All commands')[1]?.split('\n## ')[0] ?? '';
+    expect(table.match(/(?<=^\| )[A-Z][a-z ]*[a-z]|(?<=`)[a-z-]+(?=`,| *`\s+\|)/gm)).toEqual(inHelp);
   });
 
   it.each(commands)('starts with a verb: %s', (words) => {
@@ -40,12 +61,28 @@ describe('the help', () => {
     expect(valued.filter((entry) => !/\b(default: |required)/.test(entry))).toEqual([]);
   });
 
-  it('is the same in the built program', async () => {
-    const program = await built();
+  it.each([
+    ['--help', '--help'],
+    ['help', '--help'],
+    ['--json -h', '--help'],
+    ['--help --all', '--help --all'],
+    ['--all -h', '--help --all'],
+    ['help --all', '--help --all'],
+    ['ledger verify -h', 'ledger verify --help'],
+    ['help standing grant', 'standing grant --help'],
+  ])('is printed by the built program for %s', async (asked, key) => {
+    await built();
 
-    for (const asked of ['--help', 'ledger verify -h']) {
-      const { stdout } = await execa('node', [program, ...asked.split(' ')]);
-      expect(stdout).toBe(texts[asked]?.trimEnd());
-    }
+    expect(await runHosted(asked.split(' '), {})).toEqual({ exitCode: 0, stdout: texts[key]?.trimEnd(), stderr: '' });
+  });
+
+  it('is a usage error without arguments', async () => {
+    await built();
+
+    expect(await runHosted([], {})).toEqual({ exitCode: 2, stdout: '', stderr: texts['--help']?.trimEnd() });
   });
 });
+
+function listCommands(key: string): string[] {
+  return texts[key]?.match(/(?<=^ {2})[a-z][\w-]*/gm) ?? [];
+}

@@ -102,7 +102,7 @@ it('names the command that resumes effects while everything is stopped', async (
   expect(status.exitCode).toBe(3);
   expect(started.stdout).toMatch(/^Resumed the executors; paused by ada/);
   for (const text of [started.stderr, status.stdout, doctor.stdout]) {
-    expect(text).toMatch(/(stopped|paused).* by olga.*: a drill; resume with: mandate start-again/i);
+    expect(text).toMatch(/(stopped|paused).* by olga.*: a drill(;|\n +fix:) resume with: mandate start-again/i);
   }
   for (const { exitCode, stderr } of lists) {
     expect(exitCode).toBe(0);

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { helpOutputsByArguments } from '../../src/cli/commands.ts';
+import { listStoredOutputs } from '../../src/cli/commands.ts';
 import { judgeExampleCalls } from '../../src/judge/corpus.ts';
 import { HARMLESS_COMMANDS } from '../../src/judge/detect/mandate.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
@@ -9,7 +9,7 @@ function findRule(command: string): string | undefined {
 }
 
 it('allows exactly the harmless commands of the real command tree', async () => {
-  const paths = Object.keys(await helpOutputsByArguments()).flatMap((key) => /^(.+) --help$/.exec(key)?.[1] ?? []);
+  const paths = Object.keys(await listStoredOutputs()).flatMap((key) => /^(.+) --help$/.exec(key)?.[1] ?? []);
   const leaves = paths.filter((path) => !paths.some((other) => other.startsWith(`${path} `)));
 
   expect(leaves.filter((path) => findRule(`mandate ${path}`) === '').toSorted()).toEqual(HARMLESS_COMMANDS);
@@ -22,6 +22,8 @@ it.each([
   'mandate limits --json',
   'mandate approve --help',
   'mandate help revoke',
+  'mandate --all --help',
+  'mandate standing --all',
 ])('allows %s', (command) => expect(findRule(command)).toBe(''));
 
 it.each([
@@ -31,6 +33,7 @@ it.each([
   'mandate do "fix the cart"',
   'mandate schedule nightly.yaml --cron @daily',
   'mandate restored --accept',
+  'mandate standing --json grant',
   'mandate reject 1 --reason --help',
   'mandate "$COMMAND"',
   'mandate command-of-the-future',

@@ -49,7 +49,7 @@ export async function grantIn(
   return mandate;
 }
 
-/** Withdraws a standing approval like `mandate withdraw`. Afterwards no action can use it. */
+/** Withdraws a standing approval like `mandate standing withdraw`. Afterwards no action can use it. */
 export async function withdraw({ standingApprovals }: Pick<Store, 'standingApprovals'>, id: string): Promise<void> {
   const time = new Date().toISOString();
   await standingApprovals.withdraw({ id, by: 'olga', reason: 'enough', time });

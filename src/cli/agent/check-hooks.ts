@@ -9,7 +9,7 @@ import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { describeRulesOff } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
-import { failureWithFix, passedCheck, warningWithFix } from '../setup/diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from '../setup/diagnosis.ts';
 import type { Diagnosis, CheckOutcome } from '../setup/diagnosis.ts';
 import { findHookFault } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
@@ -39,7 +39,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
     }
   });
   const hooks = (await Promise.all(checks)).flat();
-  const none = passedCheck('no hooks for coding agents found; add hooks with: mandate init');
+  const none = unusedFeature('no hooks for coding agents found; add hooks with: mandate init');
   return [
     ...rules,
     ...(await diagnoseTeam(dataFolder)),

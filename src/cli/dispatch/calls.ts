@@ -18,7 +18,8 @@ export function addListOutgoingCallsCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate calls\n  mandate calls --subject effect_unknown/Q-zCyviofqJKaZ_DDCSiutsH',
+      '\nExamples:\n  mandate calls\n  mandate calls --subject effect_unknown/Q-zCyviofqJKaZ_DDCSiutsH\n\n' +
+        'These are calls that Mandate makes. For the calls of agents, list their sessions\nwith "mandate runs --sessions", and show one with: mandate show ID',
     )
     .action(printAttempts);
 }

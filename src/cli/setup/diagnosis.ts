@@ -5,6 +5,8 @@ export interface Diagnosis {
   readonly detail: string;
   /** The command or setting that fixes it. */
   readonly todo?: string;
+  /** Set if there is nothing to check, because the feature is not set up. */
+  readonly unused?: true;
 }
 
 /** A result without the name of its check. */
@@ -12,6 +14,10 @@ export type CheckOutcome = Omit<Diagnosis, 'check'>;
 
 export function passedCheck(detail: string): CheckOutcome {
   return { status: 'ok', detail };
+}
+
+export function unusedFeature(detail: string): CheckOutcome {
+  return { status: 'ok', detail, unused: true };
 }
 
 export function warningWithFix(detail: string, todo: string): CheckOutcome {

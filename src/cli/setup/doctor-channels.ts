@@ -7,13 +7,13 @@ import { errorMessage } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { abbreviateNameList } from '../output.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
 import type { CheckOutcome } from './diagnosis.ts';
 
 export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
   const linked =
     (await withOptionalStore(config, ({ addresses }) => addresses.listForActivePeople(PHONE_CHANNEL))) ?? [];
-  if (linked.length === 0) return passedCheck('no phone is linked; link a phone with: mandate people phone PERSON');
+  if (linked.length === 0) return unusedFeature('no phone is linked; link a phone with: mandate people phone PERSON');
   const servers = new Set(linked.map(({ address }) => new URL(parsePhoneAddress(address).server).hostname));
   return passedCheck(`${abbreviateNameList(linked.map(({ person }) => person))} over ${[...servers].join(', ')}`);
 }
@@ -21,7 +21,7 @@ export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
 /** Checks the bot token, and finds the accounts of people. */
 export async function checkSlack(config: Config): Promise<CheckOutcome> {
   const { slack } = config.notifications;
-  if (slack === undefined) return passedCheck('not configured (MANDATE_SLACK_BOT_TOKEN)');
+  if (slack === undefined) return unusedFeature('not configured (MANDATE_SLACK_BOT_TOKEN)');
   let workspace: string;
   try {
     workspace = await findSlackWorkspaceName(slack);

@@ -25,7 +25,7 @@ import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-chan
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
 import { checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
 import type { Diagnosis, CheckOutcome } from './diagnosis.ts';
 import { describeEarlierData } from '../operations/earlier-data.ts';
 
@@ -211,14 +211,14 @@ function listNotificationChannels({ notifications }: Config): CheckOutcome {
 /** Does not read the credentials, because this process executes no actions. */
 async function checkConfiguredActionKinds(config: Config): Promise<CheckOutcome> {
   if (config.kinds.length === 0)
-    return passedCheck('only the built-in kinds of action; add other kinds to the configuration file');
+    return unusedFeature('only the built-in kinds of action; add other kinds to the configuration file');
   const credentials = await loadConfiguredKinds(config);
   const needed = credentials.length === 0 ? '' : `; the executor needs ${credentials.join(', ')}`;
   return passedCheck(`${config.kinds.map(({ name, module }) => `${name} from ${module}`).join(', ')}${needed}`);
 }
 
 function checkWebhooks({ webhookUrls, webhookSecret }: Config): CheckOutcome {
-  if (webhookUrls.length === 0) return passedCheck('none allowed (MANDATE_WEBHOOK_URLS)');
+  if (webhookUrls.length === 0) return unusedFeature('none allowed (MANDATE_WEBHOOK_URLS)');
   if (webhookSecret === undefined) {
     return failureWithFix(
       'MANDATE_WEBHOOK_URLS is set without MANDATE_WEBHOOK_SECRET, which signs the calls to these addresses',

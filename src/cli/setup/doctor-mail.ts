@@ -2,13 +2,13 @@ import { createMailer } from '../../activities/notification/mailer.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings } from '../../config/mail.ts';
 import type { MailSettings } from '../../config/mail.ts';
-import { failureWithFix, passedCheck } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature } from './diagnosis.ts';
 import type { CheckOutcome } from './diagnosis.ts';
 
 /** Tries the login at the mail server, without sending anything. */
 export async function checkSmtpLogin(settings: MailSettings): Promise<CheckOutcome> {
   const outgoing = readOutgoingMailSettings(settings);
-  if (outgoing === undefined) return passedCheck('not configured (MANDATE_SMTP_URL)');
+  if (outgoing === undefined) return unusedFeature('not configured (MANDATE_SMTP_URL)');
   const { host } = new URL(outgoing.smtpUrl);
   try {
     await createMailer(outgoing).verifyConnection();
@@ -21,7 +21,7 @@ export async function checkSmtpLogin(settings: MailSettings): Promise<CheckOutco
 /** Opens the mailbox, without reading or marking anything. */
 export async function checkImapLogin(settings: MailSettings): Promise<CheckOutcome> {
   const incoming = readIncomingMailSettings(settings);
-  if (incoming === undefined) return passedCheck('not configured (MANDATE_IMAP_URL)');
+  if (incoming === undefined) return unusedFeature('not configured (MANDATE_IMAP_URL)');
   const { host } = new URL(incoming.url);
   try {
     // Loaded here, because the library is large.

@@ -3,7 +3,7 @@ import type { Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { findConfiguredToken, getTokenState } from '../approval/owned-token.ts';
 import { getStoreCreationCommand, withOptionalStore, findMissingStorePath } from '../access/store.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
 import type { CheckOutcome } from './diagnosis.ts';
 
 /** Checks that decisions are possible: in a trusted namespace, or with at least one valid token. */
@@ -37,7 +37,8 @@ const OPEN_TO_ALL =
 
 /** Checks single sign-on with the configured provider. */
 export async function checkSignIn({ page: { url, signIn }, signInSecret }: Config): Promise<CheckOutcome> {
-  if (signIn === undefined || url === undefined) return passedCheck('people sign in to the page with personal tokens');
+  if (signIn === undefined || url === undefined)
+    return unusedFeature('people sign in to the page with personal tokens');
   if (signIn.newPeople && Object.keys(signIn.requiredClaims).length === 0 && OPEN_TO_ALL.test(signIn.issuer)) {
     const todo =
       'set page.signIn.requiredClaims, for example { hd: example.org }, or set page.signIn.newPeople to false';

@@ -30,9 +30,8 @@ interface AskOptions extends StandingApprovalOptions, ApproverOptions {
   readonly json?: boolean;
 }
 
-export function addGrantCommand(program: Command): void {
-  program
-    .command('grant')
+export function defineGrant(command: Command): void {
+  command
     .description('request a standing approval')
     .requiredOption(
       '--kind <kinds...>',
@@ -74,8 +73,9 @@ export function addGrantCommand(program: Command): void {
       'after',
       `
 Example:
-  mandate grant --kind github_comment --target 'repo=acme/*' --agent packer --max-uses 20 --expires 7d \\
-    --reason "notes of the beta" --approver ana --approver group:owners --quorum 2
+  mandate standing grant --kind github_comment --target 'repo=acme/*' \\
+    --agent packer --max-uses 20 --expires 7d --reason "notes of the beta" \\
+    --approver ana --approver group:owners --quorum 2
 
 In patterns, * matches text without / ? # @ : \\ and white space, and ** at the end matches everything.
 

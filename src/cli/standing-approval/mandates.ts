@@ -24,27 +24,25 @@ interface WithdrawOptions {
 
 type StandingApprovalState = 'live' | 'used_up' | 'expired' | 'withdrawn';
 
-export function addMandatesCommand(program: Command): void {
-  program
-    .command('mandates')
+export function defineList(command: Command): void {
+  command
     .description('list standing approvals')
     .option('--all', 'include used, expired and withdrawn standing approvals')
     .option('--json', 'print one JSON document')
-    .addHelpText('after', '\nExamples:\n  mandate mandates\n  mandate mandates --all --json')
+    .addHelpText('after', '\nExamples:\n  mandate standing\n  mandate standing --all --json')
     .action(printStandingApprovals);
 }
 
-export function addWithdrawCommand(program: Command): void {
-  program
-    .command('withdraw')
+export function defineWithdraw(command: Command): void {
+  command
     .description('revoke a standing approval immediately')
-    .argument('<approval>', 'id of the standing approval or its request, from: mandate mandates')
+    .argument('<approval>', 'id of the standing approval or its request, from: mandate standing')
     .option('--reason <text>', 'record this reason in the audit log (required)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate withdraw Q-zCyviofqJKaZ_DDCSiutsH --reason "the campaign is over"\n\n' +
+      '\nExample:\n  mandate standing withdraw Q-zCyviofqJKaZ_DDCSiutsH --reason "the campaign is over"\n\n' +
         'Exit codes: 0 withdrawn, 1 the request for the approval is still open, because no worker answered, 3 already withdrawn or never granted',
     )
     .action(runWithdrawal);
@@ -80,8 +78,8 @@ async function printStandingApprovals({ all = false, json = false }: { all?: boo
         approvalStateText(standingApproval, standingApproval.state),
       ]),
       all
-        ? 'No standing approvals. See how to request a standing approval: mandate grant --help'
-        : 'No active standing approvals. List used, expired and withdrawn approvals with: mandate mandates --all',
+        ? 'No standing approvals. See how to request a standing approval: mandate standing grant --help'
+        : 'No active standing approvals. List used, expired and withdrawn approvals with: mandate standing --all',
     ),
   );
 }
@@ -142,7 +140,7 @@ function describeWithdrawalOutcome(id: string, ended: WithdrawalOutcome): [exitC
 function unknownApprovalError(id: string): CommandError {
   return new CommandError(
     'UnknownMandate',
-    `Standing approval ${quoteInvalidValue(id)} not found. List all with: mandate mandates --all`,
+    `Standing approval ${quoteInvalidValue(id)} not found. List all with: mandate standing --all`,
     {
       field: 'mandate',
       given: id,

@@ -12,6 +12,7 @@ export const HARMLESS_COMMANDS: readonly string[] = [
   'calls',
   'check',
   'classify',
+  'completion',
   'doctor',
   'executor status',
   'follow',
@@ -34,6 +35,7 @@ export const HARMLESS_COMMANDS: readonly string[] = [
   'schedule list',
   'schedule show',
   'show',
+  'standing list',
   'status',
   'tokens list',
 ];
@@ -49,6 +51,7 @@ export function findMandateCommand({ words }: Invocation): readonly RuleMatch[] 
 export function isHarmlessMandateCommand(args: readonly string[]): boolean {
   const [command = '', second = ''] = args;
   if (/^(?:|help|-h|--help|-V|--version)$/.test(command)) return true;
+  if (args.every((arg) => /^(?:help|-h|--help|--all)$/.test(arg))) return true;
   // After another option, `--help` may be its value.
   if (/^(?:-h|--help)$/.test(args.find((arg) => arg.startsWith('-')) ?? '')) return true;
   if (command === 'restored' && hasOption(args, '--accept')) return false;

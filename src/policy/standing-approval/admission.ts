@@ -169,7 +169,7 @@ export function toStandingResult({ status, action, endedAt, decisions }: Approva
         ? {
             status: 'expired',
             error:
-              'The standing approval had expired before it was granted. Request one with a later end, with: mandate grant',
+              'The standing approval had expired before it was granted. Request one with a later end, with: mandate standing grant',
           }
         : { status: 'granted', grantedBy: filterDecisionsByVerdict('approve').map((each) => each.by) };
     case 'rejected':
@@ -183,7 +183,7 @@ export function toStandingResult({ status, action, endedAt, decisions }: Approva
       return {
         status,
         error:
-          'Nobody decided before the deadline, so the standing approval was not granted. Request a new one with: mandate grant',
+          'Nobody decided before the deadline, so the standing approval was not granted. Request a new one with: mandate standing grant',
       };
     case 'superseded':
       return {
@@ -196,7 +196,7 @@ export function toStandingResult({ status, action, endedAt, decisions }: Approva
     case 'suspended':
       return {
         status: 'cancelled',
-        error: 'The request for the standing approval was cancelled. Request a new one with: mandate grant',
+        error: 'The request for the standing approval was cancelled. Request a new one with: mandate standing grant',
       };
   }
 }

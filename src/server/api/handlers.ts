@@ -179,7 +179,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
       if (outcome !== undefined) return outcome;
       throw new MandateError(
         'UnknownRequest',
-        `Standing approval "${id}" not found. List all with: mandate mandates --all`,
+        `Standing approval "${id}" not found. List all with: mandate standing --all`,
       );
     },
 

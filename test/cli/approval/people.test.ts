@@ -138,7 +138,7 @@ describe('mandate people', () => {
     [['change', 'absent', '--group', 'g'], 1, 'Person or agent "absent" not found'],
     [['disable', 'absent\nb'], 1, 'Person or agent "absent\\nb" not found.'],
     [['enable', 'absent'], 1, 'Person or agent "absent" not found'],
-    [['promote', 'known'], 2, 'too many arguments'],
+    [['promote', 'known'], 2, 'unknown command "promote"'],
   ])('refuses %j', async (args, exitCode, why) => {
     const ended = await cli.run(['people', ...args]);
 
@@ -221,20 +221,20 @@ describe('mandate doctor', () => {
     const before = await other.run(['doctor']);
     await other.json(['people', 'add', 'ada']);
     const { token, id } = await other.json<{ token: string; id: string }>(['tokens', 'create', 'ada']);
-    const after = await other.run(['doctor'], { env: { MANDATE_TOKEN: token } });
-    const trusted = await other.run(['doctor'], { env: { MANDATE_TRUST_NAMESPACE: 'yes' } });
+    const after = await other.run(['doctor', '--all'], { env: { MANDATE_TOKEN: token } });
+    const trusted = await other.run(['doctor', '--all'], { env: { MANDATE_TRUST_NAMESPACE: 'yes' } });
     await other.json(['tokens', 'revoke', id], { MANDATE_TOKEN: token });
     const revoked = await other.run(['doctor'], { env: { MANDATE_TOKEN: token } });
     await empty.close();
     await other.remove();
 
     expect(before.stdout).toMatch(
-      /^warn +trust +.*no person has a valid token; run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
+      /^warn +trust +.*no person has a valid token\n +fix: run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
     );
     expect(after.stdout).toMatch(/^ok +trust +decisions need a proof of identity; 1 of 1 people have a valid token$/m);
     expect(after.stdout).toMatch(new RegExp(`^ok +token +MANDATE_TOKEN is ${id} of ada$`, 'm'));
     expect(trusted.stdout).toMatch(/^ok +trust +decisions need no proof of identity \(MANDATE_TRUST_NAMESPACE=yes\)/m);
-    expect(revoked.stdout).toMatch(/^warn +token +.* which this database lists as revoked; create another/m);
+    expect(revoked.stdout).toMatch(/^warn +token +.* which this database lists as revoked\n +fix: create another/m);
     expect(after.stdout).not.toContain(token);
   });
 
@@ -247,7 +247,7 @@ describe('mandate doctor', () => {
     await other.remove();
 
     expect(doctor.stdout).toMatch(
-      /^warn +trust +.*mandate dev.* run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
+      /^warn +trust +.*\n +fix: .*mandate dev.* run "mandate people add PERSON", then: mandate tokens create PERSON$/m,
     );
     for (const { stderr } of lists) {
       expect(stderr).toMatch(
@@ -258,7 +258,7 @@ describe('mandate doctor', () => {
   });
 
   it('does not assume the settings of a remote worker', async () => {
-    const { stdout } = await cli.run(['doctor'], { env: { TEMPORAL_ADDRESS: silent.address } });
+    const { stdout } = await cli.run(['doctor', '--all'], { env: { TEMPORAL_ADDRESS: silent.address } });
 
     expect(stdout).toMatch(/^ok +trust +.*MANDATE_TRUST_NAMESPACE.*; \d+ of/m);
   });

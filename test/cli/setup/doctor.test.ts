@@ -1,8 +1,10 @@
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
+import { stripVTControlCharacters } from 'node:util';
 import { afterEach, beforeEach, expect, inject, it, vi } from 'vitest';
 import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
+import { formatFindings } from '../../../src/cli/setup/doctor-text.ts';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { openMandate } from '../../support/open-mandate.ts';
 
@@ -29,6 +31,28 @@ it('suggests a restart after an interrupted first start', async () => {
     detail: 'no database, because the first start was interrupted',
     todo: 'restart Mandate with: mandate dev',
   });
+});
+
+it('prints problems first with their fixes, and only names what is routine or not set up', async () => {
+  await writeFile(path.join(folder, 'temporal.db'), '');
+  const findings = Object.values(await findingsOf({ MANDATE_WEBHOOK_URLS: 'https://hooks.example/' })).filter(
+    ({ check }) => ['settings', 'server', 'database', 'web hooks', 'slack', 'mail out'].includes(check),
+  );
+
+  const format = (all: boolean): string[] => stripVTControlCharacters(formatFindings(findings, all)).split(/\n+/);
+
+  expect(format(false)).toEqual([
+    '1 problem, 1 warning.',
+    expect.stringMatching(/^fail +web hooks /),
+    expect.stringMatching(/^ +fix: set MANDATE_WEBHOOK_SECRET/),
+    expect.stringMatching(/^warn +database /),
+    expect.stringMatching(/^ +fix: restart/),
+    expect.stringMatching(/^ok +server /),
+    'Passed:     settings',
+    'Not set up: slack, mail out',
+    'Show the details with: mandate doctor --all',
+  ]);
+  expect(format(true).filter((line) => line.startsWith('ok'))).toHaveLength(4);
 });
 
 it('says to restore a database that was there', async () => {

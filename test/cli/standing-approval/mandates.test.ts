@@ -21,18 +21,18 @@ afterAll(async () => {
   await cli.remove();
 });
 
-const GRANT = ['grant', '--kind', 'webhook', '--target', 'url=https://example.com/**', '--agent', 'packer'];
+const GRANT = ['standing', 'grant', '--kind', 'webhook', '--target', 'url=https://example.com/**', '--agent', 'packer'];
 const TERMS = ['--max-uses', '20', '--expires', '7d', '--reason', 'every Monday'];
 const ASKED = ['--approver', 'ana'];
 
-describe('mandate mandates', () => {
+describe('mandate standing', () => {
   it('lists active standing approvals, and all with --all', async () => {
     const live = await grantIn(store, aMandate({}, { maxAmounts: { '/amount': '250.00' } }));
     const over = await grantIn(store, aMandate({ expiresAt: '2026-01-01T00:00:00.000Z' }));
 
-    const listed = await cli.json<{ id: string }[]>(['mandates']);
-    const all = await cli.json<{ id: string; state: string }[]>(['mandates', '--all']);
-    const people = await cli.run(['mandates']);
+    const listed = await cli.json<{ id: string }[]>(['standing']);
+    const all = await cli.json<{ id: string; state: string }[]>(['standing', '--all']);
+    const people = await cli.run(['standing']);
 
     expect(listed).toMatchObject([{ ...live, state: 'live', uses: 0, grantedBy: ['ana'], requestId: live.id }]);
     expect(new Map(all.map(({ id, state }) => [id, state]))).toEqual(
@@ -47,13 +47,13 @@ describe('mandate mandates', () => {
   });
 });
 
-describe('mandate withdraw', () => {
+describe('mandate standing withdraw', () => {
   it('withdraws a standing approval once, and names the first operator', async () => {
     const { id } = await grantIn(store, aMandate());
 
-    const first = await cli.run(['withdraw', id, '--reason', 'the campaign is over', '--as', 'olga']);
-    const second = await cli.run(['withdraw', id, '--reason', 'me too', '--as', 'gus', '--json']);
-    const all = await cli.run(['mandates', '--all']);
+    const first = await cli.run(['standing', 'withdraw', id, '--reason', 'the campaign is over', '--as', 'olga']);
+    const second = await cli.run(['standing', 'withdraw', id, '--reason', 'me too', '--as', 'gus', '--json']);
+    const all = await cli.run(['standing', '--all']);
 
     expect(first).toMatchObject({
       exitCode: 0,
@@ -74,8 +74,8 @@ describe('mandate withdraw', () => {
   });
 
   it('refuses an unknown standing approval, and a missing reason', async () => {
-    const unknown = await cli.run(['withdraw', 'absent-granted-it', '--reason', 'x', '--json']);
-    const silent = await cli.run(['withdraw', 'absent-granted-it', '--json']);
+    const unknown = await cli.run(['standing', 'withdraw', 'absent-granted-it', '--reason', 'x', '--json']);
+    const silent = await cli.run(['standing', 'withdraw', 'absent-granted-it', '--json']);
 
     expect(unknown.exitCode).toBe(1);
     expect(JSON.parse(unknown.stderr)).toMatchObject({ error: { type: 'UnknownMandate', given: 'absent-granted-it' } });
@@ -84,7 +84,17 @@ describe('mandate withdraw', () => {
   });
 });
 
-describe('mandate grant', () => {
+it.each([
+  ['mandates', 'list', ['--all'], 0],
+  ['withdraw', 'withdraw', ['absent', '--reason', 'x'], 1],
+  ['grant', 'grant', [...GRANT.slice(2), ...TERMS], 2],
+])('keeps the earlier command %s as an alias of standing %s', async (earlier, subcommand, args, exitCode) => {
+  const ended = await cli.run([earlier, ...args, '--json']);
+
+  expect(ended).toEqual({ ...(await cli.run(['standing', subcommand, ...args, '--json'])), exitCode });
+});
+
+describe('mandate standing grant', () => {
   it.each([
     ['a target without a field', ['--target', 'https://example.com'], { field: 'target' }],
     ['a pattern with ** in its middle', ['--target', 'url=https://**/x'], { field: 'target' }],
@@ -153,7 +163,7 @@ describe('mandate grant', () => {
       }
 
       const { exitCode, stdout } = await running.ended();
-      const listed = await cli.json<object[]>(['mandates'], env);
+      const listed = await cli.json<object[]>(['standing'], env);
 
       expect(exitCode).toBe(0);
       expect(JSON.parse(stdout)).toMatchObject({
@@ -189,13 +199,13 @@ describe('mandate grant', () => {
       await until('the request', async () => (await mandate.recorded(`mandate/${id}`)).includes('approval.requested'));
     });
 
-    it('is cancelled by mandate withdraw while it waits', async () => {
+    it('is cancelled by mandate standing withdraw while it waits', async () => {
       const granted = await cli.json<{ mandateId: string }>([...GRANT, ...TERMS, ...ASKED, '--as', 'gus'], env);
       const id = granted.mandateId;
       const grant = mandate.client.workflow.getHandle(`approval/${id}`);
       await until('the request', async () => (await mandate.recorded(`mandate/${id}`)).includes('approval.requested'));
 
-      const args = ['withdraw', id, '--reason', 'the wrong agent', '--as', 'gus'];
+      const args = ['standing', 'withdraw', id, '--reason', 'the wrong agent', '--as', 'gus'];
       const first = await cli.run(args, { env });
       const second = await cli.run([...args, '--json'], { env });
 
@@ -213,11 +223,11 @@ describe('mandate grant', () => {
       ]);
     });
 
-    it('is cancelled by a repeated mandate withdraw after a worker starts', async () => {
+    it('is cancelled by a repeated mandate standing withdraw after a worker starts', async () => {
       const granted = await cli.json<{ mandateId: string }>([...GRANT, ...TERMS, ...ASKED, '--as', 'gus'], env);
       const id = granted.mandateId;
       await until('the request', async () => (await mandate.recorded(`mandate/${id}`)).includes('approval.requested'));
-      const args = ['withdraw', id, '--reason', 'the wrong agent', '--as', 'gus'];
+      const args = ['standing', 'withdraw', id, '--reason', 'the wrong agent', '--as', 'gus'];
       await mandate.rest(['worker']);
 
       const first = await cli.run(args, { env });
@@ -232,14 +242,16 @@ describe('mandate grant', () => {
       );
     });
 
-    it('stays rejected after mandate withdraw', async () => {
+    it('stays rejected after mandate standing withdraw', async () => {
       const granted = await cli.json<{ mandateId: string }>([...GRANT, ...TERMS, ...ASKED, '--as', 'gus'], env);
       const id = granted.mandateId;
       await until('the request', async () => (await mandate.recorded(`mandate/${id}`)).includes('approval.requested'));
       await mandate.client.workflow.getHandle(`approval/${id}`).signal('reject', { by: 'ana', reason: 'not now' });
       await mandate.client.workflow.getHandle(`approval/${id}`).result();
 
-      const { exitCode, stdout } = await cli.run(['withdraw', id, '--reason', 'too late', '--as', 'gus'], { env });
+      const { exitCode, stdout } = await cli.run(['standing', 'withdraw', id, '--reason', 'too late', '--as', 'gus'], {
+        env,
+      });
 
       expect({ exitCode, stdout }).toEqual({
         exitCode: 3,

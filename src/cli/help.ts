@@ -1,0 +1,89 @@
+import { Help } from 'commander';
+import type { Command, Option } from 'commander';
+import { formatTwoColumns } from '../policy/plain-text.ts';
+
+const WIDTH = 80;
+
+const WAYS_IN = [
+  ['a task for a coding agent', 'mandate do "TASK"'],
+  ['a coding agent that you work with', 'mandate init'],
+  ['your own agent, tools or MCP servers', 'govern(tool) in code, mandate mcp wrap'],
+] as const;
+
+const EVERYDAY = [
+  'status',
+  'inbox',
+  'approve',
+  'reject',
+  'runs',
+  'show',
+  'rules',
+  'pause',
+  'resume',
+  'new',
+  'dev',
+  'doctor',
+];
+
+const COMMAND_HELP = 'Options and examples: mandate <command> --help';
+
+/** Sets the style of all help texts. Call it before adding commands, which inherit it. */
+export function configureHelp(program: Command): void {
+  program.helpOption('-h, --help', 'show this help').configureHelp({
+    subcommandTerm: formatTerm,
+    optionDescription: describeOption,
+    visibleCommands: listVisibleCommands,
+  });
+  program.helpInformation = () => formatShortHelp(program);
+}
+
+/** Returns the help of the program and of each command, by the arguments that ask for it. */
+export function listHelpTexts(program: Command): Record<string, string> {
+  const help = program.createHelp();
+  help.prepareContext({ helpWidth: WIDTH });
+  const texts: Record<string, string> = { '--help --all': `${help.formatHelp(program, help)}\n${COMMAND_HELP}\n` };
+  const collect = (command: Command, path: string): void => {
+    let text = '';
+    command.configureOutput({ writeOut: (part) => (text += part), getOutHelpWidth: () => WIDTH }).outputHelp();
+    texts[`${path}--help`] = text;
+    for (const each of command.commands) collect(each, `${path}${each.name()} `);
+  };
+  collect(program, '');
+  return texts;
+}
+
+/** Returns the subcommands without hidden aliases, and without `help`, which is in no group. */
+export function listVisibleCommands(command: Command): Command[] {
+  return new Help().visibleCommands(command).filter((each) => each.name() !== 'help');
+}
+
+/** Returns a help that fits a terminal of 24 lines together with the next prompt. */
+function formatShortHelp(program: Command): string {
+  const everyday = EVERYDAY.flatMap((name) => program.commands.filter((each) => each.name() === name));
+  return `Usage: mandate <command> [options]
+${program.description()}
+
+Start with what you have:
+${formatRows(WAYS_IN)}
+
+Everyday commands:
+${formatRows(everyday.map((each) => [formatTerm(each), each.description()]))}
+
+All commands: mandate --help --all    One command: mandate <command> --help
+`;
+}
+
+function formatRows(rows: readonly (readonly [string, string])[]): string {
+  return formatTwoColumns(rows).replaceAll(/^/gm, '  ');
+}
+
+function formatTerm(command: Command): string {
+  const [first] = command.registeredArguments;
+  if (first === undefined) return command.name();
+  return `${command.name()} ${first.required ? `<${first.name()}>` : `[${first.name()}]`}`;
+}
+
+function describeOption(option: Option): string {
+  const text = new Help().optionDescription(option);
+  return option.mandatory ? `${text} (required)` : text;
+}
