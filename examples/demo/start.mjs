@@ -11,6 +11,7 @@ const here = (file) => fileURLToPath(new URL(file, import.meta.url));
 const MANDATE = here('../../bin/mandate.js');
 const TASK = 'fix the cart total';
 const NO_ANSWER = 'reject because there is no terminal, and no answer was piped in';
+const WRONG_ANSWER = 'reject because the piped text is not an answer such as "approve"';
 const PIPE_WAIT_MS = 10_000;
 // The demo must not reach the user's own servers, channels or repositories.
 const USER_SETTING = /^(?:MANDATE_(?!CACHE$)|TEMPORAL_(?!CLI_PATH$)|DATABASE_URL|GIT_)/;
@@ -83,7 +84,8 @@ async function startServer() {
 async function runTask(args) {
   if (process.stdin.isTTY) return (await once(startMandate(args, 'inherit'), 'exit'))[0];
   const task = startMandate(args, ['pipe', 'inherit', 'pipe']);
-  const giveUp = () => task.stdin.writable && task.stdin.end(`\n${NO_ANSWER}\n`);
+  let rejection = NO_ANSWER;
+  const giveUp = () => task.stdin.writable && task.stdin.end(`\n${rejection}\n`);
   task.stdin.on('error', () => undefined);
   process.stdin.once('end', giveUp).pipe(task.stdin, { end: false });
   // If the piped answers do not suffice, the timer ends the wait.
@@ -91,6 +93,7 @@ async function runTask(args) {
   let timer;
   createInterface({ input: task.stderr }).on('line', (line) => {
     console.error(line);
+    if (line.startsWith('Not a decision:')) rejection = WRONG_ANSWER;
     if (!/\bapprove\b/.test(line)) return;
     clearTimeout(timer);
     timer = setTimeout(giveUp, PIPE_WAIT_MS).unref();

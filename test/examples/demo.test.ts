@@ -58,6 +58,16 @@ describe('npm start', () => {
     expect({ exitCode, left: await listLeftovers() }).toEqual({ exitCode: 0, left: [] });
   });
 
+  it('names a piped text that is not an answer as the cause of the rejection', async () => {
+    const demo = start();
+    demo.stdin.end('y\n');
+
+    const { all } = await demo;
+
+    expect(all).toMatch(/Not a decision: "y".*rejected by .*the piped text is not an answer.*echo approve \|/s);
+    expect(all).not.toContain('no answer was piped in');
+  });
+
   it('cleans up if npm is killed', async () => {
     const demo = start();
     let said = '';
