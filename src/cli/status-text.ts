@@ -59,7 +59,9 @@ export function statusText(status: Status): string {
     ['rules', describeRules(status.rules)],
     [
       'under rules',
-      names.length === 0 ? 'no coding agent' : `${names.join(', ')}. Test the hooks with: mandate doctor`,
+      names.length === 0
+        ? 'no coding agent. If you use one here, run: mandate init'
+        : `${names.join(', ')}. Test the hooks with: mandate doctor`,
     ],
     ...problems.map((problem, index): Row => [index === 0 ? 'without rules' : '', problem]),
   ];

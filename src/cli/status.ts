@@ -10,11 +10,15 @@ import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
+import { DEFAULT_RULES } from '../judge/rule-set.ts';
+import type { RuleSet } from '../judge/rule-set.ts';
 import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
-import { hasTeamHook, listInstalledClients } from './agent/setup/client-settings.ts';
+import { containsMandateHook } from './agent/setup/client-folders.ts';
+import { hasTeamHook, listHookFiles, listInstalledClients, readSettings } from './agent/setup/client-settings.ts';
+import type { SetupFolders } from './agent/setup/client-settings.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
@@ -91,18 +95,44 @@ function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
 function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
   const [folder, home] = [process.cwd(), homedir()];
   const project = findProjectFolder(folder);
-  const findProblem = (client: AgentClient): string | undefined => {
-    try {
-      const fault = findHookFault(client, { project, home, dataFolder, isShared: hasTeamHook(project) });
-      return fault && `${fault.detail}; ${fault.todo}`;
-    } catch (error) {
-      return `a settings file ${errorMessage(error)}`;
-    }
-  };
-  const clients = listInstalledClients(home).map((client) => {
-    const problem = findProblem(client);
-    return { client, hasHook: problem === undefined, ...omitUndefined({ problem }) };
-  });
+  const file = findRulesFile(folder);
   const { rules, faults } = loadCodingAgentRules(folder);
-  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file: findRulesFile(folder), faults }) }, clients };
+  const hooks = listInstalledClients(home).map((client) => readHook(client, { project, home, dataFolder }));
+  // Most clients have one hook for all projects, so only the rules tell what this project uses.
+  const wantsHooks = hooks.some(
+    ({ place }) => place === 'project' || (place === 'home' && file !== undefined && !isForToolsOnly(rules)),
+  );
+  const clients = hooks.map(({ client, problem, isAbsent }) => ({
+    client,
+    hasHook: problem === undefined,
+    ...omitUndefined({ problem: isAbsent && !wantsHooks ? undefined : problem }),
+  }));
+  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults }) }, clients };
+}
+
+interface Hook {
+  readonly client: AgentClient;
+  /** Where the client has a hook of Mandate, current or not. */
+  readonly place?: 'project' | 'home' | undefined;
+  readonly problem?: string | undefined;
+  readonly isAbsent: boolean;
+}
+
+function readHook(client: AgentClient, given: Omit<SetupFolders, 'isShared'>): Hook {
+  try {
+    const folders = { ...given, isShared: hasTeamHook(given.project) };
+    const fault = findHookFault(client, folders);
+    const files = listHookFiles(client, folders).filter(({ file }) => containsMandateHook(readSettings(file) ?? ''));
+    const place = files.length === 0 ? undefined : files.every(({ isUsers }) => isUsers) ? 'home' : 'project';
+    const problem = fault && `${fault.detail}; ${fault.todo}`;
+    return { client, place, problem, isAbsent: fault?.isMissing === true && place === undefined };
+  } catch (error) {
+    return { client, problem: `a settings file ${errorMessage(error)}`, isAbsent: false };
+  }
+}
+
+/** Returns whether the user's own lines are all about tools, as in a project that uses only `govern` or MCP. */
+function isForToolsOnly({ lines }: RuleSet): boolean {
+  const own = lines.filter((line) => !DEFAULT_RULES.lines.includes(line) && line.text !== 'unreadable');
+  return own.length > 0 && own.every(({ kind }) => kind === 'tool');
 }
