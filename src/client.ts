@@ -36,6 +36,7 @@ import { MandateRun, truncateSummary } from './workflows/shared/search-attribute
 export type { ApprovalRequestInput, ApprovalResult, DecisionAnswer, InboxItem } from './contract/approval/request.ts';
 export type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from './contract/dispatch/dispatch.ts';
 export type { GrantOutcome, GrantRequest } from './contract/standing-approval.ts';
+export type { FoundId, IdQuery } from './contract/found-id.ts';
 export type { InboxRow } from './contract/approval/inbox-row.ts';
 export type { RunContinuation, RunReport, RunRequest, RunState, RunView } from './contract/run/run.ts';
 export type { RunEvent } from './contract/run/event.ts';

@@ -50,6 +50,8 @@ export function createReadActivities({
       };
     },
 
+    readIds: (query) => store.findIds(query),
+
     async readUnknowns() {
       const states = await store.requests.listStates({ openStatus: 'needs_reconciliation', limit: MAX_UNKNOWNS });
       return states.flatMap(({ draft, question }) =>

@@ -19,7 +19,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
   Watch: {
     status: async () => (await import('./status.ts')).addStatusCommand,
     runs: async () => (await import('./run/runs.ts')).addRunsCommand,
-    show: async () => (await import('./run/runs.ts')).addShowCommand,
+    show: async () => (await import('./show.ts')).addShowCommand,
     follow: async () => (await import('./run/run.ts')).addFollowCommand,
     logs: async () => (await import('./run/logs.ts')).addAgentLogsCommand,
     artifact: async () => (await import('./run/artifact.ts')).addArtifactCommand,

@@ -1,6 +1,7 @@
 import { createReadStream } from 'node:fs';
 import type { Command } from 'commander';
 import { LedgerProofs } from '../activities/approval/ledger-proofs.ts';
+import type { Reader } from '../client/reader.ts';
 import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
@@ -9,6 +10,7 @@ import type { Verification } from '../policy/verify-ledger.ts';
 import { withReader } from './access/reader.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';
 import { printAnswer, colors } from './output.ts';
+import { resolveId } from './ids.ts';
 
 interface VerifyOptions {
   readonly head?: string;
@@ -57,7 +59,7 @@ async function printVerification(file: string | undefined, { head, run, json = f
   const options = { expectHead: head, whole: run === undefined, check: checkProof };
   const found =
     file === undefined
-      ? await withReader((reader) => verifyLedger(reader.ledger({ run }), options), { prefersStore: true })
+      ? await withReader((reader) => verifyLedger(readEntries(reader, run), options), { prefersStore: true })
       : await verifyLedger(parseLedgerLines(readTextChunks(file)), options);
   if (run !== undefined && found.ok && found.entries === 0) throw createUnknownRunError(run);
   printAnswer(json, found, () => verificationText(found, proofs.verified));
@@ -68,7 +70,7 @@ async function printLedgerEntries(run: string | undefined): Promise<void> {
   await withReader(
     async (reader) => {
       let entries = 0;
-      for await (const entry of reader.ledger({ run })) {
+      for await (const entry of readEntries(reader, run)) {
         entries += 1;
         // Waits for a slow reader.
         if (!process.stdout.write(`${toEscapedJson(entry)}\n`))
@@ -78,6 +80,17 @@ async function printLedgerEntries(run: string | undefined): Promise<void> {
     },
     { prefersStore: true },
   );
+}
+
+/** The ledger also has sections that are not runs, so `run` is a prefix only if no entry has exactly this name. */
+async function* readEntries(reader: Reader, run: string | undefined): AsyncIterable<LedgerEntry> {
+  let isEmpty = true;
+  for await (const entry of reader.ledger({ run })) {
+    isEmpty = false;
+    yield entry;
+  }
+  const whole = isEmpty && run !== undefined ? await resolveId(run, 'run') : run;
+  if (whole !== run) yield* reader.ledger({ run: whole });
 }
 
 const MAX_LINE_LENGTH = 16_000_000;

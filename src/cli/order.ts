@@ -13,6 +13,7 @@ import { withMandate } from './access/session.ts';
 import { hasAccessToWorkersStore, withStore } from './access/store.ts';
 import { EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
+import { localizeTimes } from './times.ts';
 
 export interface OrderOptions {
   readonly reason?: string;
@@ -34,6 +35,7 @@ export async function giveOrder<T>(
   command: string,
   as: string | undefined,
   give: (orders: Orders) => Promise<T>,
+  wholeReason?: string,
 ): Promise<T> {
   const token = getTokenRejectingAsConflict(as);
   const signer = token === undefined ? { by: currentUser(as) } : { token };
@@ -45,6 +47,7 @@ export async function giveOrder<T>(
   return withStore(async (store) => {
     const sender = createDirectSender(WORKERS, {
       store,
+      wholeReason,
       ...(await readEffectiveAccessSettings(store)),
       onRefusal: (refusal) => refuseCommand(command, refusal, store),
     });
@@ -82,6 +85,6 @@ export function printOrderAnswer(json: boolean | undefined, answer: ShownAnswer,
     isStatusMissing ? `Run ${runId} is ${status}. ${message}` : message,
     ...(goesOn.length === 0 ? [] : ['Not stopped yet:', ...goesOn.map((each) => `  ${each}`)]),
   ];
-  printAnswer(json ?? false, document, () => lines.map((line) => escapeControls(line)).join('\n'));
+  printAnswer(json ?? false, document, () => lines.map((line) => escapeControls(localizeTimes(line))).join('\n'));
   process.exitCode = isTaken(answer) ? EXIT.ok : EXIT.denied;
 }

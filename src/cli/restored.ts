@@ -9,6 +9,7 @@ import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';
 import { CommandError, EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';
+import { formatLocalTime } from './times.ts';
 
 interface Options {
   readonly accept?: boolean;
@@ -59,7 +60,7 @@ function missingResultsText(missingResults: readonly AcceptedWorkflow[], isAccep
     return 'No results are missing: the database has the results of all workflows in Temporal.';
   const lines = missingResults.map(({ id, closedAt, error }) => {
     const why = error === undefined ? '' : `  NOT STORED: ${error}`;
-    return escapeControls(`${closedAt}  ${id}${why}`);
+    return escapeControls(`${formatLocalTime(closedAt)}  ${id}${why}`);
   });
   const next = isAccepted
     ? 'The database now has the results of these workflows, except those marked NOT STORED, which Temporal does not have. Resume decisions, effects and runs step by step with: mandate start-again'

@@ -40,6 +40,13 @@ export function formatLocalTime(iso: string): string {
   return new Date(iso).toLocaleString(undefined, { dateStyle: 'medium', timeStyle: 'medium' });
 }
 
+/** Formats the times in a message that programs read too. A time in an id or in quotes stays. */
+export function localizeTimes(message: string): string {
+  return message.replaceAll(/(?<=\b(?:at|since|until|deadline) )\d{4}-\d\d-\d\dT[\d:]{8}\.\d{3}Z/g, (iso) =>
+    Number.isNaN(Date.parse(iso)) ? iso : formatLocalTime(iso),
+  );
+}
+
 /** Returns the time with its distance from now, for example `12 Jan 2027, 10:00:00 (in 2 h)`. */
 export function formatMoment(iso: string, now = Date.now()): string {
   const left = Date.parse(iso) - now;

@@ -5,6 +5,7 @@ import type { InboxRow } from '../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../contract/approval/request.ts';
 import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
 import type { LimitView } from '../contract/dispatch/limits.ts';
+import type { FoundId, IdQuery } from '../contract/found-id.ts';
 import type { GlobalStopView } from '../contract/global-stop.ts';
 import type { StandingApprovalRecord } from '../contract/standing-approval.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
@@ -30,6 +31,11 @@ export interface InboxFilters {
 
 /** The methods that only read. */
 export interface Reader {
+  /**
+   * Lists the runs, requests, actions, sessions and standing approvals whose ids start with a prefix: at most ten of
+   * each kind, or only what has exactly this id. All other methods need whole ids.
+   */
+  findIds(query: IdQuery): Promise<readonly FoundId[]>;
   /** Returns the status of a run. Throws `UnknownRun`. */
   show(runId: string): Promise<RunView>;
   /** Lists runs, newest first. Default limit: 100. */
@@ -81,6 +87,7 @@ interface Finder {
 /** Creates the reading methods over the database or over workers. */
 export function createReader(read: Read, find = createFinder(read)): Reader {
   return {
+    findIds: (query) => read('readIds', query),
     show: (runId) => find.run(runId),
     runs: async ({ limit = 100 } = {}) => listRows<RunState>(limit, (page) => read('readRuns', page)),
 

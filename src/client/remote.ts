@@ -43,6 +43,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
   return {
     ...createOrders(createSender(call), { token, signsAll: true }),
     start: async (request, { runId = newRunId() } = {}) => call('start', {}, { ...request, runId }),
+    findIds: async (query) => call('findIds', {}, query),
     show: async (runId) => call('run', { runId }),
     runs: async ({ limit = 100 } = {}) => readPages(limit, (page) => call('runs', {}, page)),
     follow: (runId, options = {}) => followRemoteRun(access, runId, options),

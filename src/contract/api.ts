@@ -11,6 +11,7 @@ import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_REPORT_BYTES, OutcomeAnswe
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
+import { FoundId, IdKind } from './found-id.ts';
 import { JsonObject } from './json.ts';
 import { LedgerEntry, LedgerEntryType } from './ledger.ts';
 import { Priority } from './notification.ts';
@@ -117,6 +118,12 @@ export const OPERATIONS = {
       groups: z.array(z.string()).readonly(),
       role: z.enum(['person', 'operator', 'auditor']),
     }),
+  }),
+
+  findIds: defineGet('/ids', {
+    what: 'find runs, requests, actions, sessions and standing approvals by the start of their id',
+    input: z.strictObject({ prefix: Line.max(1_000), kind: IdKind.optional() }),
+    answer: z.array(FoundId).readonly(),
   }),
 
   inbox: defineGet('/requests', {

@@ -5,6 +5,7 @@ import type { InboxRow } from './approval/inbox-row.ts';
 import type { InboxItem } from './approval/request.ts';
 import type { DispatchOutcome } from './dispatch/dispatch.ts';
 import type { LimitView } from './dispatch/limits.ts';
+import type { FoundId, IdQuery } from './found-id.ts';
 import type { GlobalStopView } from './global-stop.ts';
 import type { StandingApprovalRecord } from './standing-approval.ts';
 import type { LedgerEntry } from './ledger.ts';
@@ -73,6 +74,7 @@ export interface RequestView {
 export interface ReadActivities {
   readInbox(query: InboxQuery): Promise<readonly InboxRow[]>;
   readRequest(input: { readonly requestId: string }): Promise<RequestView | null>;
+  readIds(query: IdQuery): Promise<readonly FoundId[]>;
   readUnknowns(): Promise<DispatchOutcome[]>;
   readRuns(query: RunsQuery): Promise<readonly RunState[]>;
   readRun(input: { readonly runId: string }): Promise<RunView | null>;

@@ -1,5 +1,5 @@
 import type { PauseView } from '../contract/pause.ts';
-import { escapeControls, quoteForShell } from './plain-text.ts';
+import { escapeControls, quoteForShell, toSafeText } from './plain-text.ts';
 
 /** The scope of a pause, except `everything`, which is resumed step by step. */
 export type PauseTarget = { readonly scope: 'run'; readonly run: string } | CallsTarget;
@@ -128,6 +128,11 @@ function quoteIdForShell(id: string): string {
 
 const MAX_REASON = 1_000;
 
+/** Returns any reason as a line for an order, by default for that to a run. Returns undefined for a blank reason. */
+export function toReasonLine(text = '', maxLength = 200): string | undefined {
+  return toSafeText(text.replaceAll(/\s+/g, ' ').trim(), maxLength) || undefined;
+}
+
 /**
  * Returns the combined reason when something is paused a second time; the first operator stays its author. Returns
  * undefined if the second order adds no reason, or if both together are too long.
@@ -136,7 +141,7 @@ export function appendNewReasonWithinLimit(
   pause: Pause,
   { by, reason }: Pick<Pause, 'by' | 'reason'>,
 ): string | undefined {
-  if (reason === NO_REASON || pause.reason.includes(reason)) return undefined;
+  if (reason === NO_REASON || pause.reason.includes(reason) || toReasonLine(pause.reason) === reason) return undefined;
   const added = by === pause.by ? reason : `${by}: ${reason}`;
   const whole = pause.reason === NO_REASON ? added : `${pause.reason}; ${added}`;
   return whole.length > MAX_REASON ? undefined : whole;

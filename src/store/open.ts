@@ -10,6 +10,8 @@ import { requireCompatibleSchema, migrate } from './database/migrate.ts';
 import { createExecutorRegistry } from './dispatch/executors.ts';
 import { createIdentities } from './approval/identities.ts';
 import type { ConfiguredRoutes } from '../contract/notification.ts';
+import type { IdQuery } from '../contract/found-id.ts';
+import { findIds } from './ids.ts';
 import { createLedger } from './ledger.ts';
 import { createLedgerSearch } from './ledger-search.ts';
 import { createLimitControls } from './dispatch/limiters.ts';
@@ -86,6 +88,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     agentLogs: createAgentLogs(database),
     agentSessions: createCodingAgentSessions(database),
     ledger: createLedger(database),
+    findIds: (query: IdQuery) => findIds(database, query),
     searchLedger: createLedgerSearch(database),
     claims: createEffectClaimQueries(database),
     attestations: createAttestations(database),

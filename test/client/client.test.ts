@@ -19,6 +19,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   start: [[NOTHING], 'InvalidInput'],
   show: [['gone'], 'UnknownRun'],
   runs: [[], []],
+  findIds: [[{ prefix: 'gone' }], []],
   result: [['gone'], 'UnknownRun'],
   report: [['gone'], 'UnknownRun'],
   log: [['gone', 'work'], 'UnknownRun'],

@@ -144,6 +144,7 @@ describe('the API for the owner of a token', () => {
     const noMandate = call('withdraw', { mandateId: row?.requestId ?? '' }, { reason: 'x' });
     await expect(noMandate).rejects.toMatchObject({ type: 'UnknownRequest' });
     await call('run', { runId });
+    expect(await call('findIds', {}, { prefix: runId.slice(0, 9) })).toMatchObject([{ kind: 'run', id: runId }]);
     expect(await call('log', { runId, stage: 'work' })).toEqual({ log: '' });
     const noStage = call('log', { runId, stage: 'gone' });
     await expect(noStage).rejects.toMatchObject({ type: 'InvalidInput' });

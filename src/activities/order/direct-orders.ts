@@ -19,10 +19,15 @@ export interface Workers {
   tellRun(runId: string, pause: IncomingOrder): Promise<unknown>;
 }
 
+interface DirectDeps extends OrderDeps {
+  /** The reason for the pause of a run as it was typed. The order has only one short line of it. */
+  readonly wholeReason?: string | undefined;
+}
+
 const START_WORKER = 'when a worker runs. Start a worker with: mandate worker';
 
 /** Returns a sender for processes that have the database. What it stops is stopped even if no worker answers. */
-export function createDirectSender(workers: Workers, deps: OrderDeps): OrderSender {
+export function createDirectSender(workers: Workers, deps: DirectDeps): OrderSender {
   return {
     async send<Name extends OrderName>(name: Name, given: Order<Name>) {
       const order = { ...given, orderId: given.orderId ?? newId() };
@@ -98,12 +103,12 @@ async function revokeAgent(given: Order<'orderAgent'>, deps: OrderDeps): Promise
  * Pauses a run in the database. Returns undefined if only its workflow can answer: the order is refused, or the run has
  * not started, has ended or is being cancelled.
  */
-async function pauseRun(run: string, order: IncomingOrder, deps: OrderDeps): Promise<RunOrderAnswer | undefined> {
+async function pauseRun(run: string, order: IncomingOrder, deps: DirectDeps): Promise<RunOrderAnswer | undefined> {
   const { runs, pauses } = deps.store;
   if (!IncomingOrder.safeParse(order).success) return undefined;
   const by = await findOperator(verifyOperatorOfRunOrder(run, order, arrivingNow(), deps), deps);
   if (by === undefined || (await runs.get(run))?.stopping !== undefined) return undefined;
-  const paused = await pauses.pauseRun(run, { by, reason: order.reason ?? NO_REASON, time: now() });
+  const paused = await pauses.pauseRun(run, { by, reason: deps.wholeReason ?? order.reason ?? NO_REASON, time: now() });
   if (paused === undefined) return undefined;
   return {
     outcome: paused.first ? 'accepted' : 'unchanged',

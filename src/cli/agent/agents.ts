@@ -16,6 +16,7 @@ import type { OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/session.ts';
 import { formatAge, formatMoment, formatLocalTime } from '../times.ts';
+import { resolveAgentOrSession } from '../ids.ts';
 
 export function addAgentsCommands(program: Command): void {
   const agents = program.command('agents').description('manage agents and their trust tiers');
@@ -74,7 +75,8 @@ function addAgentOrderCommand(agents: Command, order: 'revoke' | 'reinstate', de
       'after',
       `\nExample:\n  mandate agents ${order} packer --reason "it went astray"\n\nExit codes: 0 done, 3 refused`,
     )
-    .action(async (agent: string, { reason, as, json = false }: OrderOptions) => {
+    .action(async (given: string, { reason, as, json = false }: OrderOptions) => {
+      const agent = await resolveAgentOrSession(given);
       const wanted = { agent, order, reason: parseReason(reason) };
       const answer = await giveOrder(`agents ${order}`, as, (orders) => orders.orderAgent(wanted));
       printOrderAnswer(json, answer, { agent, ...answer });

@@ -13,6 +13,7 @@ import { CommandError, usageError } from '../errors.ts';
 import { formatTable, printAnswer, printToStderr } from '../output.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { formatLocalTime } from '../times.ts';
+import { pickId } from '../ids.ts';
 
 const NEVER = '9999-12-31T23:59:59.999Z';
 const DEFAULT_URL = 'http://127.0.0.1:8320';
@@ -137,12 +138,25 @@ async function printKeys({ json = false }: Options): Promise<void> {
   );
 }
 
+/** Returns the keys of an agent, or else the key whose id starts with the text. */
+function selectKeys(keys: readonly ListedKey[], text: string): ListedKey[] {
+  const exact = keys.filter(({ id, agent }) => id === text || agent === text);
+  if (exact.length > 0 || text === '') return exact;
+  const started = keys.filter(({ id }) => id.startsWith(text));
+  const picked = pickId(
+    text,
+    started.map(({ id, agent, label }) => ({ id, cells: [agent, label] })),
+    'change',
+  );
+  return started.filter(({ id }) => id === picked);
+}
+
 async function revokeKeys(given: string, { as, json = false }: Options): Promise<void> {
   // Also accepts the key itself.
   const name = parseAgentKey(given)?.id ?? given;
   const revoked = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'keys revoke', store);
-    const found = (await listKeys(store)).filter(({ id, agent }) => id === name || agent === name);
+    const found = selectKeys(await listKeys(store), name);
     // Other values are not shown: they may be a mistyped key.
     const missing = isTokenId(name)
       ? `Key ${name} not found.`

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
+import { resolveId } from '../ids.ts';
 
 export function addAllowAnotherRequestCommand(program: Command): void {
   addOrderOptions(program.command('ask-again'))
@@ -12,7 +13,8 @@ export function addAllowAnotherRequestCommand(program: Command): void {
       'after',
       '\nExample:\n  mandate ask-again 3Vw9hX2bLkqTzYc0dE5fGa --reason "the notes are corrected"\n\nExit codes: 0 allowed, 3 refused',
     )
-    .action(async (requestId: string, { reason, as, json }: OrderOptions) => {
+    .action(async (given: string, { reason, as, json }: OrderOptions) => {
+      const requestId = await resolveId(given, 'request', 'change');
       const order = { requestId, ...omitUndefined({ reason }) };
       const answer = await giveOrder('ask-again', as, (orders) => orders.askAgain(order));
       printOrderAnswer(json, answer, { requestId, ...answer });

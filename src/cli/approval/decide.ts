@@ -15,6 +15,8 @@ import { currentUser } from '../access/current-user.ts';
 import { createDecider } from './decider.ts';
 import type { Decider } from './decider.ts';
 import { fieldChangeText, previewEdit, parseEditOptions, addEditOption } from './edits.ts';
+import { resolveId } from '../ids.ts';
+import { localizeTimes } from '../times.ts';
 
 interface DecideOptions {
   readonly reason?: string;
@@ -78,7 +80,7 @@ function addDecisionCommand(program: Command, verdict: DecisionRequest['verdict'
 }
 
 async function runDecision(
-  requestId: string,
+  typedId: string,
   verdict: DecisionRequest['verdict'],
   options: DecideOptions,
 ): Promise<void> {
@@ -87,6 +89,7 @@ async function runDecision(
   // Reports invalid options before connecting.
   const typed = parseEditOptions(options.edit);
   const decider = createDeciderFromOptions(options.as);
+  const requestId = await resolveId(typedId, 'request', 'change');
   const { digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
     const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
     const item = needed ? await mandate.request(requestId) : undefined;
@@ -106,7 +109,7 @@ async function runDecision(
   printAnswer(json, { ...details, ...decided }, () => {
     const who =
       by === undefined ? escapeControls(decider.name) : `${escapeControls(by)}, ${escapeControls(decider.name)}`;
-    const why = message === undefined ? '' : `. ${escapeControls(message)}`;
+    const why = message === undefined ? '' : `. ${escapeControls(localizeTimes(message))}`;
     return [
       changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
         ? `Changes requested by ${who}. The work returns to the agent.`

@@ -1,7 +1,8 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import type { InboxFilters, InboxRow } from '../../client.ts';
+import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
+import type { Reader } from '../../client/reader.ts';
 import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -18,6 +19,7 @@ import { currentUser } from '../access/current-user.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
+import { resolveId } from '../ids.ts';
 
 const MAX_DIFF_ROWS = 2_000;
 
@@ -53,7 +55,7 @@ export function addInboxCommand(program: Command): void {
     )
     .action(async (requestId: string | undefined, options: InboxOptions) => {
       const { mine = false, for: whom, limit, unknown = false, json = false, ...filters } = options;
-      if (requestId !== undefined) return printRequest(requestId, json);
+      if (requestId !== undefined) return printRequest(await resolveId(requestId, 'request'), json);
       if (unknown) return printUnknownOutcomes(json);
       return printInbox(
         { ...filters, ...omitUndefined({ who: mine ? await resolveCurrentPerson() : whom }) },
@@ -78,18 +80,24 @@ export async function resolveCurrentPerson(): Promise<string> {
 }
 
 async function printRequest(requestId: string, json: boolean): Promise<void> {
-  const { item, session } = await withReader(async (mandate) => {
-    const found = await mandate.request(requestId);
-    const sessionId = json ? undefined : readCodingAgentCall(found)?.session;
-    return { item: found, session: sessionId && (await mandate.agentSession(sessionId).catch(ignoreUnknownSession)) };
+  const { item, text } = await withReader(async (reader) => {
+    const found = await reader.request(requestId);
+    return { item: found, text: json ? '' : await readRequestText(reader, found) };
   });
-  if (json) return printAnswer(json, item, () => '');
+  printAnswer(json, item, () => text);
+}
+
+/** Formats a request with its evidence, its diff, and the other calls of its session. */
+export async function readRequestText(reader: Reader, item: InboxItem): Promise<string> {
+  const { requestId } = item;
+  const sessionId = readCodingAgentCall(item)?.session;
+  const session = sessionId && (await reader.agentSession(sessionId).catch(ignoreUnknownSession));
   // A pipe gets the whole diff.
   const maxRows = process.stdout.isTTY ? MAX_DIFF_ROWS : Infinity;
   const more = `Read all of it with: mandate inbox ${escapeControls(requestId)} | less`;
   const view = await viewRequest(item, readConfig(process.env));
   const parts = [requestViewText(view, { colors, maxRows, more }), session && requestSessionText(session, requestId)];
-  printAnswer(json, item, () => parts.filter(Boolean).join('\n\n'));
+  return parts.filter(Boolean).join('\n\n');
 }
 
 /** Any program can ask about a call, and name a session that does not exist. */
@@ -99,7 +107,12 @@ function ignoreUnknownSession(error: unknown): undefined {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const found = await withReader((mandate) => mandate.inbox({ ...filters, limit: limit + 1 }));
+  const list = (own = {}): Promise<InboxRow[]> =>
+    withReader((mandate) => mandate.inbox({ ...filters, ...own, limit: limit + 1 }));
+  const exact = await list();
+  // Requests can name a run that only their program knows, so the exact name comes first.
+  const run = exact.length === 0 && filters.run !== undefined ? await resolveId(filters.run, 'run') : filters.run;
+  const found = run === filters.run ? exact : await list({ run });
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () =>
     formatTable(

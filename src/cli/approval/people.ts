@@ -11,6 +11,7 @@ import { createRepeatableOption } from '../repeatable-option.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
+import { formatLocalTime } from '../times.ts';
 
 export function addPeopleCommands(program: Command): void {
   const people = program.command('people').description('list and change people and agents');
@@ -66,7 +67,7 @@ async function printPrincipals({ group, json = false }: { group?: string; json?:
         kind,
         groups.join(', '),
         email ?? '',
-        disabledAt === null ? 'active' : `disabled since ${disabledAt}`,
+        disabledAt === null ? 'active' : `disabled since ${formatLocalTime(disabledAt)}`,
       ]),
       none,
     ),

@@ -9,6 +9,7 @@ import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { parseEditOptions, addEditOption } from './edits.ts';
+import { resolveId } from '../ids.ts';
 
 interface ProveOptions {
   readonly digest: string;
@@ -47,7 +48,9 @@ function addProveDecisionCommand(prove: Command, verdict: DecisionRequest['verdi
     .requiredOption('--digest <digest>', 'decide on the version of the action with this digest: sha256:...')
     .option('--group <name>', 'vote as a member of this group, if you are in several groups (default: your only group)')
     .option('--json', 'do not print how to send the decision')
-    .action((requestId: string, options: ProveOptions) => printSignedDecision(requestId, verdict, options));
+    .action(async (given: string, options: ProveOptions) =>
+      printSignedDecision(await resolveId(given, 'request', 'change'), verdict, options),
+    );
 }
 
 function proveHelpText(verdict: string, moreArguments: string): string {

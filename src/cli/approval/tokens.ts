@@ -11,6 +11,7 @@ import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { getTokenState } from './owned-token.ts';
 import { createDeactivatedPersonError, createNotAPersonError, createUnknownPrincipalError } from './people.ts';
+import { pickId } from '../ids.ts';
 
 export function addTokensCommands(program: Command): void {
   const tokens = program.command('tokens').description('manage personal access tokens');
@@ -137,9 +138,17 @@ async function printTokens(principal: string | undefined, { json = false }: { js
 }
 
 /** Revokes a token and ends the sessions that it opened. */
+async function resolveTokenId(given: string): Promise<string> {
+  if (!/^[\da-f]{1,15}$/.test(given)) return given;
+  const tokens = await withStore((store) => store.tokens.list());
+  const found = tokens.filter(({ id }) => id.startsWith(given));
+  const candidates = found.map(({ id, principal, label }) => ({ id, cells: [principal, label] }));
+  return pickId(given, candidates, 'change') ?? given;
+}
+
 async function revokeToken(idOrToken: string, { as, json = false }: { as?: string; json?: boolean }): Promise<void> {
   // Also accepts the token itself.
-  const id = parsePersonalToken(idOrToken)?.id ?? idOrToken;
+  const id = parsePersonalToken(idOrToken)?.id ?? (await resolveTokenId(idOrToken));
   // The value is not shown: it may be a mistyped token.
   if (!isTokenId(id))
     throw usageError('The id of a token must have 16 hex digits. List the ids of tokens with: mandate tokens', {

@@ -7,6 +7,8 @@ import { EXIT } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/session.ts';
 import { getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
+import { resolveId } from '../ids.ts';
+import { localizeTimes } from '../times.ts';
 
 interface ReconcileOptions {
   readonly url?: string;
@@ -37,19 +39,20 @@ export function addReconcileCommand(program: Command): void {
 }
 
 async function reconcileAction(
-  draftId: string,
+  given: string,
   outcome: keyof typeof OUTCOMES,
   options: ReconcileOptions,
 ): Promise<void> {
   const { url, reason, json = false } = options;
   const token = getTokenRejectingAsConflict(options.as);
+  const draftId = await resolveId(given, 'request', 'change');
   const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason }) };
   const settlement =
     token === undefined ? { ...found, by: currentUser(options.as) } : proveSettlement(token, draftId, found);
   const settled = await withMandate((mandate) => mandate.reconcile(draftId, settlement));
   printAnswer(json, { draftId, ...settled }, () => {
-    const why = 'message' in settled ? `: ${escapeControls(settled.message)}` : '';
-    return `${outcome}: ${settled.outcome}, the action is ${settled.status}${why}`;
+    const recorded = `Recorded that action ${draftId} ${outcome.replaceAll('-', ' ')}.`;
+    return escapeControls('message' in settled ? `Nothing was recorded. ${localizeTimes(settled.message)}` : recorded);
   });
   process.exitCode = settled.outcome === 'accepted' ? EXIT.ok : EXIT.denied;
 }

@@ -5,8 +5,9 @@ import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';
 import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';
+import { actionStatusText } from '../dispatch/action-text.ts';
 import { errorColors as colors } from '../output.ts';
-import { formatMoment, formatDuration } from '../times.ts';
+import { formatMoment, formatDuration, localizeTimes } from '../times.ts';
 import type { LiveRun } from './live-run.ts';
 
 /**
@@ -15,7 +16,8 @@ import type { LiveRun } from './live-run.ts';
  */
 export function eventText(event: RunEvent, run: LiveRun, isBrief = false): string | undefined {
   if (isBrief && isRoutine(event)) return undefined;
-  const text = describeEvent(event, run);
+  const described = describeEvent(event, run);
+  const text = described && localizeTimes(described);
   if (text === undefined || isBrief) return text;
   const age = formatDuration(Date.parse(event.time) - Date.parse(run.startedAt || event.time));
   return `${colors.dim(age.padStart(8))}  ${text}`;
@@ -87,14 +89,14 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
     }
     case 'draft.ended':
       if (repeatsDecision(body.reason)) return undefined;
-      return `${escapeControls(body.kind)}: ${body.status}${body.reason === '' ? '' : ` (${escapeControls(body.reason)})`}`;
+      return `${escapeControls(body.kind)}: ${actionStatusText(body.status)}${body.reason === '' ? '' : ` (${escapeControls(body.reason)})`}`;
     case 'effect.unknown':
       return colors.yellow(
         `${escapeControls(body.kind)}: the outcome of the action is unknown (${escapeControls(body.error)}). Check whether the action happened, then add "happened" or "did-not-happen" to: mandate reconcile ${escapeControls(body.draftId)}`,
       );
     case 'effect.settled':
     case 'effect.reconciled':
-      return `${escapeControls(body.kind)}: ${body.status}${body.error === undefined ? '' : ` (${escapeControls(body.error)})`}`;
+      return `${escapeControls(body.kind)}: ${actionStatusText(body.status)}${body.error === undefined ? '' : ` (${escapeControls(body.error)})`}`;
     case 'message.refused': {
       const reason = escapeControls(body.reason);
       return colors.yellow(

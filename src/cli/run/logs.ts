@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { resolveId } from '../ids.ts';
 
 interface StageLog {
   readonly stage: string;
@@ -24,7 +25,8 @@ Examples:
 
 The log is the standard error of the agent's program: the last 64 KiB of each stage.`,
     )
-    .action(async (runId: string, stage: string | undefined, { json = false }: { json?: boolean }) => {
+    .action(async (given: string, stage: string | undefined, { json = false }: { json?: boolean }) => {
+      const runId = await resolveId(given, 'run');
       const logs = await withReader(async (mandate) => {
         const readStageLog = async (name: string): Promise<StageLog> => ({
           stage: name,

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
+import { resolveId } from '../ids.ts';
 
 export const NOTES =
   'The personal token in MANDATE_TOKEN or MANDATE_TOKEN_FILE proves who you are. Without a token, the command is accepted only if Mandate trusts all its users: with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.\n\nExit codes: 0 done, 3 refused';
@@ -20,7 +21,8 @@ function addRunOrderCommand(program: Command, order: 'revoke' | 'cancel', descri
   )
     .option('--json', 'print one JSON document: {runId, outcome, status, message, goesOn}')
     .addHelpText('after', `\nExample:\n  mandate ${order} 5062745219882361 --reason "wrong branch"\n\n${NOTES}`)
-    .action(async (runId: string, { as, json, reason }: OrderOptions) => {
+    .action(async (given: string, { as, json, reason }: OrderOptions) => {
+      const runId = await resolveId(given, 'run', 'change');
       const answer = await giveOrder(order, as, (orders) =>
         orders.operate(runId, { order, ...omitUndefined({ reason }) }),
       );

@@ -4,8 +4,8 @@ import type { PauseOutcome, PauseTarget } from '../../client/orders.ts';
 import type { Reader } from '../../client/reader.ts';
 import type { RunStopProgress } from '../../contract/global-stop.ts';
 import { isTaken } from '../../contract/orders.ts';
-import { findRunningWork, toPauseTarget } from '../../policy/pause.ts';
-import { escapeControls, toSafeText } from '../../policy/plain-text.ts';
+import { findRunningWork, toPauseTarget, toReasonLine } from '../../policy/pause.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { parseLimitTarget } from '../dispatch/limits-show.ts';
 import type { ChoiceOptions } from '../dispatch/limits-show.ts';
@@ -15,6 +15,8 @@ import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer } from '../output.ts';
 import { NOTES } from './operate.ts';
+import { resolveId } from '../ids.ts';
+import { localizeTimes } from '../times.ts';
 
 type Change = 'pause' | 'resume';
 
@@ -25,11 +27,12 @@ export function changePause(
   target: PauseTarget,
   { as, reason }: OrderOptions,
 ): Promise<PauseOutcome> {
-  // An emergency stop is never refused for its reason, which may be a pasted alert.
-  const line =
-    command === 'stop-all' ? toSafeText(reason?.replaceAll(/\s+/g, ' ').trim() ?? '', 490) || undefined : reason;
+  // An emergency stop and the pause of a run are never refused for their reason, which may be a pasted alert.
+  const isRunPause = change === 'pause' && target.scope === 'run';
+  const line = isRunPause ? toReasonLine(reason) : command === 'stop-all' ? toReasonLine(reason, 490) : reason;
   const options = line === undefined ? {} : { reason: parseReason(line) };
-  return giveOrder(command, as, (orders) => orders[change](target, options));
+  const wholeReason = isRunPause && line !== undefined ? reason : undefined;
+  return giveOrder(command, as, (orders) => orders[change](target, options), wholeReason);
 }
 
 export function addPauseCommand(program: Command): void {
@@ -87,8 +90,10 @@ function addTargetCommand(program: Command, change: Change, description: string)
         : 'resume the next step after "pause --all": decisions, effects or runs',
     )
     .option('--json', 'print one JSON document; for a run: {runId, outcome, status, message, goesOn}')
-    .action(async (run: string | undefined, options: TargetOptions) => {
-      const target = parseTarget(change, run, options);
+    .action(async (given: string | undefined, options: TargetOptions) => {
+      const typed = parseTarget(change, given, options);
+      const run = given && (await resolveId(given, 'run', 'change'));
+      const target = run === undefined ? typed : ({ scope: 'run', run } as const);
       if (target.scope === 'everything') return changeEverything(change, change, options);
       const {
         pause: _pause,
@@ -133,7 +138,7 @@ async function changeEverything(command: string, change: Change, options: OrderO
           ({ runs }) => isDone(runs),
         );
   printAnswer(options.json ?? false, { outcome, message, ...view }, () =>
-    [escapeControls(message), ...(change === 'pause' ? view.runs.map(runStopText) : [])].join('\n'),
+    [escapeControls(localizeTimes(message)), ...(change === 'pause' ? view.runs.map(runStopText) : [])].join('\n'),
   );
   process.exitCode = isTaken({ outcome }) && isDone(view.runs) ? EXIT.ok : EXIT.denied;
 }

@@ -4,6 +4,7 @@ import { usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { NOTES } from './operate.ts';
+import { resolveId } from '../ids.ts';
 
 interface RedirectOptions extends OrderOptions {
   readonly objective?: string;
@@ -27,7 +28,7 @@ export function addRedirectAgentCommand(program: Command): void {
       'after',
       `\nThe agent ends its turn and starts a new turn with the changes. An agent that is not repeatable gets the changes with\nthe answer to its next proposal.\n\nExample:\n  mandate redirect 5062745219882361 --objective "Translate the manual into Dutch" --scope "docs/ only"\n\n${NOTES}`,
     )
-    .action(async (runId: string, { as, json = false, adjust, reason, objective, scope, stage }: RedirectOptions) => {
+    .action(async (given: string, { as, json = false, adjust, reason, objective, scope, stage }: RedirectOptions) => {
       const plan = omitUndefined({ objective, adjustments: adjust, scope });
       if (Object.keys(plan).length === 0) {
         throw usageError('The change for the agent is missing. Use --objective, --adjust or --scope.', {
@@ -35,6 +36,7 @@ export function addRedirectAgentCommand(program: Command): void {
           hint: 'Show all options and an example with: mandate redirect --help',
         });
       }
+      const runId = await resolveId(given, 'run', 'change');
       const wanted = { order: 'redirect' as const, ...plan, ...omitUndefined({ reason, stage }) };
       printOrderAnswer(json, {
         runId,

@@ -6,6 +6,7 @@ import { readChangesInError, repeatsDecision } from '../../policy/review/request
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import type { ReportTable } from '../../policy/run/report-tables.ts';
 import { isInsideStage } from '../../policy/run/stage-paths.ts';
+import { actionStatusText } from '../dispatch/action-text.ts';
 import { abbreviateNameList, colors, formatTable } from '../output.ts';
 import { formatDuration, formatLocalTime } from '../times.ts';
 
@@ -78,7 +79,7 @@ function effectText(effect: EffectRecord): string {
   const { kind, status, error } = effect;
   const why = error === undefined || repeatsDecision(error) ? '' : ` (${error})`;
   const url = readReceipt(effect, 'url');
-  return `${kind}: ${status}${why}${url === undefined ? '' : ` at ${url}`}`;
+  return `${kind}: ${actionStatusText(status)}${why}${url === undefined ? '' : ` at ${url}`}`;
 }
 
 function readReceipt(effect: EffectRecord | undefined, field: string): string | undefined {

@@ -12,6 +12,7 @@ import { createRepeatableOption } from '../repeatable-option.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseChaosOption, createRunRequestFromFile } from './run-request.ts';
 import type { RunCommand } from './start.ts';
+import { resolveId } from '../ids.ts';
 
 interface RunOptions {
   readonly input: readonly string[];
@@ -57,7 +58,8 @@ export function addFollowCommand(program: Command): void {
     .argument('<run>', 'id of the run, from: mandate runs')
     .option('--json', 'print events as JSON Lines, and the report last')
     .addHelpText('after', '\nExample:\n  mandate follow 5062745219882361\n\nExit codes: see mandate run --help')
-    .action(async (resume: string, { json = false }: { json?: boolean }) => {
+    .action(async (given: string, { json = false }: { json?: boolean }) => {
+      const resume = await resolveId(given, 'run');
       const { attachToRun } = await import('./start.ts');
       await attachToRun(readConfig(process.env), { resume, detach: false, json });
     });
@@ -104,7 +106,7 @@ async function readRunSetup(
         '--resume continues a run unchanged. Remove the pipeline and all options except --as and --json.',
       );
     }
-    return { resume, decider, detach, json };
+    return { resume: resume === true || (await resolveId(resume, 'run', 'change')), decider, detach, json };
   }
   if (!RUN_ID.test(runId)) {
     throw usageError(
@@ -120,7 +122,8 @@ async function readRunSetup(
       );
     }
     const own = omitUndefined({ enforcement: options.enforcement, chaos: parseChaosOption(options.chaos) });
-    return { request: { from, of, requester: who, ...own }, runId, who, decider, detach, json };
+    const earlier = await resolveId(of, 'run', 'change');
+    return { request: { from, of: earlier, requester: who, ...own }, runId, who, decider, detach, json };
   }
   if (pipelineFile === undefined) {
     throw usageError(

@@ -1,13 +1,11 @@
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import type { RunView, RunReport } from '../../client.ts';
-import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
-import { totalCostText } from '../../policy/review/phrases.ts';
+import type { RunReport } from '../../client.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
-import { activityText } from './activity-text.ts';
-import { sessionsTable, sessionText } from './sessions.ts';
-import { formatDuration, formatLocalTime, formatAge } from '../times.ts';
+import { resolveId } from '../ids.ts';
+import { sessionsTable } from './sessions.ts';
+import { formatDuration, formatLocalTime } from '../times.ts';
 import { reportMarkdown, reportText } from './report-text.ts';
 import { usageError } from '../errors.ts';
 
@@ -52,68 +50,6 @@ export function addRunsCommand(program: Command): void {
         return sessions.length === 0 ? runsTable : `${runsTable}\n\n${sessionsTable(sessions)}`;
       });
     });
-}
-
-export function addShowCommand(program: Command): void {
-  program
-    .command('show')
-    .description('show a run, or a session of an agent')
-    .argument('<run>', 'id of the run or session, from: mandate runs')
-    .option('--json', 'print one JSON document')
-    .addHelpText(
-      'after',
-      '\nExamples:\n  mandate show 5062745219882361\n  mandate show claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10',
-    )
-    .action(async (runId: string, { json = false }: { json?: boolean }) => {
-      const shown = await withReader(async (mandate) => {
-        if (!runId.includes('/')) return mandate.show(runId);
-        // Programs can give a run an id that looks like that of a session.
-        return mandate
-          .agentSession(runId)
-          .catch((error: unknown) => mandate.show(runId).catch(() => Promise.reject(error)));
-      });
-      printAnswer(json, shown, () => ('sessionId' in shown ? sessionText(shown) : runText(shown)));
-    });
-}
-
-function runText(run: RunView): string {
-  const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
-  const summary = formatTwoColumns([
-    ['run', escapeControls(runId)],
-    ['pipeline', escapeControls(pipeline)],
-    ['status', phase === undefined ? status : `${status} (${phase})`],
-    [
-      'paused',
-      pause && `by ${escapeControls(pause.by)} since ${formatLocalTime(pause.since)}: ${escapeControls(pause.reason)}`,
-    ],
-    [
-      'overdue',
-      overdue &&
-        `the run is paused until request ${escapeControls(overdue)} is decided with: mandate approve ${escapeControls(overdue)}`,
-    ],
-    ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
-    ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
-    ...run.waitingForRequests.map((id) => ['waits for', `mandate approve ${escapeControls(id)}`] as const),
-    ...stages.map((stage) => {
-      const activity = stage.status === 'running' ? run.activity?.[stage.name] : undefined;
-      const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;
-      return ['working', text && escapeControls(text)] as const;
-    }),
-    ['cost', totalCostText(Object.values(run.activity ?? {}))],
-    ...Object.entries(run.undelivered ?? {}).map(
-      ([id, text]) => ['not notified', `${escapeControls(id)}: ${escapeControls(text)}`] as const,
-    ),
-    ...effects.map(
-      (effect) => ['action', `${escapeControls(effect.kind)} ${effect.status}, ${effect.draftId}`] as const,
-    ),
-  ]);
-  const rows = stages.map(({ name, kind, status: stageStatus, note = '', error = note }) => [
-    name,
-    kind,
-    stageStatus,
-    error,
-  ]);
-  return `${summary}\n\n${formatTable(['stage', 'kind', 'status', 'error'], rows, 'no stages')}`;
 }
 
 const FORMATS = {
@@ -164,6 +100,7 @@ async function printReport(runId: string | undefined, options: ReportOptions): P
       },
     );
   }
-  const report = await withReader((mandate) => mandate.report(runId));
+  const id = await resolveId(runId, 'run');
+  const report = await withReader((mandate) => mandate.report(id));
   printAnswer(json, report, () => FORMATS[format](report));
 }

@@ -15,6 +15,7 @@ import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/session.ts';
 import { formatMoment, formatLocalTime } from '../times.ts';
 import { withStore } from '../access/store.ts';
+import { resolveId } from '../ids.ts';
 
 interface WithdrawOptions {
   readonly reason?: string;
@@ -84,12 +85,13 @@ async function printStandingApprovals({ all = false, json = false }: { all?: boo
   );
 }
 
-async function runWithdrawal(id: string, { reason: why, as, json = false }: WithdrawOptions): Promise<void> {
+async function runWithdrawal(given: string, { reason: why, as, json = false }: WithdrawOptions): Promise<void> {
   if (why === undefined)
     throw usageError('--reason is missing. Give a reason for the audit log, such as: --reason "the campaign is over"', {
       field: 'reason',
     });
   const reason = parseReason(why);
+  const id = await resolveId(given, ['standingApproval', 'request'], 'change');
   const api = getApiAccessRequiringToken(readConfig(process.env));
   const ended =
     api === undefined

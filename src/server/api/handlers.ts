@@ -72,6 +72,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     ),
 
     me: ({ caller }) => caller,
+    findIds: ({ input }) => store.findIds(input),
 
     inbox: ({ input: { after, ...query } }) => readInboxPage(store, query, after),
     async ask({ caller, input: { requestId, ...request } }) {

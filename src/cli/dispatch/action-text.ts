@@ -1,0 +1,64 @@
+import type { DispatchOutcome, DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { valuesText } from '../../policy/review/values-text.ts';
+import { formatMoment, localizeTimes } from '../times.ts';
+
+type Rows = readonly (readonly [string, string | undefined])[];
+
+const STATUSES: Readonly<Record<DraftStatus, string>> = {
+  pending: 'waiting for a decision',
+  approved: 'approved, not executed yet',
+  executing: 'executing',
+  completed: 'completed',
+  completed_with_error: 'failed',
+  needs_reconciliation: 'unknown outcome',
+  rejected: 'rejected',
+  expired: 'expired',
+  cancelled: 'cancelled',
+  verify_failed: 'refused',
+  terminal_unrecoverable: 'failed',
+};
+
+export function actionStatusText(status: DraftStatus): string {
+  return STATUSES[status];
+}
+
+/** Formats an action that approvers were not asked about. */
+export function actionText(action: DispatchOutcome): string {
+  const { draftId, kind, target, agent, run, mandate } = action;
+  const session = /^session\/(.+)/s.exec(run)?.[1];
+  return formatTwoColumns([
+    ['action', escapeControls(draftId)],
+    ['kind', escapeControls(kind)],
+    ['target', target && valuesText(target)],
+    ['agent', escapeControls(agent)],
+    [session === undefined ? 'run' : 'session', escapeControls(session ?? run)],
+    ['allowed by', mandate && `standing approval ${escapeControls(mandate)}`],
+    ...resultRows(action),
+  ]);
+}
+
+/** Formats what came of a request's action. Returns an empty text if the request already says it. */
+export function actionResultText(action: DispatchOutcome): string {
+  const isDecisionOnly = ['pending', 'rejected', 'expired', 'cancelled'].includes(action.status);
+  return isDecisionOnly ? '' : formatTwoColumns(resultRows(action));
+}
+
+function resultRows({ draftId, status, deferred, error, receipt = {} }: DispatchOutcome): Rows {
+  const { url, ...rest } = receipt;
+  const hasLink = typeof url === 'string';
+  const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
+  return [
+    ['result', STATUSES[status]],
+    ['waits', deferred && `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`],
+    ['error', error && escapeControls(error)],
+    [
+      'next',
+      status === 'needs_reconciliation'
+        ? `check whether it happened, then add "happened" or "did-not-happen" to: ${reconcile}`
+        : undefined,
+    ],
+    ['answer', hasLink || Object.keys(rest).length === 0 ? undefined : valuesText(rest)],
+    ['link', hasLink ? escapeControls(url) : undefined],
+  ];
+}

@@ -1,0 +1,126 @@
+import { MandateError } from '../client/error.ts';
+import { readConfig } from '../config/config.ts';
+import { MAX_FOUND_IDS } from '../contract/found-id.ts';
+import type { FoundId, IdKind } from '../contract/found-id.ts';
+import { runWorkflowId } from '../contract/ids.ts';
+import { NoServer } from '../dev/environment.ts';
+import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { withReader } from './access/reader.ts';
+import { connectToRunningServer } from './access/session.ts';
+import type { Session } from './access/session.ts';
+import { hasAccessToWorkersStore } from './access/store.ts';
+import { CommandError } from './errors.ts';
+import { formatTable } from './output.ts';
+import { formatLocalTime } from './times.ts';
+
+/** Whether a command only reads, or decides or changes something. */
+type Use = 'read' | 'change';
+
+// Shorter text, such as a typing error, would too often match something.
+const MIN_CHANGE_PREFIX = 4;
+
+// Mandate makes these ids of runs and requests. No other id is a prefix of one by chance.
+const GENERATED = /^(?:[\da-f]{16}|(?![\da-f]{8}-[\da-f]{4}-)[\w-]{24})$/;
+
+const NAMES: Readonly<Record<IdKind, string>> = {
+  run: 'run',
+  request: 'request',
+  session: 'session',
+  standingApproval: 'standing approval',
+};
+
+/**
+ * Returns the whole id for a unique prefix. Returns other text unchanged, so that the command reports an unknown id in
+ * its own way. Throws `AmbiguousId`.
+ */
+export async function resolveId(given: string, kinds: IdKind | readonly IdKind[], use: Use = 'read'): Promise<string> {
+  // Without the database, a search needs a worker or the API, and an order with a whole id must not wait for them.
+  if (GENERATED.test(given) && !hasAccessToWorkersStore(readConfig(process.env))) return given;
+  return (await findId(given, [kinds].flat(), use))?.id ?? given;
+}
+
+/** Returns the whole id if the text has a form of a session. Names of agents are never prefixes. */
+export async function resolveAgentOrSession(given: string): Promise<string> {
+  return /[/ ]|^[\da-f]{8}/.test(given) ? resolveId(given, 'session', 'change') : given;
+}
+
+/** Returns what an id or a unique prefix names. Of kinds that have the same id, the first wins. Throws `AmbiguousId`. */
+export async function findId(given: string, kinds: readonly IdKind[], use: Use): Promise<FoundId | undefined> {
+  const query = { prefix: given, kind: kinds.length === 1 ? kinds[0] : undefined };
+  const all = await withReader((reader) => reader.findIds(query), { prefersStore: true }).catch((error: unknown) => {
+    if (use === 'read' && isUnanswered(error)) throw error;
+    // Orders are stored without a worker, and a server of an earlier version cannot search.
+    return [];
+  });
+  const found = kinds.flatMap((kind) => all.filter((each) => each.kind === kind));
+  const [first] = found;
+  if (first === undefined || first.id === given) return first;
+  const hasNamed = found.some(({ kind, id }) => kind !== 'session' && !GENERATED.test(id));
+  if (hasNamed && (await hasWorkflow(given, kinds))) return undefined;
+  const unique = found.filter(({ id }, index) => found.findIndex((each) => each.id === id) === index);
+  const rows = unique.map(({ kind, id, about, time }) => ({ id, cells: [NAMES[kind], about, formatLocalTime(time)] }));
+  pickId(given, rows, use);
+  return first;
+}
+
+function isUnanswered(error: unknown): boolean {
+  return error instanceof MandateError ? ['NoWorker', 'Unavailable'].includes(error.type) : error instanceof NoServer;
+}
+
+interface Candidate {
+  readonly id: string;
+  /** Describes it in the list of an error. */
+  readonly cells: readonly string[];
+}
+
+/** Returns the only id that starts with `given`, or undefined without one. Throws `AmbiguousId`. */
+export function pickId(given: string, candidates: readonly Candidate[], use: Use): string | undefined {
+  const problem = describeDoubt(given, candidates, use);
+  if (problem === undefined) return candidates[0]?.id;
+  const rows = candidates.slice(0, MAX_FOUND_IDS).map(({ id, cells }) => [id, ...cells]);
+  throw new CommandError('AmbiguousId', `${problem}\n${formatTable([], rows, '')}`, {
+    given,
+    allowed: candidates.map(({ id }) => id),
+    hint: 'Repeat the command with more of the id.',
+  });
+}
+
+function describeDoubt(given: string, candidates: readonly Candidate[], use: Use): string | undefined {
+  const [text, { length }] = [quoteInvalidValue(given), candidates];
+  if (length > 1) return `${length < MAX_FOUND_IDS ? length : 'Many'} ids start with ${text}:`;
+  const id = candidates[0]?.id;
+  if (id === undefined || use === 'read') return undefined;
+  const typed = given.replace(/^[^/ ]*[/ ]/, '');
+  if (id.endsWith(`/${typed}`)) return undefined;
+  if (typed.length < MIN_CHANGE_PREFIX)
+    return `${text} is too short. This command needs at least ${MIN_CHANGE_PREFIX} characters of the id:`;
+  // A program that cancels `build-1` does not mean `build-12`.
+  const isOtherNumber = /[^\da-f]\d+$/.test(typed) && /^\d+$/.test(id.slice(id.indexOf(typed) + typed.length));
+  return isOtherNumber && !GENERATED.test(id) ? `Nothing has the id ${text}. One id has another number:` : undefined;
+}
+
+/** Returns whether exactly this id belongs to a new or refused run or request, which the database does not have. */
+async function hasWorkflow(id: string, kinds: readonly IdKind[]): Promise<boolean> {
+  const wanted = kinds.filter((kind) => kind === 'run' || kind === 'request');
+  if (wanted.length === 0) return false;
+  // Pauses must work while Temporal is down.
+  const session = await connectToRunningServer(readConfig(process.env)).catch(() => undefined);
+  if (session === undefined) return false;
+  try {
+    const answers = wanted.map((kind) => lookUp(kind, id, session).then(() => true, isOfKnownId));
+    return (await Promise.all(answers)).includes(true);
+  } finally {
+    await session.close();
+  }
+}
+
+async function lookUp(kind: 'run' | 'request', id: string, { mandate, environment }: Session): Promise<unknown> {
+  if (environment.source === 'api') return kind === 'run' ? mandate.show(id) : mandate.request(id);
+  // Asks Temporal itself, which answers without a worker.
+  if (kind === 'run') return environment.client.workflow.getHandle(runWorkflowId(id)).describe();
+  return (await import('../client/approval/look-up-request.ts')).findRequestWorkflow(environment.client, id);
+}
+
+function isOfKnownId(error: unknown): boolean {
+  return error instanceof MandateError && !['UnknownRun', 'UnknownRequest', 'Unavailable'].includes(error.type);
+}

@@ -1,0 +1,56 @@
+import type { RunView } from '../../client.ts';
+import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
+import { totalCostText } from '../../policy/review/phrases.ts';
+import { actionStatusText } from '../dispatch/action-text.ts';
+import { formatTable } from '../output.ts';
+import { formatLocalTime, formatAge } from '../times.ts';
+import { activityText } from './activity-text.ts';
+
+/** Formats a run with its stages, and last the links of its results. */
+export function runText(run: RunView): string {
+  const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
+  const summary = formatTwoColumns([
+    ['run', escapeControls(runId)],
+    ['pipeline', escapeControls(pipeline)],
+    ['status', phase === undefined ? status : `${status} (${phase})`],
+    [
+      'paused',
+      pause && `by ${escapeControls(pause.by)} since ${formatLocalTime(pause.since)}: ${escapeControls(pause.reason)}`,
+    ],
+    [
+      'overdue',
+      overdue &&
+        `the run is paused until request ${escapeControls(overdue)} is decided with: mandate approve ${escapeControls(overdue)}`,
+    ],
+    ['started', `${formatLocalTime(startedAt)} (${formatAge(startedAt)} ago)`],
+    ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
+    ...run.waitingForRequests.map((id) => ['waits for', `mandate approve ${escapeControls(id)}`] as const),
+    ...stages.map((stage) => {
+      const activity = stage.status === 'running' ? run.activity?.[stage.name] : undefined;
+      const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;
+      return ['working', text && escapeControls(text)] as const;
+    }),
+    ['cost', totalCostText(Object.values(run.activity ?? {}))],
+    ...Object.entries(run.undelivered ?? {}).map(
+      ([id, text]) => ['not notified', `${escapeControls(id)}: ${escapeControls(text)}`] as const,
+    ),
+    ...effects.map(
+      (effect) =>
+        [
+          'action',
+          `${escapeControls(effect.kind)} ${actionStatusText(effect.status)}: mandate show ${effect.draftId}`,
+        ] as const,
+    ),
+  ]);
+  const rows = stages.map(({ name, kind, status: stageStatus, note = '', error = note }) => [
+    name,
+    kind,
+    stageStatus,
+    error,
+  ]);
+  const links = effects.flatMap(({ kind, receipt: { url } = {} }) =>
+    typeof url === 'string' ? [escapeControls(`${kind}: ${url}`)] : [],
+  );
+  const table = formatTable(['stage', 'kind', 'status', 'note'], rows, 'no stages');
+  return [summary, table, links.join('\n')].filter(Boolean).join('\n\n');
+}

@@ -1,0 +1,76 @@
+import type { Command } from 'commander';
+import { MandateError } from '../client/error.ts';
+import type { Reader } from '../client/reader.ts';
+import type { DispatchOutcome } from '../contract/dispatch/dispatch.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { quoteInvalidValue } from '../policy/plain-text.ts';
+import { withReader } from './access/reader.ts';
+import { readRequestText } from './approval/inbox.ts';
+import { actionResultText, actionText } from './dispatch/action-text.ts';
+import { findId } from './ids.ts';
+import { printAnswer } from './output.ts';
+import { runText } from './run/run-text.ts';
+import { sessionText } from './run/sessions.ts';
+
+interface Shown {
+  readonly value: object;
+  readonly text: string;
+}
+
+export function addShowCommand(program: Command): void {
+  program
+    .command('show')
+    .description('show a run, request, session or action')
+    .argument('<id>', 'the id or its start, from: mandate runs, mandate inbox, or the page')
+    .argument('[session]', 'the start of a session, after the name of its agent (default: none)')
+    .option('--json', 'print one JSON document')
+    .addHelpText('after', '\nExamples:\n  mandate show 50627452\n  mandate show 3Vw9\n  mandate show claude c2830296')
+    .action(async (id: string, session: string | undefined, { json = false }: { json?: boolean }) => {
+      const given = session === undefined ? id : `${id} ${session}`;
+      // Programs can give a run an id that looks like that of a session.
+      const found = await findId(given, ['session', 'run', 'request'], 'read');
+      const { value, text } = await withReader((reader) =>
+        found === undefined ? showExact(reader, given) : VIEWS[found.kind as keyof typeof VIEWS](reader, found.id),
+      );
+      printAnswer(json, value, () => text);
+    });
+}
+
+const VIEWS = {
+  async run(reader: Reader, id: string): Promise<Shown> {
+    const value = await reader.show(id);
+    return { value, text: runText(value) };
+  },
+
+  async session(reader: Reader, id: string): Promise<Shown> {
+    const value = await reader.agentSession(id);
+    return { value, text: sessionText(value) };
+  },
+
+  async request(reader: Reader, id: string): Promise<Shown> {
+    const execution: DispatchOutcome | undefined = await reader.draft(id).catch(ignoreUnknown);
+    if (execution !== undefined && execution.requestId === undefined)
+      return { value: execution, text: actionText(execution) };
+    const item = await reader.request(id);
+    const parts = [await readRequestText(reader, item), execution && actionResultText(execution)];
+    return { value: { ...item, ...omitUndefined({ execution }) }, text: parts.filter(Boolean).join('\n\n') };
+  },
+};
+
+/** Shows what a search does not find: new and refused work, and that of a server of an earlier version. */
+async function showExact(reader: Reader, id: string): Promise<Shown> {
+  const isSession = id.includes('/');
+  for (const view of [...(isSession ? [VIEWS.session] : []), VIEWS.run, VIEWS.request]) {
+    const shown = id === '' ? undefined : await view(reader, id).catch(ignoreUnknown);
+    if (shown !== undefined) return shown;
+  }
+  throw new MandateError(
+    isSession ? 'UnknownSession' : 'UnknownRun',
+    `Id ${quoteInvalidValue(id)} not found: no run, request, session or action starts with it. List ids with: mandate runs, mandate runs --sessions, mandate inbox`,
+  );
+}
+
+function ignoreUnknown(error: unknown): undefined {
+  if (error instanceof MandateError && error.type.startsWith('Unknown')) return undefined;
+  throw error;
+}
