@@ -51,6 +51,6 @@ export function runText(run: RunView): string {
   const links = effects.flatMap(({ kind, receipt: { url } = {} }) =>
     typeof url === 'string' ? [escapeControls(`${kind}: ${url}`)] : [],
   );
-  const table = formatTable(['stage', 'kind', 'status', 'note'], rows, 'no stages');
+  const table = formatTable(['stage', 'kind', 'status', 'message'], rows, 'no stages');
   return [summary, table, links.join('\n')].filter(Boolean).join('\n\n');
 }

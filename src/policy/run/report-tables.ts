@@ -25,7 +25,7 @@ export function createReportTables(report: RunReport, timeText = (iso: string): 
   const tables: ReportTable[] = [
     {
       title: 'Stages',
-      head: ['stage', 'by', 'status', 'error'],
+      head: ['stage', 'by', 'status', 'message'],
       rows: stages.map(({ name, kind, agentId = kind, status, note = '', error = note }) => [
         name,
         agentId,
