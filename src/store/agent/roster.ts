@@ -15,7 +15,7 @@ export interface RosterRow extends AgentTrust {
   readonly activity: AgentActivity;
 }
 
-interface ActivityQuery {
+export interface ActivityQuery {
   readonly nowMs: number;
   readonly limit: number;
   /** The last agent of the previous page. */

@@ -17,7 +17,7 @@ export interface TimelineItem {
   readonly state?: RequestState | undefined;
 }
 
-interface PageQuery {
+export interface PageQuery {
   readonly limit: number;
   /** The last item of the previous page. */
   readonly after?: Pick<TimelineItem, 'at' | 'id'> | undefined;
