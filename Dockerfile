@@ -4,7 +4,9 @@ COPY package.json package-lock.json .npmrc tsconfig.json tsconfig.build.json ./
 COPY scripts scripts
 COPY src src
 # Installing builds dist too; afterwards only what it needs to run is kept, with the interceptors for traces.
-RUN npm ci && npm install --omit=dev --ignore-scripts --save-prod @temporalio/interceptors-opentelemetry
+# They need exactly the version of Temporal's SDK.
+RUN npm ci && npm install --omit=dev --ignore-scripts --save-prod \
+  "@temporalio/interceptors-opentelemetry@$(node -p 'require("@temporalio/common/package.json").version')"
 
 FROM node:20.20.2-bookworm-slim
 # Temporal's core reads the system's certificates, which the slim image does not have. Pipelines need git.
