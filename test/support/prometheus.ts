@@ -1,11 +1,11 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
-import { installFromConda } from './conda.ts';
 
 const INSTALLED = path.join(os.homedir(), '.cache', 'mandate-test-prometheus');
+const INSTALL_MS = 240_000;
 
 export interface Sample {
   readonly metric: Readonly<Record<string, string>>;
@@ -20,13 +20,25 @@ export interface Prometheus {
 
 /** Returns the path of `prometheus` or `promtool`, and installs them if they are missing. */
 export async function findPrometheus(program: 'prometheus' | 'promtool'): Promise<string> {
-  const installed = path.join(INSTALLED, 'bin', program);
+  const installed = path.join(INSTALLED, 'usr', 'bin', program);
   const works = async (file: string): Promise<boolean> =>
     (await execa(file, ['--version'], { reject: false })).exitCode === 0;
   if (await works(program)) return program;
-  if (!(await works(installed))) await installFromConda('prometheus', INSTALLED);
+  if (!(await works(installed))) await unpackFromDebian();
   if (await works(installed)) return installed;
-  throw new Error('These tests need Prometheus: install it, or micromamba to have it installed.');
+  throw new Error(`These tests need ${program} in the PATH. Install Prometheus, or run: apt-get update`);
+}
+
+/** The package of conda-forge lacks promtool, and an installation of Debian's would start a service. */
+async function unpackFromDebian(): Promise<void> {
+  process.stderr.write("Unpacking Debian's prometheus, once\n");
+  await mkdir(INSTALLED, { recursive: true });
+  const options = { cwd: INSTALLED, reject: false, timeout: INSTALL_MS } as const;
+  if (process.getuid?.() === 0) await execa('apt-get', ['update', '-q'], options);
+  // Newer releases of Debian have promtool in a package of its own.
+  for (const name of ['prometheus', 'promtool']) await execa('apt-get', ['download', '-q', name], options);
+  for (const file of (await readdir(INSTALLED)).filter((name) => name.endsWith('.deb')))
+    await execa('dpkg', ['--extract', file, '.'], options);
 }
 
 /** Starts a Prometheus server that reads the targets each second. */
