@@ -79,6 +79,12 @@ function toCommandError(error: unknown): CommandError {
     const message = "Temporal's data is encrypted. Set MANDATE_PAYLOAD_KEYS as for the workers.";
     return toCommandError(new BadConfiguration(message, { cause: error }));
   }
+  // Temporal's client throws this, without the cause, if it cannot decode the result of an activity.
+  if (error.message === 'Unexpected error while making gRPC request') {
+    const message =
+      "The worker's answer cannot be read, probably because its key is missing. Set MANDATE_PAYLOAD_KEYS as for the workers.";
+    return toCommandError(new BadConfiguration(message, { cause: error }));
+  }
   // Mandate's own errors are complete. Errors of libraries often have the reason only in their cause.
   if (error.name !== 'Error' && error.name !== 'ServiceError') {
     return new CommandError(error.name, error.message, { cause: error });

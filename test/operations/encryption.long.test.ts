@@ -68,6 +68,10 @@ it("keeps content out of Temporal's database, while keys are replaced and lost",
         isRefused: true,
         stderr: expect.stringContaining('MANDATE_PAYLOAD_KEYS'),
       });
+      expect(await cli.run(['inbox'], { env: { ...env, TEMPORAL_ADDRESS: address } })).toMatchObject({
+        exitCode: 2,
+        stderr: expect.stringContaining('MANDATE_PAYLOAD_KEYS'),
+      });
     }
 
     const [port] = await findFreePorts(1);

@@ -106,6 +106,11 @@ describeOnPostgresql('a process for each role', (fresh) => {
       expect(second.stderr).toContain(`${setting}=${worker?.metrics} cannot be used: another process uses the port`);
     }
 
+    expect(await cli.run(['serve', '--listen', page?.health ?? ''])).toMatchObject({
+      exitCode: 1,
+      stderr: expect.stringContaining('another process uses the port'),
+    });
+
     for (const each of [executor, page]) {
       each?.running.child.kill('SIGTERM');
       expect(await each?.running.ended()).toMatchObject({ exitCode: 0 });

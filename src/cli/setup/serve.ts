@@ -153,7 +153,12 @@ export async function startApproverPage(
       ...who,
       ...(await createIncomingOptions(config, { client, mandate, store })),
     };
-    const server = await startPageServer(options, host, port);
+    const server = await startPageServer(options, host, port).catch((cause: NodeJS.ErrnoException) => {
+      if (cause.code !== 'EADDRINUSE') throw cause;
+      const hint = 'End that process, or choose another address with: mandate serve --listen HOST:PORT';
+      const message = `The page cannot listen on ${host}:${port}: another process uses the port.`;
+      throw new CommandError('Failed', message, { hint, cause });
+    });
     cleanUps.push(
       () => server.close(),
       () => mcp.close(),
