@@ -6,15 +6,15 @@ import { until } from '../../support/until.ts';
 import { createFrameworkProject } from './frameworks.ts';
 import type { Framework, FrameworkProject } from './frameworks.ts';
 import { RefundAgent } from './refund-agent.ts';
-import type { RunOptions } from './refund-agent.ts';
+import type { RunOptions, World } from './refund-agent.ts';
 
-const RULES = `
+export const RULES = `
 approvers: [ana]
 ask:
   - { tool: refund, editable: [amount] }
 `;
 
-export type Check = (agent: RefundAgent, world: CallWorld) => Promise<void>;
+export type Check = (agent: RefundAgent, world: World) => Promise<void>;
 
 interface Frameworks {
   project(): FrameworkProject;
@@ -43,14 +43,14 @@ export function useFrameworks(useDatabase?: () => Promise<Record<string, string>
   };
 }
 
-export async function approve({ client }: CallWorld, id: string, edits?: { amount: number }): Promise<void> {
+export async function approve({ client }: World, id: string, edits?: { amount: number }): Promise<void> {
   await client.decide(id, { by: 'ana', verdict: 'approve', ...(edits && { edits }) });
   // A busy worker applies the decision after the answer.
   await until('the approval', async () => (await client.request(id)).status === 'approved');
 }
 
 /** Starts a run, and approves its call while it waits. */
-export async function runApproved(agent: RefundAgent, world: CallWorld, options: RunOptions) {
+export async function runApproved(agent: RefundAgent, world: World, options: RunOptions) {
   const run = await agent.start(options);
   const id = await run.asked();
   await approve(world, id);
@@ -62,7 +62,7 @@ export const receiptOf = (amount: number): RegExp => new RegExp(String.raw`refun
 
 const UNKNOWN = 'not known whether';
 
-async function checkCrashes(agent: RefundAgent, world: CallWorld): Promise<void> {
+async function checkCrashes(agent: RefundAgent, world: World): Promise<void> {
   const waiting = await agent.start();
   const id = await waiting.asked();
   await waiting.kill();
@@ -76,7 +76,7 @@ async function checkCrashes(agent: RefundAgent, world: CallWorld): Promise<void>
   expect(told).toMatch(receiptOf(200));
 }
 
-async function checkPause(agent: RefundAgent, world: CallWorld): Promise<void> {
+async function checkPause(agent: RefundAgent, world: World): Promise<void> {
   const first = await agent.start({ pause: true });
   expect(await first.ended).toMatchObject({ isPaused: true, told: undefined });
   const id = await first.asked();
@@ -95,7 +95,7 @@ async function checkPause(agent: RefundAgent, world: CallWorld): Promise<void> {
   expect(agent.payments()).toEqual([`250 ${id}`]);
 }
 
-async function checkRejection(agent: RefundAgent, { client }: CallWorld): Promise<void> {
+async function checkRejection(agent: RefundAgent, { client }: World): Promise<void> {
   const run = await agent.start();
   await client.decide(await run.asked(), { by: 'ana', verdict: 'reject', reason: 'The order was delivered.' });
 
@@ -103,7 +103,7 @@ async function checkRejection(agent: RefundAgent, { client }: CallWorld): Promis
   expect(agent.payments()).toEqual([]);
 }
 
-async function checkAbort(agent: RefundAgent, world: CallWorld): Promise<void> {
+async function checkAbort(agent: RefundAgent, world: World): Promise<void> {
   const run = await agent.start();
   const id = await run.asked();
   await run.abort();
@@ -114,7 +114,7 @@ async function checkAbort(agent: RefundAgent, world: CallWorld): Promise<void> {
   expect(await world.client.draft(id)).toMatchObject({ status: 'approved' });
 }
 
-async function checkKill(agent: RefundAgent, world: CallWorld): Promise<void> {
+async function checkKill(agent: RefundAgent, world: World): Promise<void> {
   const { id, isKilled } = await runApproved(agent, world, { fault: 'kill' });
   const { told } = await agent.run();
 
@@ -123,7 +123,7 @@ async function checkKill(agent: RefundAgent, world: CallWorld): Promise<void> {
   expect(agent.payments()).toEqual([`250 ${id}`]);
 }
 
-async function checkError(agent: RefundAgent, world: CallWorld): Promise<void> {
+async function checkError(agent: RefundAgent, world: World): Promise<void> {
   const { id, told } = await runApproved(agent, world, { fault: 'throw' });
   await until('the unknown outcome', async () => (await world.client.draft(id)).status === 'needs_reconciliation');
 

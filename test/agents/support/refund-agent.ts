@@ -8,6 +8,9 @@ import { until } from '../../support/until.ts';
 import type { Framework, FrameworkProject } from './frameworks.ts';
 import { startModel } from './model.ts';
 
+/** The Mandate that an agent asks. */
+export type World = Pick<CallWorld, 'url' | 'key' | 'client'>;
+
 /** See `Scenario` in frameworks/shop.mts. */
 export interface RunOptions {
   readonly pause?: boolean;
@@ -42,13 +45,13 @@ const PATIENCE_SECONDS = 400;
 /** One session of an agent whose model wants to refund 250. Each run is a new process, and has a new call id. */
 export class RefundAgent {
   readonly session = randomUUID();
-  private readonly world: CallWorld;
+  private readonly world: World;
   private readonly command: readonly [string, string];
   private readonly tool: string;
   private readonly folder: string;
   private readonly runs: Run[] = [];
 
-  constructor(world: CallWorld, project: FrameworkProject, framework: Framework, command: readonly [string, string]) {
+  constructor(world: World, project: FrameworkProject, framework: Framework, command: readonly [string, string]) {
     this.world = world;
     this.command = command;
     this.tool = framework === 'claude' ? 'mcp__shop__refund' : 'refund';
