@@ -126,10 +126,11 @@ export function applyCondition(line: RuleLine, { input }: ToolCall, evaluate = N
 /** Returns what a call takes from the budget of a line, or why its amount cannot be counted. */
 export function measureBudget(
   line: RuleLine,
-  { sum, max, per, seconds }: Budget,
+  budget: Budget,
   { input }: ToolCall,
   evaluate = NOT_LOADED,
 ): BudgetUse | string {
+  const { sum, max, seconds } = budget;
   const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input);
   const amount = 'value' in result ? result.value : undefined;
   if (typeof amount !== 'number' || !(amount >= 0 && amount <= MAX_BUDGET))
@@ -139,8 +140,12 @@ export function measureBudget(
     amount: Math.round(amount * 1e6),
     max: Math.round(max * 1e6),
     seconds,
-    text: `${max} ${sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`} per ${per}`,
+    text: describeBudget(budget),
   };
+}
+
+export function describeBudget({ sum, max, per }: Budget): string {
+  return `${max} ${sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`} per ${per}`;
 }
 
 const DEFAULT_REASONS = {

@@ -7,7 +7,7 @@ import {
 } from '../../config/agent-rules.ts';
 import type { Config } from '../../config/config.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { describeLine, toApprovers } from '../../judge/rule-line.ts';
+import { describeBudget, describeLine, toApprovers } from '../../judge/rule-line.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
@@ -118,7 +118,7 @@ function formatFile(
 function formatLine(line: RuleLine): string[] {
   const { verdict, kind, text, because, budget, terms = {} } = line;
   const details = [
-    budget && `budget: ${budget.max} ${budget.sum === undefined ? 'calls' : `of ${budget.sum}`} per ${budget.per}`,
+    budget && `budget: ${describeBudget(budget)}`,
     (terms.approvers ?? terms.quorum) &&
       `approvers: ${terms.quorum ?? 1} of ${terms.approvers ? approversText(terms.approvers) : 'the default'}`,
     terms.timeoutSeconds && `deadline: ${formatDuration(terms.timeoutSeconds * 1_000)}`,
