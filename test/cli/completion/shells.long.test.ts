@@ -43,6 +43,10 @@ describe.runIf(inject('hasShells'))('completion of commands, options, choices an
 
     const offered = stdout.split('\n');
     expect(stderr).toBe('');
-    expect(TYPED.map((line, index) => line.replace(/\S+$/, (word) => offered[index] || word))).toEqual(COMPLETED);
+    // If no word starts with the typed text, fish also searches the descriptions.
+    const completed = TYPED.map((line, index) =>
+      line.replace(/\S+$/, (word) => (offered[index]?.startsWith(word) ? offered[index] : word)),
+    );
+    expect(completed).toEqual(COMPLETED);
   });
 });
