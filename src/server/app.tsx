@@ -27,6 +27,7 @@ import { addLedgerRoutes } from './record/ledger-routes.tsx';
 import { logToStderr } from './log.ts';
 import { addMcpRoutes } from './mcp/routes.ts';
 import { MessagePage } from './frame/message.tsx';
+import { addOverviewRoute } from './overview/overview-route.tsx';
 import { identifyClient, createRateLimiter } from './sign-in/rate-limits.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
 import { addRecordRoutes } from './record/record-routes.tsx';
@@ -176,6 +177,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   });
   addAccountRoutes(app, options);
   app.get('/', (context) => context.redirect('/inbox'));
+  addOverviewRoute(app, options, readReadiness);
   addInboxRoutes(app, options);
   addRequestRoutes(app, options);
   addRunRoutes(app, options);

@@ -18,6 +18,7 @@ const STYLES = [
   'records',
   'stop',
   'agents',
+  'overview',
 ];
 const SCRIPTS = ['page', 'decide', 'live'];
 

@@ -7,6 +7,7 @@ import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import type { HookCall } from '../judge/hook/message.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
+import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
 import type { Dependencies } from './health.ts';
@@ -45,6 +46,8 @@ export interface ServerOptions extends Roles {
   /** Cancels a pending request for a standing approval. */
   readonly cancelStandingApproval: (mandateId: string) => Promise<StandingRequestStatus | undefined>;
   readonly limits?: Hardening | undefined;
+  /** The operator's requirements, which no suggested rule can lift. Default: none. */
+  readonly approvalRules?: MinimumApprovalRules | undefined;
   /** The artifacts of agents, if they are on this machine. */
   readonly artifacts?: Pick<ArtifactStore, 'getArtifactPath' | 'read'> | undefined;
   /** The public address of the page, and its sign-in. */

@@ -42,6 +42,7 @@ import { createRoster } from './agent/roster.ts';
 import { createTimelines } from './agent/timeline.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
+import { createOverviewQueries } from './overview/figures.ts';
 import { readStatus } from './operations/status.ts';
 import { createPruning } from './operations/retention.ts';
 import { readPeriodReport } from './operations/period-report.ts';
@@ -123,6 +124,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     timelines: createTimelines(database),
     pruning: createPruning(database),
     readPeriodReport: (since: string, until: string) => readPeriodReport(database, since, until),
+    overview: createOverviewQueries(database),
     readStatus: (nowMs: number) => readStatus(database, nowMs),
     migrate: () => migrate(database),
     requireCompatibleSchema: () => requireCompatibleSchema(database),

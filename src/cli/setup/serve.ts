@@ -148,6 +148,7 @@ export async function startApproverPage(
       mandate,
       cancelStandingApproval,
       limits,
+      approvalRules: config.approvalRules,
       artifacts,
       log,
       ...who,

@@ -124,7 +124,7 @@ function nextDay(date: string): string {
 }
 
 /** Returns the start of a day such as `2026-12-24` in a time zone, or undefined for other text. */
-function getDayStart(date: string, zone: string | undefined): string | undefined {
+export function getDayStart(date: string, zone: string | undefined): string | undefined {
   if (!isCalendarDay(date)) return undefined;
   const utcMs = Date.parse(`${date}T00:00:00Z`);
   // The offset may change between midnight in UTC and midnight in the zone.

@@ -8,6 +8,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
 import type { Period } from './actions.ts';
+import { addToTally } from '../overview/tallies.ts';
 
 /** A session and the number of its calls that ran without an approval. */
 export type AllowedCalls = Pick<AgentSession, 'sessionId' | 'folder' | 'startedAt' | 'lastCallAt' | 'allowed'>;
@@ -210,6 +211,10 @@ async function addSessionCallCounts(tx: Transaction<Tables>, rows: readonly Tabl
       }),
     )
     .execute();
+  // In the order of time, so that two transactions cannot wait for each other.
+  const sorted = rows.toSorted((one, other) => one.lastCallAt.localeCompare(other.lastCallAt));
+  for (const { lastCallAt, allowed, asked, denied } of sorted)
+    await addToTally(tx, lastCallAt, { allowed, asked, denied });
 }
 
 interface StatusRow {

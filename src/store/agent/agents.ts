@@ -15,6 +15,7 @@ import type { ProposalResult } from '../../policy/enforcement/repetition.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
+import { addToTally, tallyAgentChange } from '../overview/tallies.ts';
 import { createAgentActionQueries } from './actions.ts';
 import { releaseNonExpiringLocks, ENDED_STATUSES } from './locks.ts';
 import { readTrust } from './trust.ts';
@@ -255,6 +256,8 @@ async function saveAgent(
   await appendAgentFacts(database, tx, id, version, changed);
   if (changed.agent.spec.stage.task !== undefined && hasAgentEnded(changed.agent))
     await releaseNonExpiringLocks(tx, id);
+  const tally = tallyAgentChange(current.agent.usage, changed.agent.usage, changed.facts);
+  await addToTally(tx, new Date().toISOString(), tally);
   return changed.agent;
 }
 

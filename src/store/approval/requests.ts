@@ -19,6 +19,7 @@ import { saveStandingApprovals } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { saveCall } from '../call/save-call.ts';
+import { saveDecision } from '../overview/decisions.ts';
 import { saveUsedProofs } from './proofs.ts';
 import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
@@ -253,6 +254,7 @@ async function saveRequestChange<Answer>(
   }
   await savePendingApproverRows(tx, id, state, current?.state);
   await saveRejections(tx, state, current?.state);
+  await saveDecision(tx, state, current?.state);
   if (changes === undefined) return result;
   await notices.enqueue(tx, changes.notices, { key: `${id}/${version}`, nowMs });
   await saveStandingApprovals(tx, changes.standingApprovals);

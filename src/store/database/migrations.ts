@@ -23,6 +23,7 @@ import { waitingCalls } from './migrations/0023-waiting-calls.ts';
 import { partialMessages } from './migrations/0024-partial-messages.ts';
 import { toolCalls } from './migrations/0026-tool-calls.ts';
 import { operations } from './migrations/0030-operations.ts';
+import { overview } from './migrations/0031-overview.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -62,4 +63,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0024_partial_messages': { ...partialMessages, worksFrom: '0012_compatibility' },
   '0026_tool_calls': { ...toolCalls, worksFrom: '0012_compatibility' },
   '0030_operations': { ...operations, worksFrom: '0012_compatibility' },
+  '0031_overview': { ...overview, worksFrom: '0012_compatibility' },
 };

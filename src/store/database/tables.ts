@@ -456,6 +456,27 @@ export const TABLES = {
     restoredFrom: asNullable(text),
   },
 
+  /** Requests that ended after a vote, for the overview. Contains no content, so retention keeps it. */
+  decisions: {
+    requestId: asKey(text),
+    decidedAt: text,
+    waitSeconds: asNullable(whole),
+    subject: asNullable(text),
+    place: text,
+    result: textOf<'approved' | 'objected' | 'undecided'>(),
+    approvers: text,
+  },
+
+  /** The calls and the usage of all agents in each quarter of an hour. */
+  tallies: {
+    slot: asKey(text),
+    allowed: whole,
+    asked: whole,
+    denied: whole,
+    microUsd: whole,
+    tokens: whole,
+  },
+
   /** One row: the defaults of retention apply to what began after this time. */
   retention: {
     since: asKey(text),

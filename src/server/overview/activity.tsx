@@ -1,0 +1,162 @@
+import { countText } from '../../policy/review/phrases.ts';
+import type { Figures } from '../../store/overview/figures.ts';
+import { formatDuration } from '../frame/clock.ts';
+import type { Html } from '../frame/icon.tsx';
+import type { ResultKind } from '../frame/result.tsx';
+import type { Buckets } from './buckets.ts';
+import { BarChart, roundUp } from './chart.tsx';
+
+export interface Activity {
+  readonly buckets: Buckets;
+  /** One for each bucket. */
+  readonly figures: readonly Figures[];
+  readonly previous: Figures;
+}
+
+type Sum = Exclude<keyof Figures, 'waits'>;
+
+interface Scale {
+  readonly format: (value: number) => string;
+  readonly formatTick: (value: number) => string;
+  readonly findTop: (max: number) => number;
+}
+
+interface Metric {
+  readonly title: string;
+  readonly kind: ResultKind;
+  readonly scale: Scale;
+  /** Returns undefined if the periods have nothing to measure. */
+  readonly measure: (figures: readonly Figures[]) => number | undefined;
+  readonly describe?: (figures: readonly Figures[]) => string;
+}
+
+const SHORT = new Intl.NumberFormat('en', { notation: 'compact', maximumFractionDigits: 1 });
+const WHOLE = new Intl.NumberFormat('en');
+const DOLLARS = new Intl.NumberFormat('en', { style: 'currency', currency: 'USD' });
+const CENT = 10_000;
+const TIME_UNITS = [
+  [86_400, 'd'],
+  [3_600, 'h'],
+  [60, 'min'],
+  [1, 's'],
+] as const;
+
+const COUNT: Scale = { format: (n) => WHOLE.format(n), formatTick: (n) => SHORT.format(n), findTop: roundUp };
+const MONEY: Scale = {
+  format: (micro) => (micro > 0 && micro < CENT / 2 ? '< $0.01' : DOLLARS.format(micro / 1e6)),
+  formatTick: (micro) =>
+    micro < 1e7 && micro % 1e6 !== 0 ? DOLLARS.format(micro / 1e6) : `$${SHORT.format(micro / 1e6)}`,
+  findTop: (max) => roundUp(max / CENT) * CENT,
+};
+const TIME: Scale = {
+  format: (seconds) => (seconds < 60 ? `${Math.round(seconds)} s` : formatDuration(seconds * 1_000)),
+  formatTick(seconds) {
+    const [length, name] = TIME_UNITS.find(([each]) => seconds % each === 0) ?? [1, 's'];
+    return `${seconds / length} ${name}`;
+  },
+  findTop(max) {
+    const [length] = TIME_UNITS.find(([each]) => max > each) ?? [1];
+    return roundUp(max / length) * length;
+  },
+};
+
+const METRICS: readonly Metric[] = [
+  { title: 'Calls allowed', kind: 'done', scale: COUNT, measure: (all) => sum(all, 'allowed') },
+  { title: 'Calls that asked', kind: 'open', scale: COUNT, measure: (all) => sum(all, 'asked') },
+  { title: 'Calls denied', kind: 'rejected', scale: COUNT, measure: (all) => sum(all, 'denied') },
+  {
+    title: 'Time to a decision',
+    kind: 'running',
+    scale: TIME,
+    measure: findMedianWait,
+    describe: (all) => `Median of ${countText(countWaits(all), 'decision')}`,
+  },
+  {
+    title: 'Cost of runs',
+    kind: 'running',
+    scale: MONEY,
+    measure: (all) => sum(all, 'microUsd'),
+    describe: (all) => `Estimated, ${SHORT.format(sum(all, 'tokens'))} tokens`,
+  },
+  {
+    title: 'Runs started',
+    kind: 'running',
+    scale: COUNT,
+    measure: (all) => sum(all, 'runs'),
+    describe: (all) => `${COUNT.format(sum(all, 'completed'))} completed, ${COUNT.format(sum(all, 'failed'))} failed`,
+  },
+];
+
+/** Shows a chart for each figure, and one table with all of them for screen readers. */
+export function ActivityCharts({ buckets, figures, previous }: Activity): Html {
+  const series = METRICS.map((metric) => {
+    const bars = buckets.current.map(({ label }, index) => {
+      const value = metric.measure(figures.slice(index, index + 1));
+      // A wait of no time is a result; a sum of zero is none.
+      return { label, value: value === 0 && metric.scale !== TIME ? undefined : value, text: format(metric, value) };
+    });
+    return { metric, bars };
+  });
+  return (
+    <div data-live="activity">
+      <div class="metrics">
+        {series.map(({ metric, bars }) => {
+          const { title, kind, scale, measure, describe } = metric;
+          const [total, before] = [measure(figures), measure([previous])];
+          const top = scale.findTop(Math.max(...bars.map(({ value = 0 }) => value)));
+          return (
+            <section class={`card metric is-${kind}`}>
+              <h3>{title}</h3>
+              <p class="metric-total">
+                <b>{format(metric, total)}</b>
+                {before !== undefined && before > 0 && <small>{scale.format(before)} in the period before</small>}
+              </p>
+              <small>{total !== undefined && describe?.(figures)}</small>
+              <BarChart bars={bars} top={top} formatTick={scale.formatTick} />
+            </section>
+          );
+        })}
+      </div>
+      <div class="metrics-table">
+        <table>
+          <caption>The figures of the charts</caption>
+          <thead>
+            <tr>
+              {[buckets.unit, ...METRICS.map(({ title }) => title)].map((title) => (
+                <th scope="col">{title}</th>
+              ))}
+            </tr>
+          </thead>
+          <tbody>
+            {buckets.current.map(({ label }, index) => (
+              <tr>
+                <th scope="row">{label}</th>
+                {series.map(({ bars }) => (
+                  <td>{bars[index]?.text}</td>
+                ))}
+              </tr>
+            ))}
+          </tbody>
+        </table>
+      </div>
+    </div>
+  );
+}
+
+function format({ scale }: Metric, value: number | undefined): string {
+  return value === undefined ? 'None' : scale.format(value);
+}
+
+function sum(figures: readonly Figures[], name: Sum): number {
+  return figures.reduce((total, each) => total + each[name], 0);
+}
+
+function countWaits(figures: readonly Figures[]): number {
+  return figures.reduce((total, { waits }) => total + waits.length, 0);
+}
+
+function findMedianWait(figures: readonly Figures[]): number | undefined {
+  const sorted = new Uint32Array(([] as number[]).concat(...figures.map(({ waits }) => waits))).sort();
+  const at = (index: number): number => sorted[Math.floor(index)] ?? 0;
+  return sorted.length === 0 ? undefined : (at((sorted.length - 1) / 2) + at(sorted.length / 2)) / 2;
+}

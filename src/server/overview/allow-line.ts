@@ -1,0 +1,49 @@
+import type { Json } from '../../contract/json.ts';
+import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
+
+// Other characters have a meaning in patterns, so the line would match further tools.
+const PLAIN_TOOL = /^[\w./:@-]+$/;
+// People must be able to check the line.
+const MAX_LENGTH = 400;
+
+/**
+ * Returns the entry of `allow` for exactly this call, in ASCII, or undefined if there is none. It uses a condition,
+ * because the pattern `npm publish` would also allow further arguments.
+ */
+export function createAllowLine({ tool, input, command }: RepeatedCall): string | undefined {
+  // The record lacks the credential that the call had.
+  if (!PLAIN_TOOL.test(tool) || JSON.stringify(input).includes('[removed]')) return undefined;
+  // Beside a command, clients send a description and a timeout, which differ each time.
+  const condition =
+    command === undefined
+      ? `input == ${toLiteral(input)}`
+      : Object.entries(input)
+          .map(([name, value]) => `${toField(name)} == ${toLiteral(value)}`)
+          .join(' && ');
+  const name = /^(?!(?:true|false|null)$)[a-z][\w./-]*$/i.test(tool) ? tool : quoteForYaml(tool);
+  const line = `- { tool: ${name}, when: ${quoteForYaml(condition)} }`;
+  return line.length > MAX_LENGTH ? undefined : line;
+}
+
+function toField(name: string): string {
+  return /^[a-z]\w*$/i.test(name) ? `input.${name}` : `input[${toLiteral(name)}]`;
+}
+
+/** Returns a value in CEL, where the numbers of JSON are doubles. */
+function toLiteral(value: Json): string {
+  if (typeof value === 'string') return JSON.stringify(value).replaceAll(/[^ -~]/gu, escapeCharacter);
+  if (typeof value === 'number') return /^-?\d+$/.test(String(value)) ? `${value}.0` : String(value);
+  if (typeof value !== 'object' || value === null) return String(value);
+  if (Array.isArray(value)) return `[${value.map(toLiteral).join(', ')}]`;
+  const members = Object.entries(value).map(([name, each]) => `${toLiteral(name)}: ${toLiteral(each)}`);
+  return `{${members.join(', ')}}`;
+}
+
+function escapeCharacter(character: string): string {
+  const code = (character.codePointAt(0) ?? 0).toString(16);
+  return code.length > 4 ? `\\U${code.padStart(8, '0')}` : `\\u${code.padStart(4, '0')}`;
+}
+
+function quoteForYaml(text: string): string {
+  return `'${text.replaceAll("'", "''")}'`;
+}

@@ -1,0 +1,43 @@
+import { loadAlarmsExceptGlobalStop } from '../approval/alarms.tsx';
+import type { Clock } from '../frame/clock.ts';
+import type { Readiness } from '../health.ts';
+import { parsePeriodQuery } from '../record/period.tsx';
+import type { Page, ServerOptions } from '../routes.ts';
+import type { Activity } from './activity.tsx';
+import { splitPeriod } from './buckets.ts';
+import { OverviewPage } from './overview.tsx';
+import { findProblems } from './problems.ts';
+import { suggestRules } from './suggest-rules.ts';
+
+const MAX_ROWS = 4;
+const DAYS: Readonly<Record<string, number>> = { '24h': 1, '7d': 7, '30d': 30 };
+
+export function addOverviewRoute(app: Page, options: ServerOptions, readReadiness: () => Promise<Readiness>): void {
+  const { store } = options;
+  app.get('/overview', async (context) => {
+    const viewer = context.get('viewer');
+    const { person, clock, counts } = viewer;
+    const wanted = context.req.query('period');
+    const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
+    const [problems, alarms, waiting, working, activity, suggestions] = await Promise.all([
+      findProblems(options, readReadiness()),
+      loadAlarmsExceptGlobalStop(store),
+      store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
+      store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
+      readActivity(DAYS[shown.query.period] ?? 7, clock),
+      // An open page does not replace them, so that a selected line stays selected.
+      context.req.header('X-Live-Update') === undefined ? suggestRules(options) : [],
+    ]);
+    return context.html(
+      <OverviewPage {...{ viewer, problems, alarms, waiting, working, shown, activity, suggestions }} />,
+    );
+  });
+
+  /** Returns undefined if no agent has done anything yet. */
+  async function readActivity(days: number, clock: Clock): Promise<Activity | undefined> {
+    if (!(await store.overview.hasRecord())) return undefined;
+    const buckets = splitPeriod(days, clock);
+    const [previous, ...figures] = await store.overview.readFigures([buckets.previous, ...buckets.current]);
+    return previous && { buckets, figures, previous };
+  }
+}

@@ -1,0 +1,148 @@
+import type { PropsWithChildren } from 'hono/jsx';
+import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import type { RosterRow } from '../../store/agent/roster.ts';
+import { AlarmList } from '../approval/alarms.tsx';
+import type { Alarms } from '../approval/alarms.tsx';
+import { Deadline } from '../approval/deadline.tsx';
+import { getKindIcon, requestPath } from '../approval/request-summary.ts';
+import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Frame } from '../frame/frame.tsx';
+import type { Viewer } from '../frame/frame.tsx';
+import { Icon } from '../frame/icon.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import { AgentRows } from '../record/agents.tsx';
+import { PeriodTabs } from '../record/period.tsx';
+import type { ShownPeriod } from '../record/period.tsx';
+import { ActivityCharts } from './activity.tsx';
+import type { Activity } from './activity.tsx';
+import type { Problem } from './problems.ts';
+import type { Suggestion } from './suggest-rules.ts';
+import { Suggestions } from './suggestions.tsx';
+
+interface OverviewProps {
+  readonly viewer: Viewer;
+  readonly problems: readonly Problem[];
+  readonly alarms: Alarms;
+  /** The viewer's most urgent requests, or else those of other people. */
+  readonly waiting: readonly InboxRow[];
+  readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
+  readonly shown: ShownPeriod;
+  readonly activity: Activity | undefined;
+  readonly suggestions: readonly Suggestion[];
+}
+
+export function OverviewPage(props: OverviewProps): Html {
+  const { viewer, shown, activity, suggestions } = props;
+  return (
+    <Frame title="Overview" place="Overview" viewer={viewer}>
+      <div class="overview">
+        <Health {...props} />
+        {activity === undefined ? (
+          <Empty icon="chart" title="No agent has worked yet" commands={FIRST_COMMANDS}>
+            Start in one of three ways. For your own tools, call <code>govern(tool)</code>.
+          </Empty>
+        ) : (
+          <>
+            <OpenWork {...props} />
+            <section class="overview-part">
+              <header>
+                <h2>What agents did</h2>
+                <PeriodTabs action="/overview" shown={shown} />
+              </header>
+              <ActivityCharts {...activity} />
+            </section>
+            <Suggestions suggestions={suggestions} />
+          </>
+        )}
+      </div>
+    </Frame>
+  );
+}
+
+function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
+  const count = problems.length + alarms.pauses.length + alarms.undelivered.length + viewer.counts.unknown;
+  const isFine = count === 0 && !viewer.isStopped;
+  return (
+    <div class="health" data-live="health">
+      {isFine && activity !== undefined && (
+        <p class="health-line is-done">
+          <ResultIcon kind="done" /> <b>Everything is all right.</b> <a href="/status">Status</a>
+        </p>
+      )}
+      {problems.map(({ text, href }) => (
+        <p class="health-line is-failed">
+          <ResultIcon kind="failed" says="Alarm:" /> <b>{text}.</b> <a href={href}>Show</a>
+        </p>
+      ))}
+      {count > problems.length && <AlarmList alarms={alarms} viewer={viewer} />}
+    </div>
+  );
+}
+
+function OpenWork({ viewer: { counts, clock }, waiting, working }: OverviewProps): Html {
+  const isForOthers = counts.requests === 0 && counts.all > 0;
+  return (
+    <div class="overview-open" data-live="open">
+      <Part
+        title={isForOthers ? 'Waiting for others' : 'Waiting for you'}
+        count={isForOthers ? counts.all : counts.requests}
+        link={
+          counts.all > counts.requests ? (
+            <a href="/inbox?tab=all">{countText(counts.all, 'open request')}</a>
+          ) : (
+            <a href="/inbox">Inbox</a>
+          )
+        }
+        none="No request waits for a decision."
+      >
+        <ul class="rows">
+          {waiting.map(({ requestId, kind, title, summary, repository, agent, requester, waitsUntil, deadline }) => (
+            <li class="row">
+              <Icon name={getKindIcon(kind)} />
+              <p class="row-title">
+                <a href={requestPath(requestId)}>{escapeMisleadingCharacters(summary ?? title)}</a>
+              </p>
+              <p class="row-meta small">
+                <span>{escapeMisleadingCharacters([repository, agent ?? requester].filter(Boolean).join(', '))}</span>
+              </p>
+              <Deadline deadline={waitsUntil ?? deadline} clock={clock} />
+            </li>
+          ))}
+        </ul>
+      </Part>
+      <Part
+        title="Agents at work"
+        count={working.total}
+        link={<a href="/agents">Agents</a>}
+        none="No agent is working."
+      >
+        <AgentRows rows={working.rows} clock={clock} />
+      </Part>
+    </div>
+  );
+}
+
+interface PartProps {
+  readonly title: string;
+  readonly count: number;
+  readonly link: Html;
+  /** Replaces an empty list. */
+  readonly none: string;
+}
+
+function Part({ title, count, link, none, children }: PropsWithChildren<PartProps>): Html {
+  return (
+    <section class="overview-part">
+      <header>
+        <h2>
+          {title} {count > 0 && <span class="count">{count.toLocaleString('en')}</span>}
+        </h2>
+        {link}
+      </header>
+      {count === 0 ? <p class="card overview-none">{none}</p> : children}
+    </section>
+  );
+}

@@ -1,0 +1,42 @@
+import { countText } from '../../policy/review/phrases.ts';
+import { countPollers } from '../../temporal/pollers.ts';
+import type { Readiness } from '../health.ts';
+import type { ServerOptions } from '../routes.ts';
+
+export interface Problem {
+  readonly text: string;
+  readonly href: string;
+}
+
+const NOT_READY: Readonly<Record<string, string>> = {
+  database: 'The database does not answer',
+  schema: 'The database needs a migration',
+  temporal: 'Temporal does not answer',
+};
+
+/** Returns what keeps work from going on, beyond the alarms of the inbox. */
+export async function findProblems(
+  { store, temporal }: Pick<ServerOptions, 'store' | 'temporal'>,
+  readiness: Promise<Readiness>,
+): Promise<Problem[]> {
+  const [{ waiting, executors, undelivered, stopped }, overdue, { checks }] = await Promise.all([
+    store.readStatus(Date.now()),
+    store.requests.listInbox({ overdue: true, limit: 1 }),
+    readiness,
+  ]);
+  const hasNoWorker =
+    temporal !== undefined &&
+    checks['temporal'] === true &&
+    (await countPollers(temporal.connection, temporal.namespace, 'worker').catch(() => undefined)) === 0;
+  const isStuck = executors === 0 && waiting.executor.count > 0 && stopped.length === 0;
+  const texts = [
+    ...Object.entries(checks).map(([name, isReady]) => !isReady && (NOT_READY[name] ?? `Not ready: ${name}`)),
+    hasNoWorker && 'No worker is running',
+    isStuck && `No executor is running for ${countText(waiting.executor.count, 'approved action')}`,
+    undelivered.count > 0 && `${countText(undelivered.count, 'notification')} could not be delivered yet`,
+  ];
+  return [
+    ...texts.flatMap((text) => (text === false ? [] : [{ text, href: '/status' }])),
+    ...(overdue.length === 0 ? [] : [{ text: 'Requests are overdue', href: '/inbox?tab=all&only=overdue' }]),
+  ];
+}

@@ -1,0 +1,115 @@
+import { existsSync } from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { findRulesFile, loadCodingAgentRules, parseCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import { withConditions } from '../../judge/conditions.ts';
+import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
+import type { RuleLine } from '../../judge/rule-line.ts';
+import { DEFAULT_RULES, judgeCall } from '../../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
+import { judgeTool } from '../../judge/tool-rules.ts';
+import type { ToolJudgement } from '../../judge/tool-rules.ts';
+import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
+import { readRepeatedCall } from '../../policy/call/repeated-call.ts';
+import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
+import type { Habit } from '../../store/overview/decisions.ts';
+import type { ServerOptions } from '../routes.ts';
+import { createAllowLine } from './allow-line.ts';
+
+export interface Suggestion extends Pick<Habit, 'approvers' | 'count'> {
+  /** The command, or the title of the request. */
+  readonly title: string;
+  /** The latest request. */
+  readonly requestId: string;
+  readonly line: string;
+  /** The name of the folder with the rules file. Undefined for the server's file. */
+  readonly project: string | undefined;
+  /** Whether the file is missing or empty, so that the line alone would turn the built-in rules off. */
+  readonly isFirstLine: boolean;
+}
+
+type Sources = Pick<ServerOptions, 'approvalRules' | 'loadRules' | 'store'>;
+
+const MIN_APPROVALS = 3;
+const MAX_JUDGED = 20;
+const MAX_SHOWN = 5;
+
+/** Returns lines for calls that people keep approving, the most frequent first. */
+export async function suggestRules(sources: Sources): Promise<Suggestion[]> {
+  const habits = await sources.store.overview.listHabits({ minCount: MIN_APPROVALS, limit: MAX_JUDGED });
+  const found: Suggestion[] = [];
+  for (const habit of habits.sort((one, other) => other.count - one.count)) {
+    const next = suggestRule(habit, sources);
+    if (next === undefined || found.some(({ line, project }) => line === next.line && project === next.project))
+      continue;
+    if (found.push(next) === MAX_SHOWN) break;
+  }
+  return found;
+}
+
+function suggestRule({ state, ...habit }: Habit, { approvalRules = {}, loadRules }: Sources): Suggestion | undefined {
+  const { requestId, question, draft } = state;
+  const call = readRepeatedCall(state);
+  if (call === undefined || question === undefined || draft?.call?.concern !== undefined) return undefined;
+  const { action } = question.approval.terms;
+  const { folder, isFromHook } = call;
+  // A run keeps the rules of its start, and the rules of another machine cannot be read here.
+  const isElsewhere = isFromHook && draft !== undefined && draft.request.agent !== action.target['client'];
+  if (isElsewhere || 'run' in action.target || (folder !== '' && !existsSync(folder))) return undefined;
+  // Earlier releases gave the calls of hooks another kind and no client.
+  const asToday = { kind: TOOL_CALL, target: { ...action.target, ...(isFromHook && { client: '' }) } };
+  if (!minimumRuleForCall(approvalRules, asToday).allowNone) return undefined;
+  const loaded = folder === '' ? loadRules?.() : loadCodingAgentRules(findProjectFolder(folder));
+  const line = createAllowLine(call);
+  // People approve a denied call only if its agent has asked with a reason.
+  const mayBeDenied = isFromHook && question.subject.context['reason'] !== undefined;
+  if (line === undefined || loaded === undefined || !isLiftedBy(line, call, loaded, mayBeDenied)) return undefined;
+  return {
+    ...habit,
+    title: call.command ?? question.subject.title,
+    requestId,
+    line,
+    project: folder === '' ? undefined : nameProject(findProjectFolder(folder)),
+    isFirstLine: loaded.rules === DEFAULT_RULES,
+  };
+}
+
+/** Returns whether a call needs people now, and would not with the line at the top of the file's list `allow`. */
+function isLiftedBy(text: string, call: RepeatedCall, { rules, faults }: LoadedRules, mayBeDenied: boolean): boolean {
+  if (faults !== undefined || (rules.isShadow && call.isFromHook)) return false;
+  const before = judge(call, rules);
+  if (before.some(({ verdict, budget }) => budget !== undefined || (verdict === 'deny' && !mayBeDenied))) return false;
+  const line = before.every(isAllowed) ? undefined : parseLine(text);
+  if (line === undefined) return false;
+  const first = rules.lines.findIndex((each) => each.verdict === 'allow' && !DEFAULT_RULES.lines.includes(each));
+  const lines = rules.lines.toSpliced(Math.max(first, 0), 0, line);
+  return judge(call, withConditions({ ...rules, lines })).every(isAllowed);
+}
+
+type Verdict = Pick<ToolJudgement, 'budget' | 'verdict'>;
+
+/** The MCP gateway, whose calls have a folder, asks both judges. */
+function judge({ tool, input, folder, isFromHook }: RepeatedCall, rules: RuleSet): Verdict[] {
+  const judgeAs = (name: string): Verdict => judgeCall({ tool: name, input }, createLocalContext(folder, true), rules);
+  if (isFromHook) return [judgeAs(tool)];
+  const byLine = judgeTool({ tool, input }, { rules });
+  return folder === '' ? [byLine] : [byLine, judgeAs(`mcp__${tool.replace('/', '__')}`)];
+}
+
+function isAllowed({ verdict }: Verdict): boolean {
+  return verdict === 'allow';
+}
+
+/** Returns undefined if a rules file would refuse the line, for example because its data is nested too deeply. */
+function parseLine(text: string): RuleLine | undefined {
+  try {
+    return parseCodingAgentRules(RULES_FILE, `allow:\n  ${text}\n`).lines[0];
+  } catch {
+    return undefined;
+  }
+}
+
+function nameProject(project: string): string {
+  const file = findRulesFile(project);
+  return basename(file === undefined ? project : dirname(file));
+}

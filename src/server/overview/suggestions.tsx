@@ -1,0 +1,60 @@
+import { RULES_FILE } from '../../judge/project.ts';
+import { requestPath } from '../approval/request-summary.ts';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import type { Suggestion } from './suggest-rules.ts';
+
+const MAX_NAMES = 3;
+const NAMES = new Intl.ListFormat('en-GB');
+
+export function Suggestions({ suggestions }: { readonly suggestions: readonly Suggestion[] }): Html {
+  if (suggestions.length === 0) return <></>;
+  return (
+    <section class="overview-part">
+      <header>
+        <h2>Suggested rules</h2>
+        <small>Each line allows one call with exactly these arguments. Mandate adds nothing by itself.</small>
+      </header>
+      <ul class="rows suggestions">
+        {suggestions.map((suggestion) => (
+          <Item {...suggestion} />
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+function Item({ approvers, count, title, requestId, line, project, isFirstLine }: Suggestion): Html {
+  const others = approvers.length - MAX_NAMES + 1;
+  const names = others < 2 ? approvers : [...approvers.slice(0, MAX_NAMES - 1), `${others} others`];
+  const file = (
+    <>
+      {project === undefined && "the server's "}
+      <code>{RULES_FILE}</code>
+      {project !== undefined && <> of {escapeMisleadingCharacters(project)}</>}
+    </>
+  );
+  return (
+    <li>
+      <p>
+        <b>{escapeNonAscii(NAMES.format(names))}</b> approved{' '}
+        <a href={requestPath(requestId)}>
+          <code>{escapeMisleadingCharacters(title)}</code>
+        </a>{' '}
+        {count.toLocaleString('en')} times and never rejected it.
+      </p>
+      <pre>
+        <code>{isFirstLine ? `extends: built-in\nallow:\n  ${line}` : line}</code>
+      </pre>
+      <small>
+        {isFirstLine ? (
+          <>Save this as {file}.</>
+        ) : (
+          <>
+            Add it to {file}, at the top of <code>allow:</code>. If that list is new or empty, put it above the others.
+          </>
+        )}
+      </small>
+    </li>
+  );
+}
