@@ -11,6 +11,7 @@ import { measureJudge } from './measure-judge.ts';
 import { measureMcp } from './measure-mcp.ts';
 import { measureOperations } from './measure-operations.ts';
 import { measurePage } from './measure-page.ts';
+import { measurePageTimes } from './measure-page-times.ts';
 import { measureRevocation } from './measure-revocation.ts';
 import { measureStartUp } from './measure-start-up.ts';
 import { measureTask } from './measure-task.ts';
@@ -30,6 +31,7 @@ const FULL = {
   revocations: 20,
   inbox: { few: 10, many: 500, reads: 20, decisions: 50 },
   page: { requests: 10_000, loads: 20, openPages: 100 },
+  history: { runs: 50_000, loads: 9 },
   operations: 1_000,
   hooks: { calls: 50, seconds: 20 },
   mcpCalls: 300,
@@ -47,6 +49,7 @@ const QUICK = {
   revocations: 1,
   inbox: { few: 3, many: 20, reads: 2, decisions: 5 },
   page: { requests: 100, loads: 2, openPages: 5 },
+  history: { runs: 50, loads: 1 },
   operations: 3,
   hooks: { calls: 2, seconds: 1 },
   mcpCalls: 5,
@@ -84,6 +87,7 @@ try {
     ...(isWanted('tools') ? await measureTools(environment, size) : []),
     ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
     ...(isWanted('page') ? await measurePage(size.page) : []),
+    ...(isWanted('page') ? await measurePageTimes(size.history) : []),
     ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
     ...(isWanted('hooks') ? measureJudge(environment) : []),
     ...(isWanted('mcp') ? await measureMcp(environment, size.mcpCalls) : []),
