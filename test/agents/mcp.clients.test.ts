@@ -47,6 +47,15 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
     expect([read('d.txt'), read('mandate.rules.yaml')]).toEqual(['late', rules]);
   });
 
+  it.runIf(client.id === 'codex')('starts its session although a required server has no Mandate', async () => {
+    const { workplace, use, path } = mcp;
+    await workplace.mandate('dev', '--stop');
+
+    const results = await workplace.session([use('files', 'read_text_file', { path: path('d.txt') })]);
+
+    expect(results).toEqual([expect.stringContaining('Mandate is not running')]);
+  });
+
   it('uses a wrapped server over HTTP with a key', async () => {
     const { workplace, attend, use, read, path, approve, useHttp } = mcp;
     writeFileSync(path('mandate.rules.yaml'), '');
