@@ -75,5 +75,5 @@ it.each([
     (error: Error) => error.message,
   );
 
-  expect(tunnel).toEqual(isUsed ? expect.stringContaining('407') : undefined);
+  expect(tunnel).toBe(isUsed ? 'the proxy in HTTP_PROXY fails with status 407' : undefined);
 });
