@@ -37,7 +37,7 @@ const LOOKS: readonly Look[] = [
 
 /** The pictures in the documents. */
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
-  ['overview', { name: '', viewport: { width: 1280, height: 900 } }, 'overview.png'],
+  ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
   ['inbox', { name: '', viewport: { width: 1280, height: 720 } }, 'inbox.png'],
   ['comment', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
