@@ -38,7 +38,8 @@ interface Place {
 
 // These conditions are literal, because databases do not use a partial index for parameters.
 const SESSION_CALLS = sql`type in ('call.allowed', 'call.denied', 'call.asked', 'call.approved')`;
-const UNCLAIMED_CALLS = sql`type in ('call.denied', 'call.approved') and entry_id not like '%/claimed'`;
+// `|| ''` turns off the index of types, which is not in the order of time.
+const UNCLAIMED_CALLS = sql`type || '' in ('call.denied', 'call.approved') and entry_id not like '%/claimed'`;
 const STAGE_CALLS = sql`type = 'agent.event' and body like '%"event":"call"%'`;
 
 // A stage's call for which people are asked is listed through its request.

@@ -38,9 +38,11 @@ create index agents_by_start on agents (agent, started_at, status, run);
 create index ledger_session_calls on ledger (run, time, entry_id)
   where type in ('call.allowed', 'call.denied', 'call.asked', 'call.approved');
 create index ledger_unclaimed_calls on ledger (time, entry_id)
-  where type in ('call.denied', 'call.approved') and entry_id not like '%/claimed';
+  where type || '' in ('call.denied', 'call.approved') and entry_id not like '%/claimed';
 create index ledger_stage_calls on ledger (agent, time, entry_id)
   where type = 'agent.event' and body like '%"event":"call"%';
+drop index ledger_by_agent;
+create index ledger_by_agent on ledger (agent, position, type) where agent is not null;
 create table decisions (
   request_id text not null primary key, decided_at text not null, wait_seconds bigint, subject text,
   place text not null, result text not null, approvers text not null
@@ -101,7 +103,8 @@ async function listDecisions(db: Kysely<unknown>): Promise<void> {
     return (await query.execute(db)).rows;
   };
   for await (const page of readPages(read)) {
-    const rows = page.flatMap(({ state }) => toDecisionRow(JSON.parse(state) as RequestState) ?? []);
+    const voted = page.filter(({ state }) => state.includes('"accepted":[{'));
+    const rows = voted.flatMap(({ state }) => toDecisionRow(JSON.parse(state) as RequestState) ?? []);
     if (rows.length === 0) continue;
     const values = rows.map(
       ({ requestId, decidedAt, waitSeconds, subject, place, result, approvers }) =>
