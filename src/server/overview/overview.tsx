@@ -74,7 +74,7 @@ function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
       )}
       {problems.map(({ text, href }) => (
         <p class="health-line is-failed">
-          <ResultIcon kind="failed" says="Alarm:" /> <b>{text}.</b> <a href={href}>Show</a>
+          <Icon name="alert" says="Alarm:" tone="danger" /> <b>{text}.</b> <a href={href}>Show</a>
         </p>
       ))}
       {count > problems.length && <AlarmList alarms={alarms} viewer={viewer} />}

@@ -19,6 +19,13 @@ export interface HabitsQuery {
   readonly limit: number;
 }
 
+/** The approvals of one habit by the same people. PostgreSQL returns counts as text. */
+interface HabitRow extends Readonly<Record<'subject' | 'place' | 'approvers', string>> {
+  readonly count: number | string;
+  /** Null unless these people gave the latest approval. */
+  readonly state: string | null;
+}
+
 /** Saves the decision about a request in the transaction that closes it. */
 export async function saveDecision(tx: Transaction<Tables>, state: RequestState, before?: RequestState): Promise<void> {
   const row = before?.question?.approval.endedAtMs === undefined ? toDecisionRow(state) : undefined;
@@ -34,7 +41,7 @@ export async function saveDecision(tx: Transaction<Tables>, state: RequestState,
 export function listHabits(database: Database, { minCount, limit }: HabitsQuery): Promise<Habit[]> {
   return database.read(async (db) => {
     // Literal conditions, because databases do not use a partial index for parameters.
-    const { rows } = await sql<{ subject: string; place: string; approvers: string; count: number; state: string }>`
+    const { rows } = await sql<HabitRow>`
       with habits as (
         select subject, place, max(decided_at) as latest from decisions as approved
         where subject is not null and result = 'approved' group by subject, place
