@@ -97,7 +97,7 @@ function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
   const { rules, faults } = loadCodingAgentRules(folder);
-  const hooks = listInstalledClients(home).map((client) => readHook(client, { project, home, dataFolder }));
+  const hooks = listInstalledClients(home, project).map((client) => readHook(client, { project, home, dataFolder }));
   // Most clients have one hook for all projects, so only the rules tell what this project uses.
   const wantsHooks = hooks.some(
     ({ place }) => place === 'project' || (place === 'home' && file !== undefined && !isForToolsOnly(rules)),
