@@ -1,3 +1,7 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import type { Evidence } from '../../contract/run/evidence.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -33,7 +37,16 @@ export function requestViewText(view: RequestView, layout: Layout, place: PlaceI
   const { item } = view;
   const { diff: _diff, ...payload } = item.action.payload;
   const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
-  return [reviewText(view, layout), formatRequest(rest, place)].filter((part) => part !== '').join('\n\n');
+  const terms = formatRequest(rest, { ...place, omitsAction: isPlainGate(item) });
+  return [reviewText(view, layout), terms].filter((part) => part !== '').join('\n\n');
+}
+
+/** Returns whether the action only repeats the run, the stage and the files, which have rows of their own. */
+function isPlainGate({ action, runId, stage }: InboxItem): boolean {
+  const { artifacts } = action.payload;
+  const sizes = Array.isArray(artifacts) ? artifacts.map((file) => Number((file as JsonObject | null)?.['size'])) : [];
+  const files = listNamedFiles(action).map((file, index) => ({ ...file, size: sizes[index] }));
+  return isDeepStrictEqual(action, { kind: 'gate', target: { run: runId, stage }, payload: { artifacts: files } });
 }
 
 /** Returns checks, size and cost on one line, or an empty text. */

@@ -16,6 +16,8 @@ import { isOpen, statusText, voteText } from './request-state.ts';
 export interface PlaceInRun {
   readonly stage?: string | undefined;
   readonly agentId?: string | undefined;
+  /** Set if the place and the files say all that the target and the payload say. */
+  readonly omitsAction?: boolean;
 }
 
 /**
@@ -97,8 +99,8 @@ function actionRequestRows(item: InboxItem, placeInRun: PlaceInRun): Rows {
     ['run', escapeOptional(runId)],
     ['requester', escapeControls(item.requester)],
     ['kind', escapeControls(action.kind)],
-    ['target', valuesText(action.target)],
-    ['payload', valuesText(action.payload)],
+    ['target', placeInRun.omitsAction === true ? undefined : valuesText(action.target)],
+    ['payload', placeInRun.omitsAction === true ? undefined : valuesText(action.payload)],
     ['files', artifactCommandsText(action)],
     ['context', Object.keys(context).length === 0 ? undefined : valuesText(context)],
   ];

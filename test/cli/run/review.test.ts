@@ -158,6 +158,7 @@ describe('a gate after a stage with a patch', () => {
 
     expect(await run.ended()).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(SHOWN) });
     expect(inbox.stdout).toMatch(SHOWN);
+    expect(inbox.stdout).not.toMatch(/^(?:target|payload) /m);
     expect(changes).toMatchObject({ exitCode: 2, stderr: expect.stringContaining('--reason TEXT') });
   });
 
