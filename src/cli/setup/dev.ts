@@ -129,11 +129,17 @@ async function reportRunningServer(config: Config, json: boolean): Promise<boole
   printToStderr(
     'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
   );
-  const rulesFile = findToolRulesFile(config);
-  const namesTools = loadToolRules(config).rules.lines.some(({ kind }) => kind === 'tool');
-  if (namesTools && rulesFile !== undefined && rulesFile !== server.rulesFile)
-    printToStderr(`Until then, tools under govern do not follow ${escapeControls(rulesFile)}.`);
+  warnAboutOtherRules(server, config);
   return true;
+}
+
+/** A server keeps the rules for tools of the folder in which it was started. */
+function warnAboutOtherRules({ rulesFile: followed }: DevServer, config: Config): void {
+  const here = findToolRulesFile(config);
+  if (here === followed) return;
+  if (followed !== undefined) printToStderr(`Until then, tools under govern follow ${escapeControls(followed)}.`);
+  else if (loadToolRules(config).rules.lines.some(({ kind }) => kind === 'tool'))
+    printToStderr(`Until then, tools under govern do not follow ${escapeControls(here ?? '')}.`);
 }
 
 /** Prints the addresses of the running server, and returns it. */

@@ -99,6 +99,13 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(await late).toBe('');
 });
 
+it('keeps the rules of the folder in which it was detached, and names them elsewhere', async () => {
+  await mandate('dev', '--detach');
+
+  const { stderr } = await run(process.execPath, [program, 'dev'], { cwd: root, env: environment() });
+  expect(stderr).toContain(`govern follow ${join(project, 'mandate.rules.yaml')}`);
+});
+
 it('stays stopped until people start it again', async () => {
   await callHook('npm test');
   await until('the server', () => existsSync(join(hookFolder, 'server.conf')));
