@@ -14,7 +14,7 @@ export const AgentActivity = z.object({
   request: z.object({ requestId: z.string(), title: z.string() }).exactOptional(),
   /** Its newest running stage that does not wait for people. */
   stage: z.object({ runId: z.string(), pipeline: z.string(), name: z.string() }).exactOptional(),
-  /** Its latest session, if that made a call in the last five minutes and does not wait for people. */
+  /** Its latest session outside runs, if that made a call in the last five minutes and does not wait for people. */
   session: z.object({ sessionId: z.string(), folder: z.string() }).exactOptional(),
   /** The stages that started in the last seven days and have ended. */
   stages: z.object({ completed: z.number(), failed: z.number() }),

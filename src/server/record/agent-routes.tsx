@@ -62,7 +62,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
       store.trust.readTrackRecord(agent),
       store.agents.countActivity({ agent, period }),
       store.agentSessions.countCalls(agent, period),
-      store.agentSessions.listOfAgent(agent, LATEST_SESSIONS),
+      store.agentSessions.listOfAgent(agent, LATEST_SESSIONS).then((latest) => store.timelines.addPipelines(latest)),
       store.timelines.listOfAgent({ agent, period, limit: PAGE + 1, after }),
     ]);
     const events = toTimelineEvents(items.slice(0, PAGE));

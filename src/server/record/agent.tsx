@@ -1,4 +1,3 @@
-import type { AgentSession } from '../../contract/agent/session.ts';
 import type { TrackRecord } from '../../contract/agent/trust.ts';
 import type { Tier } from '../../contract/run/pipeline.ts';
 import { sortsText } from '../../policy/agent/activity-text.ts';
@@ -7,6 +6,7 @@ import { countText } from '../../policy/review/phrases.ts';
 import type { AgentTotals } from '../../store/agent/actions.ts';
 import type { SessionTotals } from '../../store/agent/agent-sessions.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
+import type { ShownSession } from '../../store/agent/timeline.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -29,7 +29,7 @@ interface AgentProps {
   readonly totals: AgentTotals;
   readonly calls: SessionTotals;
   /** Its latest sessions, regardless of the period. */
-  readonly sessions: readonly AgentSession[];
+  readonly sessions: readonly ShownSession[];
   readonly events: readonly TimelineEvent[];
   /** Names of the pipelines of their runs, by run id. */
   readonly pipelines: ReadonlyMap<string, string>;

@@ -19,7 +19,7 @@ interface TimelineProps {
 /** Lists calls and actions with their results. */
 export function Timeline({ events, ...shown }: TimelineProps): Html {
   return (
-    <ol class="rows">
+    <ol class="rows events">
       {events.map((event) => (
         <EventRow event={event} {...shown} />
       ))}
@@ -29,7 +29,7 @@ export function Timeline({ events, ...shown }: TimelineProps): Html {
 
 function EventRow({ event, clock, pipelines }: Omit<TimelineProps, 'events'> & { event: TimelineEvent }): Html {
   const { at, kind, result, title, isCall, href, notes, sessionId, runId = '', url } = event;
-  const what = isCall ? <code>{escapeNonAscii(title)}</code> : escapeMisleadingCharacters(title);
+  const what = isCall ? <Command text={title} /> : escapeMisleadingCharacters(title);
   const pipeline = pipelines?.get(runId);
   return (
     <li class={`row event is-${kind}`}>
@@ -56,5 +56,20 @@ function EventRow({ event, clock, pipelines }: Omit<TimelineProps, 'events'> & {
         {clock.formatDateTime(at)}
       </time>
     </li>
+  );
+}
+
+/** Lets a long path or address wrap after its slashes, instead of inside its words. */
+function Command({ text }: { text: string }): Html {
+  const parts = text.split(/(?<=\S{12}\/)(?=[^\s/])/);
+  return (
+    <code>
+      {parts.map((part, index) => (
+        <>
+          {index > 0 && <wbr />}
+          {escapeNonAscii(part)}
+        </>
+      ))}
+    </code>
   );
 }

@@ -20,7 +20,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
 
   app.get('/sessions', async (context) => {
     const after = splitCursor(context.req.query('after'), SESSIONS_ORDER);
-    const sessions = await store.agentSessions.list({ limit: PAGE, after });
+    const sessions = await store.timelines.addPipelines(await store.agentSessions.list({ limit: PAGE, after }));
     const last = sessions.length < PAGE ? undefined : sessions.at(-1);
     const next = last && `/sessions?${new URLSearchParams({ after: createCursor(last, SESSIONS_ORDER) }).toString()}`;
     return context.html(<CodingAgentSessionListPage {...{ viewer: context.get('viewer'), sessions, next }} />);

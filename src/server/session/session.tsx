@@ -39,7 +39,7 @@ interface SessionProps {
 export function CodingAgentSessionPage(props: SessionProps): Html {
   const { viewer, session, inRun, revocations, notice } = props;
   const name = displayNameOfAgent(session.client);
-  const title = inRun === undefined ? formatSessionTitle(session) : `${name} in ${inRun.pipeline}`;
+  const title = formatSessionTitle({ ...session, ...(inRun && { pipeline: inRun.pipeline }) });
   const state = sessionStateText(session, viewer.clock);
   const back = <BackLink href={agentPath(session.client)}>{escapeNonAscii(name)}</BackLink>;
   return (
@@ -67,7 +67,7 @@ export function CodingAgentSessionPage(props: SessionProps): Html {
       <div class="agent-page">
         <SessionCalls {...props} />
         <div class="agent-side">
-          <SessionFacts session={session} viewer={viewer} />
+          <SessionFacts {...props} />
           {viewer.isOperator && <SessionTrustForm name={name} revocations={revocations} viewer={viewer} />}
         </div>
       </div>
@@ -78,7 +78,7 @@ export function CodingAgentSessionPage(props: SessionProps): Html {
 function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): Html {
   const { sessionId, asked, approved } = session;
   const [allowed, denied] = [session.allowed + (inRun?.allowed ?? 0), session.denied + (inRun?.denied ?? 0)];
-  const ledger = new URLSearchParams({ run: codingAgentSessionLedgerRun(sessionId) });
+  const ledger = new URLSearchParams({ run: inRun?.run ?? codingAgentSessionLedgerRun(sessionId) });
   return (
     <section aria-labelledby="calls">
       <h2 id="calls">Calls</h2>
@@ -105,11 +105,11 @@ function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): H
   );
 }
 
-function SessionFacts({ session, viewer: { clock } }: Pick<SessionProps, 'session' | 'viewer'>): Html {
+function SessionFacts({ session, inRun, viewer: { clock } }: SessionProps): Html {
   const { sessionId, folder, startedAt, lastCallAt, endedAt } = session;
   const facts = Object.entries({
-    Started: clock.formatDateTime(startedAt),
-    'Last call': clock.formatDateTime(lastCallAt),
+    // The session of a run knows only the times of its requests.
+    ...(!inRun && { Started: clock.formatDateTime(startedAt), 'Last call': clock.formatDateTime(lastCallAt) }),
     Ended: endedAt === undefined ? '' : clock.formatDateTime(endedAt),
     Folder: folder,
     Id: sessionId,

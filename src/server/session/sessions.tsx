@@ -2,6 +2,7 @@ import { IDLE_AFTER_MS } from '../../contract/agent/roster.ts';
 import type { AgentSession } from '../../contract/agent/session.ts';
 import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
 import { displayNameOfAgent, sessionPagePath, formatShortSessionId } from '../../policy/approval/agent-call-request.ts';
+import type { ShownSession } from '../../store/agent/timeline.ts';
 import type { Clock } from '../frame/clock.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeNonAscii } from '../frame/escape-text.tsx';
@@ -14,7 +15,7 @@ import { listCallCounts, ResultCounts } from '../record/result-counts.tsx';
 
 interface SessionsProps {
   readonly viewer: Viewer;
-  readonly sessions: readonly AgentSession[];
+  readonly sessions: readonly ShownSession[];
   readonly next: string | undefined;
 }
 
@@ -38,7 +39,7 @@ export function CodingAgentSessionListPage({ viewer, sessions, next }: SessionsP
 }
 
 interface SessionRowsProps {
-  readonly sessions: readonly AgentSession[];
+  readonly sessions: readonly ShownSession[];
   readonly clock: Clock;
   /** Leaves out the agent, for its own page. */
   readonly isBrief?: boolean;
@@ -55,7 +56,7 @@ export function SessionRows({ sessions, clock, isBrief = false }: SessionRowsPro
             <ResultIcon kind={state === 'Active' ? 'running' : 'idle'} says={state} />
             <p class="row-title">
               <a href={sessionPagePath(sessionId)}>
-                {escapeNonAscii(isBrief ? sessionPlaceText(session) : formatSessionTitle(session))}
+                {escapeNonAscii(isBrief ? placeText(session) : formatSessionTitle(session))}
               </a>{' '}
               {!isBrief && folder !== '' && <small>{escapeNonAscii(formatShortSessionId(sessionId))}</small>}
             </p>
@@ -75,7 +76,11 @@ export function sessionStateText({ endedAt, lastCallAt }: AgentSession, { nowMs 
   return nowMs - Date.parse(lastCallAt) < IDLE_AFTER_MS ? 'Active' : 'Idle';
 }
 
-/** Names the agent and its folder, or else its session. */
-export function formatSessionTitle(session: AgentSession): string {
-  return `${displayNameOfAgent(session.client)} in ${sessionPlaceText(session)}`;
+/** Names the agent and its pipeline or folder, or else its session. */
+export function formatSessionTitle(session: ShownSession): string {
+  return `${displayNameOfAgent(session.client)} in ${placeText(session)}`;
+}
+
+function placeText(session: ShownSession): string {
+  return session.pipeline ?? sessionPlaceText(session);
 }

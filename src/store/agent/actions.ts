@@ -52,9 +52,19 @@ export function createAgentActionQueries(database: Database) {
 
     countActivity: ({ agent, period }: { agent: string; period: Period }): Promise<AgentTotals> =>
       database.read(async (db) => {
+        const { from, to } = period;
+        // Most actions are proposed and executed in the same period, and an index has their status.
+        const proposed = sql`select status from requests
+          where agent = ${agent} and created_at >= ${from} and created_at < ${to} and workflow_id like 'action/%'
+          and id not in (select draft_id from effect_claims where agent = ${agent} and claimed_at >= ${to}
+            and exists (select 1 from requests where id = draft_id and created_at < ${to}))`;
+        const earlier = sql`select status from effect_claims cross join requests
+          where effect_claims.agent = ${agent} and claimed_at >= ${from} and claimed_at < ${to}
+          and requests.id = draft_id and created_at < ${from}
+          and exists (select 1 from requests where agent = ${agent} and created_at < ${from})`;
         const { rows } = await sql<{ status: DraftStatus; count: number | string }>`
-          select requests.status, count(*) as count from (${selectActionsInPeriod(agent, period)}) as acted
-          join requests on requests.id = acted.id where acted.at < ${period.to} group by requests.status`.execute(db);
+          select status, count(*) as count
+          from (${proposed} union all ${earlier}) as acted group by status`.execute(db);
         const { runs } = await db
           .selectFrom('agents')
           .select(({ fn }) => fn.count('run').distinct().as('runs'))

@@ -9,6 +9,7 @@ import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlAgentOfSession, sqlCountCalls } from './agent-sessions.ts';
+import { RUN_OF_SESSION } from './timeline.ts';
 import { toAgentTrust } from './trust.ts';
 
 export interface RosterRow extends AgentTrust {
@@ -57,10 +58,11 @@ export function createRoster(database: Database) {
 
   async function listPresences(db: Kysely<Tables>, ids: RawBuilder<unknown>, nowMs: number): Promise<Presence[]> {
     const ofSessions = sql`from agent_sessions where ${agentOfSession} = ids.agent`;
+    // With `=` instead of `between`, PostgreSQL would read the whole ledger backwards for an agent without entries.
     const { rows } = await sql<Presence>`
       select agent,
-        (select time from ledger where agent = ids.agent and run not like 'trust/%'
-          order by position desc limit 1) as last_entry_at,
+        (select time from ledger where agent between ids.agent and ids.agent and run not like 'trust/%'
+          order by agent desc, position desc limit 1) as last_entry_at,
         (select max(last_call_at) ${ofSessions}) as last_call_at,
         (select id from requests where agent = ids.agent and ${UNDECIDED}
           and created_at >= (select min(created_at) from requests where ended = 0)
@@ -75,7 +77,7 @@ export function createRoster(database: Database) {
           limit 1) as run_id,
         (select id ${ofSessions} and last_call_at > ${new Date(nowMs - IDLE_AFTER_MS).toISOString()} and ended_at is null
           and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ${UNDECIDED})
-          order by last_call_at desc limit 1) as session_id
+          and ${RUN_OF_SESSION} is null order by last_call_at desc limit 1) as session_id
       from (${ids}) as ids order by agent`.execute(db);
     return rows;
   }

@@ -1,13 +1,16 @@
 import { sql } from 'kysely';
 import type { Kysely, RawBuilder } from 'kysely';
+import type { AgentSession } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { toLedgerEntry } from '../ledger.ts';
 import { selectActionsInPeriod } from './actions.ts';
 import type { Period } from './actions.ts';
+import { sqlAgentOfSession } from './agent-sessions.ts';
 
 /** A call or an action. Calls in the ledger have `entry`, actions have `state`, and some calls have both. */
 export interface TimelineItem {
@@ -29,6 +32,11 @@ export interface SessionStage {
   readonly stage: string;
 }
 
+export interface ShownSession extends AgentSession {
+  /** Set for the session of a run. */
+  readonly pipeline?: string;
+}
+
 interface Place {
   readonly at: string;
   readonly id: string;
@@ -46,13 +54,23 @@ const STAGE_CALLS = sql`type = 'agent.event' and body like '%"event":"call"%'`;
 const UNASKED = sql`body not like '%"verdict":"ask"%'`;
 const ENTRIES = sql`select time as at, entry_id as id, position from ledger`;
 
+/**
+ * SQL for the run in which a row of `agent_sessions` works, or null. The session of a run begins with a request, whose
+ * id is part of the entry's id.
+ */
+export const RUN_OF_SESSION = sql`(select run from requests where run not like 'session/%' and id = (
+  select replace(substr(entry_id, length(run) + 2), '/claimed', '') from ledger
+  where ${SESSION_CALLS} and run = 'session/' || agent_sessions.id order by time limit 1))`;
+
 /** Lists what an agent or a session has done, the latest first. Each call appears once. */
 export function createTimelines(database: Database) {
   return {
     listOfAgent({ agent, period, ...page }: PageQuery & { agent: string; period: Period }): Promise<TimelineItem[]> {
       const { after = { at: period.to, id: '' } } = page;
       const prefix = codingAgentSessionLedgerRun(`${agent}/`);
-      const isOfSessions = sql`substr(entry_id, 1, length(cast(${prefix} as text))) = ${prefix}`;
+      // The second condition spares an agent without sessions the search through the calls of all others.
+      const isOfSessions = sql`substr(entry_id, 1, length(cast(${prefix} as text))) = ${prefix}
+        and exists (select 1 from agent_sessions where ${sqlAgentOfSession(database)} = ${agent})`;
       const actions = selectActionsInPeriod(agent, { ...period, to: after.at });
       const sources = [
         sql`select at, id, cast(null as bigint) as position from (${actions}) as acted`,
@@ -80,7 +98,23 @@ export function createTimelines(database: Database) {
         return rows[0] ?? { allowed: 0, denied: 0 };
       }),
 
-    /** Returns undefined for a session outside runs. A session of a run begins with a request, which names the stage. */
+    /** Adds the pipeline to each session of a run. Such a session ends with its run. */
+    async addPipelines(sessions: readonly AgentSession[]): Promise<ShownSession[]> {
+      if (sessions.length === 0) return [];
+      const { rows } = await database.read((db) =>
+        sql<{ id: string; pipeline: string; endedAt: string | null }>`
+          select session.id, pipeline, ended_at from (
+            select id, ${RUN_OF_SESSION} as run from agent_sessions
+            where id in (${sql.join(sessions.map(({ sessionId }) => sessionId))})
+          ) as session join runs on runs.id = session.run`.execute(db),
+      );
+      return sessions.map((session) => {
+        const run = rows.find(({ id }) => id === session.sessionId);
+        return { ...session, ...omitUndefined({ pipeline: run?.pipeline, endedAt: run?.endedAt ?? undefined }) };
+      });
+    },
+
+    /** Returns undefined for a session outside runs. */
     findStage: (sessionId: string): Promise<SessionStage | undefined> =>
       database.read(async (db) => {
         const { rows } = await sql<Place>`${ENTRIES}

@@ -165,5 +165,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     ]);
     expect(textOf(page)).toContain('2 allowed 1 asked 1 denied');
     expect(page).toContain(`<a href="/runs/${stage.runId}">flaky-cart</a>`);
+    expect(await read('/sessions')).toContain('Claude Code in flaky-cart');
+    expect((await store.roster.get('claude', Date.now())).activity.session).toBeUndefined();
   });
 });
