@@ -37,17 +37,17 @@ export function addShowCommand(program: Command): void {
 }
 
 const VIEWS = {
-  async run(reader: Reader, id: string): Promise<Shown> {
+  run: async (reader: Reader, id: string): Promise<Shown> => {
     const value = await reader.show(id);
     return { value, text: runText(value) };
   },
 
-  async session(reader: Reader, id: string): Promise<Shown> {
+  session: async (reader: Reader, id: string): Promise<Shown> => {
     const value = await reader.agentSession(id);
     return { value, text: sessionText(value) };
   },
 
-  async request(reader: Reader, id: string): Promise<Shown> {
+  request: async (reader: Reader, id: string): Promise<Shown> => {
     const execution: DispatchOutcome | undefined = await reader.draft(id).catch(ignoreUnknown);
     if (execution !== undefined && execution.requestId === undefined)
       return { value: execution, text: actionText(execution) };

@@ -74,12 +74,13 @@ describe.each([
     expect(published.subarray(0, 2).toString('hex')).toBe('1f8b');
   });
 
-  if (source === packTarball) {
-    it.each(TUTORIALS)('does what %s shows', async (page) => {
-      const installed = path.join(project, 'node_modules', 'mandate');
-      await followPage(path.join(installed, page), path.join(installed, 'bin', 'mandate.js'));
-    });
-  }
+  it.each(source === packTarball ? TUTORIALS : [])('does what %s shows', async (page) => {
+    const installed = path.join(project, 'node_modules', 'mandate');
+
+    const steps = await followPage(path.join(installed, page), path.join(installed, 'bin', 'mandate.js'));
+
+    expect(steps).toBeGreaterThan(0);
+  });
 
   it('names no folder of the machine that built it in stack traces', async () => {
     const code = path.join(project, 'node_modules', 'mandate', 'dist');

@@ -2,7 +2,7 @@ import { mkdir, mkdtemp, readFile, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { execa } from 'execa';
-import { expect, onTestFinished } from 'vitest';
+import { onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { until } from '../support/until.ts';
 
@@ -20,14 +20,14 @@ interface Step {
 
 /**
  * Types the commands in the `console` blocks of a page, as a new user who has `program` on the PATH, and expects the
- * shown lines in their order. `…` stands for any text, and a placeholder for a word that later commands use.
+ * shown lines in their order. `…` stands for any text, and a placeholder for a word that later commands use. Returns the number of
+ * steps.
  */
-export async function followPage(file: string, program: string): Promise<void> {
+export async function followPage(file: string, program: string): Promise<number> {
   const home = await createHome(program);
   const steps = readSteps(await readFile(file, 'utf8'));
   const words = new Map<string, string>();
   let current: Command | undefined;
-  expect(steps.length).toBeGreaterThan(0);
   for (const [index, { command, lines }] of steps.entries()) {
     const next = steps[index + 1];
     const typed = command?.replaceAll(PLACEHOLDER, (name) => words.get(name) ?? name);
@@ -50,6 +50,7 @@ export async function followPage(file: string, program: string): Promise<void> {
     await current.expectSuccess();
     current = undefined;
   }
+  return steps.length;
 }
 
 function readSteps(markdown: string): Step[] {
@@ -132,7 +133,7 @@ class Command {
 
   async expectSuccess(): Promise<void> {
     const { exitCode } = await this.#process;
-    expect(exitCode, `${this.#text}\n${this.#output}`).toBe(0);
+    if (exitCode !== 0) throw new Error(`${this.#text} ended with ${exitCode}. It printed:\n${this.#output}`);
   }
 }
 

@@ -148,9 +148,8 @@ describe('waiting', () => {
     await approve(id);
     await running;
 
-    if (waitSeconds === Infinity) return expect(waitsUntil).toBe(deadline);
     expect(Date.parse(waitsUntil)).toBeGreaterThanOrEqual(startMs + 599_000);
-    expect(waitsUntil < deadline).toBe(true);
+    expect(Math.sign(Date.parse(deadline) - Date.parse(waitsUntil))).toBe(waitSeconds === Infinity ? 0 : 1);
   });
 
   it('lists a call once in its session and once in the timeline of its agent', async () => {
