@@ -24,6 +24,7 @@ it.each([
   'mandate help revoke',
   'mandate --all --help',
   'mandate standing --all',
+  'mandate new playground --template tools',
 ])('allows %s', (command) => expect(findRule(command)).toBe(''));
 
 it.each([
@@ -33,6 +34,9 @@ it.each([
   'mandate do "fix the cart"',
   'mandate schedule nightly.yaml --cron @daily',
   'mandate restored --accept',
+  'mandate new shop --template playground',
+  'mandate new --template=playground shop',
+  'mandate new shop $OPTIONS',
   'mandate standing --json grant',
   'mandate reject 1 --reason --help',
   'mandate "$COMMAND"',

@@ -1,7 +1,7 @@
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { getProgramName, hasOption } from '../shell/arguments.ts';
-import { formatPlaceholders } from '../shell/marks.ts';
+import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 
 /** The commands of Mandate that change no control. All others, including future ones, are for people. */
@@ -55,8 +55,16 @@ export function isHarmlessMandateCommand(args: readonly string[]): boolean {
   // After another option, `--help` may be its value.
   if (/^(?:-h|--help)$/.test(args.find((arg) => arg.startsWith('-')) ?? '')) return true;
   if (command === 'restored' && hasOption(args, '--accept')) return false;
+  if (command === 'new' && args.some(mayNamePlayground)) return false;
   if (HARMLESS_COMMANDS.includes(command) || HARMLESS_COMMANDS.includes(`${command} ${second}`)) return true;
   // Without a subcommand, a group prints its list or its help.
   const isGroup = HARMLESS_COMMANDS.some((each) => each.startsWith(`${command} `));
   return isGroup && args.slice(1).every((arg) => arg.startsWith('-'));
+}
+
+/** A playground has a rules file, which replaces that of the project for an agent that changes into its folder. */
+function mayNamePlayground(arg: string, index: number, args: readonly string[]): boolean {
+  if (hasPlaceholder(arg)) return true;
+  const template = args[index - 1] === '--template' ? arg : /^--template=(.*)/s.exec(arg)?.[1];
+  return template !== undefined && template !== 'pipeline' && template !== 'tools';
 }
