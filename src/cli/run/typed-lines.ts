@@ -15,6 +15,8 @@ export class InputLines {
   /** Whether lines are typed at a terminal, not piped. */
   readonly isTypedAtTerminal = process.stdin.isTTY;
   private readonly onStray: (line: string) => void;
+  /** Whether the pipe is closed, so that no further line can arrive. */
+  hasEnded = false;
   private asking = false;
   /** Lines entered since the last prompt. */
   private entered = 0;
@@ -32,8 +34,11 @@ export class InputLines {
         this.entered += 1 + Math.floor((PROMPT.length + line.length) / (process.stderr.columns || 80));
       if (this.isTypedAtTerminal && !this.asking) return this.onStray(line);
       this.waiting.push(line);
-      this.arrived();
-      this.arrival = this.createNextLinePromise();
+      this.announceArrival();
+    });
+    process.stdin.once('end', () => {
+      this.hasEnded = true;
+      this.announceArrival();
     });
     // With line editing, Ctrl-C is a key, not a signal.
     this.reader.on('SIGINT', () => process.emit('SIGINT', 'SIGINT'));
@@ -59,7 +64,7 @@ export class InputLines {
     if (this.asking && this.isTypedAtTerminal) this.reader.prompt(true);
   }
 
-  /** Resolves when a new line arrives. */
+  /** Resolves when a new line arrives, or the input ends. */
   waitForLineArrival(): Promise<void> {
     return this.arrival;
   }
@@ -103,6 +108,11 @@ export class InputLines {
 
   private discardUnfinishedLine(): void {
     if (this.reader.line !== '') this.reader.write(null, { ctrl: true, name: 'u' });
+  }
+
+  private announceArrival(): void {
+    this.arrived();
+    this.arrival = this.createNextLinePromise();
   }
 
   private createNextLinePromise(): Promise<void> {

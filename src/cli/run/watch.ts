@@ -49,6 +49,8 @@ export class Watcher {
   private readonly shown = new Map<string, RequestView>();
   /** Requests for which a missing piped line was reported. */
   private readonly unanswered = new Set<string>();
+  /** Requests for which the end of the piped lines was reported. */
+  private readonly waiting = new Set<string>();
   private run: LiveRun = NOT_STARTED;
   private position = 0;
   private workerMissed = false;
@@ -221,8 +223,21 @@ export class Watcher {
         this.open.delete(requestId);
         this.stopPromptingForRequest(requestId);
       } else if (lines.isTypedAtTerminal) return;
-      else this.reportStrayLines(view.item);
+      else {
+        this.reportStrayLines(view.item);
+        this.reportEndOfInput(requestId);
+      }
     }
+  }
+
+  /** Says how to decide, which only the long form of a prompt does. */
+  private reportEndOfInput(requestId: string): void {
+    const { lines, screen, isBrief } = this.options;
+    if (!isBrief || !lines.hasEnded || this.waiting.has(requestId)) return;
+    this.waiting.add(requestId);
+    screen.printLine(
+      `Standard input has no answer left, so the task waits. Decide in another terminal with: mandate approve ${escapeControls(requestId)}`,
+    );
   }
 
   /** Names the piped lines that no coming stage will use, once for each request that has no line. */

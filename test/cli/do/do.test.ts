@@ -108,11 +108,13 @@ describe('a task', () => {
     expect(gitIn(shop.checkout, 'status', '--porcelain')).toBe('?? notes.txt');
   });
 
-  it('continues in the background after Ctrl-C', async () => {
-    const following = mandate([...TASK, '--no-plan', '--json']);
-    let printed = '';
+  it('says that it waits when the piped answers run out, and continues in the background after Ctrl-C', async () => {
+    const following = mandate([...TASK, '--json'], { input: 'approve\n' });
+    let [printed, said] = ['', ''];
+    following.stderr.on('data', (part: Buffer) => (said += part.toString()));
     following.stdout.on('data', (part: Buffer) => (printed += part.toString()));
-    await until('an event', () => printed.includes('run.started'));
+    await until('the notice', () => /Push .*\nStandard input has no answer left.*: mandate approve \S+\n/.test(said));
+    expect(said.match(/no answer left/g)).toHaveLength(1);
     following.kill('SIGINT');
     const { runId } = JSON.parse(printed.split('\n')[0] ?? '') as { runId: string };
 
