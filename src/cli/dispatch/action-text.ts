@@ -1,27 +1,10 @@
-import type { DispatchOutcome, DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import { formatMoment, localizeTimes } from '../times.ts';
 
 type Rows = readonly (readonly [string, string | undefined])[];
-
-const STATUSES: Readonly<Record<DraftStatus, string>> = {
-  pending: 'waiting for a decision',
-  approved: 'approved, not executed yet',
-  executing: 'executing',
-  completed: 'completed',
-  completed_with_error: 'failed',
-  needs_reconciliation: 'unknown outcome',
-  rejected: 'rejected',
-  expired: 'expired',
-  cancelled: 'cancelled',
-  verify_failed: 'refused',
-  terminal_unrecoverable: 'failed',
-};
-
-export function actionStatusText(status: DraftStatus): string {
-  return STATUSES[status];
-}
 
 /** Formats an action that approvers were not asked about. */
 export function actionText(action: DispatchOutcome): string {
@@ -49,7 +32,7 @@ function resultRows({ draftId, status, deferred, error, receipt = {} }: Dispatch
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
   return [
-    ['result', STATUSES[status]],
+    ['result', actionStatusText(status)],
     ['waits', deferred && `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`],
     ['error', error && escapeControls(error)],
     [

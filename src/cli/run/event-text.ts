@@ -5,7 +5,7 @@ import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import { WorkEvent } from '../../policy/review/activity.ts';
 import { causeText } from '../../policy/review/phrases.ts';
 import { describeVote, repeatsDecision } from '../../policy/review/requested-changes.ts';
-import { actionStatusText } from '../dispatch/action-text.ts';
+import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatMoment, formatDuration, localizeTimes } from '../times.ts';
 import type { LiveRun } from './live-run.ts';

@@ -6,7 +6,7 @@ import { readChangesInError, repeatsDecision } from '../../policy/review/request
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import type { ReportTable } from '../../policy/run/report-tables.ts';
 import { isInsideStage } from '../../policy/run/stage-paths.ts';
-import { actionStatusText } from '../dispatch/action-text.ts';
+import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { abbreviateNameList, colors, formatTable } from '../output.ts';
 import { formatDuration, formatLocalTime } from '../times.ts';
 

@@ -1,7 +1,7 @@
 import type { RunView } from '../../client.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
-import { actionStatusText } from '../dispatch/action-text.ts';
+import { actionStatusText } from '../../policy/dispatch/status-text.ts';
 import { formatTable } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
 import { activityText } from './activity-text.ts';

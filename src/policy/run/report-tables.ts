@@ -1,4 +1,6 @@
+import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunReport } from '../../contract/run/run.ts';
+import { actionStatusText } from '../dispatch/status-text.ts';
 import { toEscapedJson } from '../plain-text.ts';
 import { usageText } from '../review/phrases.ts';
 import { describeVote, hasRequestedChanges, readChangesInError } from '../review/requested-changes.ts';
@@ -91,10 +93,11 @@ function decisionText(decision: RunReport['approvals'][number]['decisions'][numb
   return `${decision.by}${does}${reason === undefined ? '' : `: ${reason}`}`;
 }
 
-function effectStatusText(status: string, error: string | undefined): string {
+function effectStatusText(status: DraftStatus, error: string | undefined): string {
   const changes = readChangesInError(error);
   if (changes !== undefined) return `changes requested ${changes}`;
-  return error === undefined ? status : `${status} (${error})`;
+  const text = actionStatusText(status);
+  return error === undefined ? text : `${text} (${error})`;
 }
 
 function joinParts(...parts: readonly (string | undefined)[]): string {

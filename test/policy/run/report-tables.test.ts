@@ -21,3 +21,16 @@ it('a report lists decisions with approver, time and reason', () => {
     { rows: [['May it go on?', 'rejected', 'ana; ben rejects: too early', `${at}; ${at}`]] },
   ]);
 });
+
+it('a report says in words what came of an action', () => {
+  const effects = [
+    { draftId: 'a1', kind: 'git_push', status: 'needs_reconciliation' },
+    { draftId: 'a2', kind: 'git_push', status: 'completed_with_error', error: 'the remote is gone' },
+  ];
+  const report = { stages: [], approvals: [], artifacts: [], violations: [], interventions: [], effects };
+
+  expect(createReportTables(report as unknown as RunReport)[0]?.rows).toEqual([
+    ['a1', 'git_push: unknown outcome'],
+    ['a2', 'git_push: failed (the remote is gone)'],
+  ]);
+});
