@@ -4,6 +4,7 @@ import { MAX_FOUND_IDS } from '../contract/found-id.ts';
 import type { FoundId, IdKind } from '../contract/found-id.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import { NoServer } from '../dev/environment.ts';
+import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { connectToRunningServer } from './access/session.ts';
@@ -19,8 +20,8 @@ type Use = 'read' | 'change';
 // Shorter text, such as a typing error, would too often match something.
 const MIN_CHANGE_PREFIX = 4;
 
-// Mandate makes these ids of runs and requests. No other id is a prefix of one by chance.
-const GENERATED = /^(?:[\da-f]{16}|(?![\da-f]{8}-[\da-f]{4}-)[\w-]{24})$/;
+// The random ids of runs, requests and actions. No other id is a prefix of one by chance.
+const GENERATED = /^(?:[\da-f]{16}|(?=.*[A-Z])[\w-]{24}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
 
 const NAMES: Readonly<Record<IdKind, string>> = {
   run: 'run',
@@ -55,12 +56,27 @@ export async function findId(given: string, kinds: readonly IdKind[], use: Use):
   const found = kinds.flatMap((kind) => all.filter((each) => each.kind === kind));
   const [first] = found;
   if (first === undefined || first.id === given) return first;
+  if (!found.some((each) => mayShorten(given, each, use))) return undefined;
   const hasNamed = found.some(({ kind, id }) => kind !== 'session' && !GENERATED.test(id));
   if (hasNamed && (await hasWorkflow(given, kinds))) return undefined;
   const unique = found.filter(({ id }, index) => found.findIndex((each) => each.id === id) === index);
   const rows = unique.map(({ kind, id, about, time }) => ({ id, cells: [NAMES[kind], about, formatLocalTime(time)] }));
   pickId(given, rows, use);
   return first;
+}
+
+/** A program that cancels `deploy` does not mean `deploy-eu`, and one that looks for `build-1` not `build-12`. */
+function mayShorten(given: string, { kind, id }: FoundId, use: Use): boolean {
+  const typed = omitAgent(given);
+  // Lists shorten the random ids of sessions.
+  const isRandom = kind === 'session' ? formatShortSessionId(id).length < id.length : GENERATED.test(id);
+  if (isRandom || id.endsWith(`/${typed}`)) return true;
+  const isOtherNumber = /\d$/.test(typed) && /^\d+(?![\da-z])/i.test(omitAgent(id).slice(typed.length));
+  return use === 'read' && !isOtherNumber;
+}
+
+function omitAgent(id: string): string {
+  return id.replace(/^[^/ ]*[/ ]/, '');
 }
 
 function isUnanswered(error: unknown): boolean {
@@ -90,13 +106,9 @@ function describeDoubt(given: string, candidates: readonly Candidate[], use: Use
   if (length > 1) return `${length < MAX_FOUND_IDS ? length : 'Many'} ids start with ${text}:`;
   const id = candidates[0]?.id;
   if (id === undefined || use === 'read') return undefined;
-  const typed = given.replace(/^[^/ ]*[/ ]/, '');
-  if (id.endsWith(`/${typed}`)) return undefined;
-  if (typed.length < MIN_CHANGE_PREFIX)
-    return `${text} is too short. This command needs at least ${MIN_CHANGE_PREFIX} characters of the id:`;
-  // A program that cancels `build-1` does not mean `build-12`.
-  const isOtherNumber = /[^\da-f]\d+$/.test(typed) && /^\d+$/.test(id.slice(id.indexOf(typed) + typed.length));
-  return isOtherNumber && !GENERATED.test(id) ? `Nothing has the id ${text}. One id has another number:` : undefined;
+  const typed = omitAgent(given);
+  if (typed.length >= MIN_CHANGE_PREFIX || id.endsWith(`/${typed}`)) return undefined;
+  return `${text} is too short. This command needs at least ${MIN_CHANGE_PREFIX} characters of the id:`;
 }
 
 /** Returns whether exactly this id belongs to a new or refused run or request, which the database does not have. */

@@ -82,16 +82,15 @@ describe.each(['database', 'API', 'Temporal'] as const)('with the %s', (way) => 
     );
   });
 
-  it('decides by a prefix, but not for a refused request with exactly that id', async () => {
+  it('decides by a prefix, and takes the id of a refused request for no other', async () => {
     const [cli, refused] = [clis[way], `${way}-note`];
-    const requestId = await open(`${refused}-of-monday`);
+    const [requestId] = [await open(newId()), await open(`${refused}-of-monday`)];
     const handle = await ask(mandate.client, { approvers: [] }, { workflowId: `approval/${refused}` });
     await handle.result().catch(() => undefined);
 
-    const exact = await cli.run(['approve', refused]);
-
-    expect(exact.stderr).toContain(`Request ${refused} was refused`);
-    expect(await cli.json(['approve', `${refused}-o`])).toMatchObject({ requestId, outcome: 'accepted', by: 'ana' });
+    for (const command of ['approve', 'inbox'])
+      expect((await cli.run([command, refused])).stderr).toContain(`Request ${refused} was refused`);
+    expect(await cli.json(['approve', requestId.slice(0, 6)])).toMatchObject({ requestId, outcome: 'accepted' });
   });
 });
 
@@ -139,24 +138,47 @@ it('rejects, reconciles, withdraws and revokes by a prefix', async () => {
 
 it('prefers a whole id, and does not pass the prefix of a closed request on to a newer one', async () => {
   const cli = clis.database;
-  await Promise.all(['deploy', 'deploy-eu'].map(open));
-  await cli.json(['approve', 'deploy-e']);
-  await open('deploy-east');
+  const [older, newer] = ['Q-zCyviofqJKaZ_DDCSiutsH', 'Q-zCy3Vw9hX2bLkqTzYc0dE5'];
+  await Promise.all(['Q-zC', older].map(open));
+  await cli.json(['approve', 'Q-zCy']);
+  await open(newer);
 
-  const { stderr } = await cli.run(['approve', 'deploy-e']);
+  const { stderr } = await cli.run(['approve', 'Q-zCy']);
 
-  expect(stderr).toMatch(/2 ids start with "deploy-e":\n.*deploy-east +request +Note deploy-east .*\n.*deploy-eu /);
-  expect(await refusal(['show', 'depl'])).toMatchObject({ exitCode: 1, type: 'AmbiguousId', allowed: { length: 3 } });
-  expect(await cli.json(['approve', 'deploy'])).toMatchObject({ requestId: 'deploy', outcome: 'accepted' });
-  expect(await library.request('deploy-east')).toMatchObject({ status: 'pending' });
+  expect(stderr).toMatch(new RegExp(`2 ids start with "Q-zCy":\n.*${newer} +request +Note ${newer} .*\n.*${older} `));
+  expect(await refusal(['show', 'Q-z'])).toMatchObject({ exitCode: 1, type: 'AmbiguousId', allowed: { length: 3 } });
+  expect(await cli.json(['approve', 'Q-zC'])).toMatchObject({ requestId: 'Q-zC', outcome: 'accepted' });
+  expect(await library.request(newer)).toMatchObject({ status: 'pending' });
 });
 
-it('changes nothing for a very short prefix, or for another number', async () => {
-  await start('zone-12');
+it('changes nothing for a very short prefix, or for the start of a chosen name', async () => {
+  const requestId = await open('zQ9hX2bLkqTzYc0dE5fGa3Vw');
+  await Promise.all([start('zone-12-eu'), open('deploy-production-europe')]);
 
-  for (const prefix of ['zon', 'zone-1'])
-    expect(await refusal(['cancel', prefix])).toMatchObject({ type: 'AmbiguousId', allowed: ['zone-12'] });
-  expect(await clis.database.json(['show', 'zon'])).toMatchObject({ runId: 'zone-12', status: 'running' });
+  expect(await refusal(['approve', 'zQ9'])).toMatchObject({ type: 'AmbiguousId', allowed: [requestId] });
+  expect(await refusal(['approve', 'deploy-production'])).toMatchObject({ exitCode: 1, type: 'UnknownRequest' });
+  expect(await refusal(['cancel', 'zone-12'])).toMatchObject({ exitCode: 1, type: 'UnknownRun' });
+  expect(await refusal(['show', 'zone-1'])).toMatchObject({ exitCode: 1, type: 'UnknownRun' });
+  expect(await clis.database.json(['show', 'zon'])).toMatchObject({ runId: 'zone-12-eu', status: 'running' });
+});
+
+it('grants for, resumes and continues a run, and signs a decision, by a prefix', async () => {
+  const [cli, runId] = [clis.database, await start()];
+  const prefix = runId.slice(0, 8);
+  const [{ requestId = '' } = {}] = await library.inbox({ run: runId });
+  const { digest, stage = '' } = await library.request(requestId);
+  const terms = '--kind github_comment --target repo=acme/* --agent packer --max-uses 1 --expires 1d --reason notes';
+
+  const granted = await cli.json(['standing', 'grant', ...terms.split(' '), '--approver', 'bo', '--run', prefix]);
+  const signed = await cli.json(['prove', 'reject', requestId.slice(0, 8), '--digest', digest, '--reason', 'later']);
+  const decided = await library.decide(requestId, { ...(signed as { digest: string }), verdict: 'reject' });
+  const resumed = await cli.run(['run', '--resume', prefix]);
+  const continued = await cli.json<{ runId: string }>(['run', '--from', stage, '--of', prefix, '--detach']);
+
+  expect(granted).toMatchObject({ scope: { run: runId } });
+  expect(decided).toMatchObject({ outcome: 'accepted' });
+  expect(resumed).toMatchObject({ exitCode: 3, stdout: expect.stringContaining(`Run ${runId} of test rejected`) });
+  expect(await library.show(continued.runId)).toMatchObject({ pipeline: 'test', status: 'running' });
 });
 
 it('says what to type if no id matches', async () => {
@@ -167,12 +189,17 @@ it('says what to type if no id matches', async () => {
   });
 });
 
-it('pauses a run for a pasted alert, and keeps all of it in the database', async () => {
+it('pauses a run for a pasted alert, and keeps all of it but credentials in the database', async () => {
   const reason = `ALERT\n${'the disk is full; '.repeat(40)}`;
+  const token = `ghp_${'a1B2'.repeat(9)}`;
   const [direct, remote] = [await start(), await start()];
 
-  expect(await clis.database.json(['pause', direct, '--reason', reason])).toMatchObject({ outcome: 'accepted' });
+  expect(await clis.database.json(['pause', direct, '--reason', reason + token])).toMatchObject({
+    outcome: 'accepted',
+  });
   expect(await clis.API.json(['pause', remote, '--reason', reason])).toMatchObject({ outcome: 'accepted' });
-  expect((await library.show(direct)).pause?.reason).toBe(reason);
+  const kept = (await library.show(direct)).pause?.reason;
+  expect(kept).toContain(reason);
+  expect(kept).not.toContain(token);
   expect((await library.show(remote)).pause?.reason).toMatch(/^ALERT the disk is full; .*\.\.\.$/);
 });

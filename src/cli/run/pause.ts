@@ -6,6 +6,7 @@ import type { RunStopProgress } from '../../contract/global-stop.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { findRunningWork, toPauseTarget, toReasonLine } from '../../policy/pause.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
+import { redactSecrets } from '../../policy/secrets.ts';
 import { withReader } from '../access/reader.ts';
 import { parseLimitTarget } from '../dispatch/limits-show.ts';
 import type { ChoiceOptions } from '../dispatch/limits-show.ts';
@@ -31,7 +32,7 @@ export function changePause(
   const isRunPause = change === 'pause' && target.scope === 'run';
   const line = isRunPause ? toReasonLine(reason) : command === 'stop-all' ? toReasonLine(reason, 490) : reason;
   const options = line === undefined ? {} : { reason: parseReason(line) };
-  const wholeReason = isRunPause && line !== undefined ? reason : undefined;
+  const wholeReason = isRunPause && line !== undefined ? redactSecrets(reason ?? '') : undefined;
   return giveOrder(command, as, (orders) => orders[change](target, options), wholeReason);
 }
 

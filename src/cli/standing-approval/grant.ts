@@ -10,6 +10,7 @@ import { MAX_STANDING_DAYS } from '../../policy/standing-approval/admission.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
+import { resolveId } from '../ids.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/session.ts';
 import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
@@ -88,7 +89,8 @@ async function askForStandingApproval(options: AskOptions): Promise<void> {
   const requester = await resolveRequester(options.as);
   const approval = parseApprovalOptions(options);
   const id = newId();
-  const wanted: StandingApproval = { id, ...parseStandingApproval(options, Date.now()) };
+  const whole = options.run === undefined ? {} : { run: await resolveId(options.run, 'run', 'change') };
+  const wanted: StandingApproval = { id, ...parseStandingApproval({ ...options, ...whole }, Date.now()) };
   await withMandate(async (mandate) => {
     const started = await mandate.grant({ mandate: wanted, requester, approval });
     if (options.wait === true) return printRequestState(options, wanted, await started.result());
