@@ -82,7 +82,7 @@ async function startServer({ folder, settings }: BenchEnvironment): Promise<Serv
   const rules = path.join(folder, 'tools.rules.yaml');
   await writeFile(rules, RULES);
   const env = { ...process.env, ...settings, MANDATE_RULES: rules };
-  const created = await promisify(execFile)(process.execPath, [PROGRAM, 'keys', 'create', 'bench', '--json'], { env });
+  const created = await promisify(execFile)(process.execPath, [PROGRAM, 'keys', 'create', 'poster', '--json'], { env });
   const headers = { Authorization: `Bearer ${(JSON.parse(created.stdout) as { key: string }).key}` };
   const serve = spawn(process.execPath, [PROGRAM, 'serve', '--listen', '127.0.0.1:0', '--json'], {
     env,
