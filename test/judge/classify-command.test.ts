@@ -654,6 +654,10 @@ it.each([
   expect(() => classifyCommand(command)).not.toThrow();
 });
 
+it('stops following programs that pass on very many words', () => {
+  expect(classifyCommand(`${'env '.repeat(20_000)}ls`).unreadable).toContainEqual(expect.stringContaining('pass on'));
+});
+
 it('accepts any text', () => {
   const pieces =
     "git push -f origin main~sudo~$(~)~\"~'~\\~<<EOF~EOF~ ~;~|~&~{~}~(~((~[[~]]~$x~${~case x in~esac~for~do~#~<~>~$'~eval";

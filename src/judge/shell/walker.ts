@@ -25,6 +25,8 @@ const MAX_LENGTH = 400_000;
 const MAX_HERE_DOCUMENTS = 100;
 const MAX_DEPTH = 200;
 const MAX_CALLERS = 30;
+// Each caller keeps a copy of the words that it passes on.
+const MAX_CALLERS_WORDS = 250_000;
 // After this many commands, loops run only for their first and last value, and functions and files are read only once.
 const THOROUGH_COMMANDS = 500;
 
@@ -284,6 +286,8 @@ export class ScriptSimulator {
     const { callers } = this;
     if (callers.length >= MAX_CALLERS)
       throw new Unreadable(`the programs call each other in more than ${MAX_CALLERS} levels; split the command`);
+    if (callers.reduce((sum, words) => sum + words.length, 0) > MAX_CALLERS_WORDS)
+      throw new Unreadable(`the programs pass on more than ${MAX_CALLERS_WORDS} words; split the command`);
     this.callers = [...callers, caller];
     const printed = this.#simulateCarriedCommandInScope(carried, scope, input);
     this.callers = callers;
