@@ -65,7 +65,9 @@ async function timeStatus(stores: readonly Store[]): Promise<number[]> {
 
 async function runCommand(name: string, dataFolder: string, config: string): Promise<{ seconds: number; mib: number }> {
   const args = name === 'backup' ? [name, `${dataFolder}-backup`] : [name];
-  const { stderr, durationMs } = await execa(process.execPath, ['--import', REPORT_MEMORY, MANDATE, ...args], {
+  const command = [process.execPath, '--import', REPORT_MEMORY, MANDATE, ...args];
+  // Through a shell, because a process inherits the peak of the one that forks it.
+  const { stderr, durationMs } = await execa('/bin/sh', ['-c', '"$@"; exit', 'sh', ...command], {
     extendEnv: false,
     env: { MANDATE_DATA: dataFolder, MANDATE_CONFIG: config },
   });
