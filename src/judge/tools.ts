@@ -31,6 +31,9 @@ const MCP_TOOLS = /^mcp[_:]/i;
 const FOLDER_FIELDS = ['workdir', 'cwd', 'working_directory', 'dir_path', 'directory'];
 const PATH_FIELDS = ['file_path', 'filePath', 'notebook_path', 'path', 'target_file', 'target_notebook'];
 
+/** The arguments of a shell tool that an approval does not cover, because models choose them anew each time. */
+export const INCIDENTAL_FIELDS: readonly string[] = ['description', 'timeout', 'run_in_background'];
+
 export function isShellTool(tool: string): boolean {
   return SHELL_TOOLS.test(tool);
 }

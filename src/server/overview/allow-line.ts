@@ -1,28 +1,29 @@
-import type { Json } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
 import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
 
 // Other characters have a meaning in patterns, so the line would match further tools.
 const PLAIN_TOOL = /^[\w./:@-]+$/;
 // People must be able to check the line.
-const MAX_LENGTH = 400;
+const MAX_LENGTH = 500;
 
 /**
  * Returns the entry of `allow` for exactly this call, in ASCII, or undefined if there is none. It uses a condition,
  * because the pattern `npm publish` would also allow further arguments.
  */
-export function createAllowLine({ tool, input, command }: RepeatedCall): string | undefined {
+export function createAllowLine({ tool, input, isFromHook }: RepeatedCall): string | undefined {
   // The record lacks the credential that the call had.
   if (!PLAIN_TOOL.test(tool) || JSON.stringify(input).includes('[removed]')) return undefined;
-  // Beside a command, clients send a description and a timeout, which differ each time.
-  const condition =
-    command === undefined
-      ? `input == ${toLiteral(input)}`
-      : Object.entries(input)
-          .map(([name, value]) => `${toField(name)} == ${toLiteral(value)}`)
-          .join(' && ');
+  const condition = isFromHook && isShellTool(tool) ? toShellCondition(input) : `input == ${toLiteral(input)}`;
   const name = /^(?!(?:true|false|null)$)[a-z][\w./-]*$/i.test(tool) ? tool : quoteForYaml(tool);
   const line = `- { tool: ${name}, when: ${quoteForYaml(condition)} }`;
   return line.length > MAX_LENGTH ? undefined : line;
+}
+
+/** Other arguments, such as `workdir`, would change what the command does. */
+function toShellCondition(input: JsonObject): string {
+  const equal = Object.entries(input).map(([name, value]) => `${toField(name)} == ${toLiteral(value)}`);
+  return [...equal, `input.all(key, key in ${toLiteral([...Object.keys(input), ...INCIDENTAL_FIELDS])})`].join(' && ');
 }
 
 function toField(name: string): string {

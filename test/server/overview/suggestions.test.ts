@@ -157,7 +157,7 @@ describe('the line for a call', () => {
     'cat <<END\n\tGrüße 🙂 \u202e\nEND',
     'echo " || true || "',
   ])('allows only the command %j', (command) => {
-    const line = createAllowLine({ ...call, tool: 'Bash', command, input: { command } });
+    const line = createAllowLine({ ...call, isFromHook: true, tool: 'Bash', command, input: { command } });
     const others = [`${command} --force`, `ls; ${command}`].map((each) => ({ tool: 'Bash', input: { command: each } }));
     const calls = [{ tool: 'Bash', input: { command, description: 'Release' } }, ...others];
 
@@ -166,6 +166,20 @@ describe('the line for a call', () => {
     expect(line).toMatch(/^[ -~]+$/);
     expect(verdicts).toEqual(['allow', 'ask', 'ask']);
     expect(judgeExampleCalls(calls.slice(0, 1), parse(line))).toMatchObject([{ verdict: 'allow' }]);
+  });
+
+  it.each<[string, JsonObject]>([
+    ['Bash', { dangerouslyDisableSandbox: true }],
+    ['shell', { workdir: '/srv/production' }],
+    ['mcp__ssh__exec', { host: 'production' }],
+    ['mcp__ssh__exec', { timeout: 1 }],
+  ])('does not allow the command of %s with the further argument %j', (tool, more) => {
+    const input = { command: 'make clean' };
+    const rules = parse(createAllowLine({ ...call, ...input, isFromHook: true, tool, input }));
+
+    const verdicts = [input, { ...input, ...more }].map((each) => judgeTool({ tool, input: each }, { rules }).verdict);
+
+    expect(verdicts).toEqual(['allow', 'ask']);
   });
 
   it.each<[string, JsonObject]>([

@@ -10,7 +10,7 @@ import { toValidTitle } from '../../../contract/text.ts';
 import type { Decision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
-import { isShellTool } from '../../../judge/tools.ts';
+import { INCIDENTAL_FIELDS, isShellTool } from '../../../judge/tools.ts';
 import { identifyCall } from '../../../policy/call/call-request.ts';
 import { listTexts } from '../../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
@@ -200,6 +200,5 @@ async function explainRefusal(answer: CallAnswer, { store }: AskingDeps): Promis
 /** Returns the arguments that an approval covers. Models describe the same command differently each time. */
 function selectInputCoveredByApproval({ tool, input }: HookCall): HookCall['input'] {
   if (!isShellTool(tool)) return input;
-  const { description: _, timeout: _timeout, run_in_background: _background, ...others } = input;
-  return others;
+  return Object.fromEntries(Object.entries(input).filter(([name]) => !INCIDENTAL_FIELDS.includes(name)));
 }
