@@ -65,12 +65,17 @@ export function createAgentActionQueries(database: Database) {
         const { rows } = await sql<{ status: DraftStatus; count: number | string }>`
           select status, count(*) as count
           from (${proposed} union all ${earlier}) as acted group by status`.execute(db);
-        const { runs } = await db
+        // With `count(distinct run)`, PostgreSQL would sort all rows.
+        const started = db
           .selectFrom('agents')
-          .select(({ fn }) => fn.count('run').distinct().as('runs'))
+          .select('run')
+          .distinct()
           .where('agent', '=', agent)
-          .where('startedAt', '>=', period.from)
-          .where('startedAt', '<', period.to)
+          .where('startedAt', '>=', from)
+          .where('startedAt', '<', to);
+        const { runs } = await db
+          .selectFrom(started.as('started'))
+          .select(({ fn }) => fn.countAll().as('runs'))
           .executeTakeFirstOrThrow();
         return {
           runs: Number(runs),

@@ -41,6 +41,7 @@ interface Details extends Record<'completed' | 'failed' | 'allowed' | 'asked' | 
   readonly stage: string | null;
   /** The folder of its latest session; null if it has none. */
   readonly folder: string | null;
+  readonly latestSession: string | null;
   readonly hasStages: number | null;
   readonly hasKey: number | null;
 }
@@ -109,6 +110,8 @@ export function createRoster(database: Database) {
           (select folder from agent_sessions where id = ${sessionId}),
           (select folder from agent_sessions where ${agentOfSession} = ${agent} order by last_call_at desc limit 1)
         ) as folder,
+        (select id from agent_sessions where ${agentOfSession} = ${agent} order by last_call_at desc limit 1)
+          as latest_session,
         (select 1 from agents where agent = ${agent} limit 1) as has_stages,
         (select 1 from principals where id = ${agent} and kind = 'agent') as has_key
       from (
@@ -185,9 +188,11 @@ function toActivity(presence: Presence, details: Details): AgentActivity {
   };
 }
 
-function listSorts(agent: string, { folder, hasStages, hasKey }: Details): AgentSort[] {
+function listSorts(agent: string, { folder, latestSession, hasStages, hasKey }: Details): AgentSort[] {
   const inStages: AgentSort[] = hasStages === null ? [] : ['pipeline'];
   if (folder === null) return hasStages === null && hasKey !== null ? ['own'] : inStages;
   // The hooks of a team's machines use keys too, but unlike governed tools they report a folder.
-  return [isCodingClient(agent) || (hasKey !== null && folder !== '') ? 'coding' : 'own', ...inStages];
+  // The MCP gateway names its sessions itself, and gives them the folder of the wrapped server.
+  const isHook = hasKey !== null && folder !== '' && latestSession?.startsWith(`${agent}/mcp-`) !== true;
+  return [isCodingClient(agent) || isHook ? 'coding' : 'own', ...inStages];
 }

@@ -10,7 +10,6 @@ import type { Tables } from '../database/tables.ts';
 import { toLedgerEntry } from '../ledger.ts';
 import { selectActionsInPeriod } from './actions.ts';
 import type { Period } from './actions.ts';
-import { sqlAgentOfSession } from './agent-sessions.ts';
 
 /** A call or an action. Calls in the ledger have `entry`, actions have `state`, and some calls have both. */
 export interface TimelineItem {
@@ -50,6 +49,12 @@ const SESSION_CALLS = sql`type in ('call.allowed', 'call.denied', 'call.asked', 
 const UNCLAIMED_CALLS = sql`type || '' in ('call.denied', 'call.approved') and entry_id not like '%/claimed'`;
 const STAGE_CALLS = sql`type = 'agent.event' and body like '%"event":"call"%'`;
 
+// The agent in `session/AGENT/ID`, exactly as the index of unclaimed calls has it.
+const AGENT_OF_CALL = {
+  sqlite: sql`substr(run, 9, instr(substr(run, 9), '/') - 1)`,
+  postgresql: sql`split_part(run, '/', 2)`,
+};
+
 // A stage's call for which people are asked is listed through its request.
 const UNASKED = sql`body not like '%"verdict":"ask"%'`;
 const ENTRIES = sql`select time as at, entry_id as id, position from ledger`;
@@ -67,17 +72,27 @@ export function createTimelines(database: Database) {
   return {
     listOfAgent({ agent, period, ...page }: PageQuery & { agent: string; period: Period }): Promise<TimelineItem[]> {
       const { after = { at: period.to, id: '' } } = page;
-      const prefix = codingAgentSessionLedgerRun(`${agent}/`);
-      // The second condition spares an agent without sessions the search through the calls of all others.
-      const isOfSessions = sql`substr(entry_id, 1, length(cast(${prefix} as text))) = ${prefix}
-        and exists (select 1 from agent_sessions where ${sqlAgentOfSession(database)} = ${agent})`;
-      const actions = selectActionsInPeriod(agent, { ...period, to: after.at });
-      const sources = [
-        sql`select at, id, cast(null as bigint) as position from (${actions}) as acted`,
-        sql`${ENTRIES} where ${UNCLAIMED_CALLS} and time >= ${period.from} and ${isOfSessions}`,
-        sql`${ENTRIES} where ${STAGE_CALLS} and agent = ${agent} and time >= ${period.from} and ${UNASKED}`,
-      ];
-      return database.read((db) => readItems(db, sources, { ...page, after }));
+      return database.read(async (db) => {
+        // Nothing before a full page of executed actions can be on the page, which spares a search of the whole period.
+        const oldest = await db
+          .selectFrom('effect_claims')
+          .select('claimedAt')
+          .where('agent', '=', agent)
+          .where('claimedAt', '>=', period.from)
+          .where('claimedAt', '<', after.at)
+          .orderBy('claimedAt', 'desc')
+          .limit(1)
+          .offset(page.limit)
+          .executeTakeFirst();
+        const from = oldest?.claimedAt ?? period.from;
+        const actions = selectActionsInPeriod(agent, { from, to: after.at });
+        const sources = [
+          sql`select at, id, cast(null as bigint) as position from (${actions}) as acted`,
+          sql`${ENTRIES} where ${UNCLAIMED_CALLS} and ${AGENT_OF_CALL[database.kind]} = ${agent} and time >= ${from}`,
+          sql`${ENTRIES} where ${STAGE_CALLS} and agent = ${agent} and time >= ${from} and ${UNASKED}`,
+        ];
+        return readItems(db, sources, { ...page, after });
+      });
     },
 
     listOfSession(query: PageQuery & { sessionId: string; stage: SessionStage | undefined }): Promise<TimelineItem[]> {

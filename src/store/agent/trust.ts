@@ -22,14 +22,13 @@ export function createTrust(database: Database) {
 
     readTrackRecord: (agent: string): Promise<TrackRecord> =>
       database.read(async (db) => {
-        const ofRuns = db
-          .selectFrom('agents')
-          .select(sql<number>`max(case when status = 'REVOKED' then 1 else 0 end)`.as('revoked'))
-          .where('agent', '=', agent)
-          .groupBy('run');
+        const ofAgent = db.selectFrom('agents').select('run').distinct().where('agent', '=', agent);
         const runs = await db
-          .selectFrom(ofRuns.as('runs'))
-          .select(({ fn }) => [fn.countAll().as('all'), fn.sum('revoked').as('revoked')])
+          .selectFrom(ofAgent.as('runs'))
+          .select(({ fn }) => [
+            fn.countAll().as('all'),
+            sql`(select count(distinct run) from agents where agent = ${agent} and status = 'REVOKED')`.as('revoked'),
+          ])
           .executeTakeFirstOrThrow();
         const effects = await db
           .selectFrom('requests')

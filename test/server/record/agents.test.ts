@@ -57,9 +57,10 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     await allow(store, 'claude/old', '/srv/blog', ago(8 * 24 * 60), 500);
     await allow(store, 'claude/new', '/srv/shop', ago(2), 40);
     await deny(store, 'claude/new', 'git commit -n', ago(3));
-    await Promise.all(['support', 'support-eu', 'ana-laptop'].map((agent) => issueAgentKey(store, agent)));
+    await Promise.all(['support', 'support-eu', 'ana-laptop', 'billing'].map((agent) => issueAgentKey(store, agent)));
     await allow(store, 'support/customer/17', '', ago(30), 2);
     await allow(store, 'ana-laptop/s1', '/home/ana/shop', ago(10));
+    await allow(store, 'billing/mcp-0c2d8e6f7a10.', '/srv/shop', ago(40));
     await startStage(store);
 
     expect(listRows(await read('/agents'), 'agent-row')).toEqual([
@@ -67,6 +68,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
       expect.stringMatching(/^Claude Code Coding agent Working in shop Calls 40 allowed 1 denied \d+ min ago$/),
       expect.stringMatching(/^ana-laptop Coding agent Idle Calls 1 allowed/),
       expect.stringMatching(/^support Own agent Idle Calls 2 allowed/),
+      expect.stringMatching(/^billing Own agent Idle/),
       'support-eu Own agent No activity yet',
     ]);
   });
@@ -143,6 +145,28 @@ describeOnEachDatabase('agents on the page', (fresh) => {
 
     expect([rows.length, new Set(rows).size]).toEqual([52, 52]);
     expect(second).not.toContain('Show more');
+  });
+
+  it('loses no call between executed actions that fill several pages', async () => {
+    const { store } = await open();
+    const minutes = [1, 2, 3, 3, 3, 3, 5, 6];
+    const at = (minutesAgo: number): string => `2020-12-24T12:0${9 - minutesAgo}:00.000Z`;
+    for (const [index, minute] of minutes.entries()) {
+      const action = { ...COMMENT, target: { repo: 'acme/site', issue: index + 1 } };
+      await executeAction(
+        store,
+        { agent: 'claude', action },
+        { proposed: at(7), executed: at(minute), outcome: { receipt: {} } },
+      );
+    }
+    for (const minute of [4, 7]) await deny(store, 'claude/s1', `call-${minute}`, at(minute));
+    const query = { agent: 'claude', period: { from: '', to: '9999' }, limit: 2 };
+
+    const items = await store.timelines.listOfAgent(query);
+    for (let page = 0; page < 5; page += 1)
+      items.push(...(await store.timelines.listOfAgent({ ...query, after: items.at(-1) })));
+
+    expect(items.map((item) => item.at)).toEqual([1, 2, 3, 3, 3, 3, 4, 5, 6, 7].map(at));
   });
 
   it('shows all calls of a session in a run, and links to the run', async () => {

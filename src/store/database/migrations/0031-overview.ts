@@ -16,7 +16,11 @@ export const overview: Migration = {
   },
 };
 
+const UNCLAIMED_CALLS = `type || '' in ('call.denied', 'call.approved') and entry_id not like '%/claimed'`;
+
 const SQLITE = `
+create index ledger_unclaimed_calls on ledger ((substr(run, 9, instr(substr(run, 9), '/') - 1)), time, entry_id)
+  where ${UNCLAIMED_CALLS};
 create index agent_sessions_of_agent on agent_sessions
   ((substr(id, 1, instr(id, '/') - 1)), last_call_at, allowed, denied, asked, approved);
 create index agent_sessions_by_name on agent_sessions (substr(id, instr(id, '/') + 1))
@@ -24,6 +28,7 @@ create index agent_sessions_by_name on agent_sessions (substr(id, instr(id, '/')
 
 // A default index serves `like` only with the collation C.
 const POSTGRESQL = `
+create index ledger_unclaimed_calls on ledger ((split_part(run, '/', 2)), time, entry_id) where ${UNCLAIMED_CALLS};
 create index agent_sessions_of_agent on agent_sessions
   ((split_part(id, '/', 1)), last_call_at, allowed, denied, asked, approved);
 create index agent_sessions_by_name on agent_sessions (substr(id, strpos(id, '/') + 1) text_pattern_ops);
@@ -37,8 +42,6 @@ const BOTH = `
 create index agents_by_start on agents (agent, started_at, status, run);
 create index ledger_session_calls on ledger (run, time, entry_id)
   where type in ('call.allowed', 'call.denied', 'call.asked', 'call.approved');
-create index ledger_unclaimed_calls on ledger (time, entry_id)
-  where type || '' in ('call.denied', 'call.approved') and entry_id not like '%/claimed';
 create index ledger_stage_calls on ledger (agent, time, entry_id)
   where type = 'agent.event' and body like '%"event":"call"%';
 drop index ledger_by_agent;
