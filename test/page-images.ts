@@ -100,11 +100,10 @@ try {
   if (into === undefined) {
     for (const [screen, look, file] of SHOWN) await take(browser, look, { [file]: screens[screen] ?? '/' }, images);
   } else {
-    for (const { name, ...look } of LOOKS) {
-      const shown = Object.entries(screens).filter(([screen]) => only.length === 0 || only.includes(screen));
-      const files = shown.map(([screen, at]) => [`${screen}-${name}.png`, at]);
-      await take(browser, look, Object.fromEntries(files) as Record<string, string>, into, true);
-    }
+    await takeEachLook(screens, into);
+    const time = new Date().toISOString();
+    await store.globalStops.stopEverything({ orderId: 'stop', by: 'ana', reason: 'A key has leaked', time });
+    await takeEachLook({ stopped: '/stop', 'stopped-overview': '/overview' }, into);
   }
 } finally {
   await browser.close();
@@ -113,6 +112,14 @@ try {
   await github.close();
   await temporal.stop();
   await rm(folder, { recursive: true, force: true });
+}
+
+async function takeEachLook(screens: Readonly<Record<string, string>>, to: string): Promise<void> {
+  const shown = Object.entries(screens).filter(([screen]) => only.length === 0 || only.includes(screen));
+  for (const { name, ...look } of shown.length === 0 ? [] : LOOKS) {
+    const files = shown.map(([screen, at]) => [`${screen}-${name}.png`, at]);
+    await take(browser, look, Object.fromEntries(files) as Record<string, string>, to, true);
+  }
 }
 
 /** Makes the calls of a session of Claude Code. Returns the paths of its screens. */

@@ -27,7 +27,7 @@ const PUBLISH = {
 /** The fields of a page's forms: each page has one set for all of them. */
 function fieldsOf(page: string): Record<string, string> {
   return Object.fromEntries(
-    [...page.matchAll(/<input type="hidden" name="(form|digest|decision)" value="([^"]*)"/g)].map(
+    [...page.matchAll(/<input type="hidden" name="(form|digest|decision|step)" value="([^"]*)"/g)].map(
       ([, name = '', value = '']) => [name, value],
     ),
   );
@@ -556,6 +556,21 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(after).toContain('mandate resume --tool social_post');
     expect(after).toContain('wrong &lt;b&gt;campaign');
     expect(after).toContain('ben');
+  });
+
+  it('refuses the button of a step to start again that a colleague has taken', async () => {
+    const world = await open();
+    const ana = await world.signIn('ana');
+    const { globalStops } = world.store;
+    const order = { by: 'ben', reason: 'drill', time: new Date().toISOString() };
+    await globalStops.stopEverything({ ...order, orderId: 'stop' });
+    const shown = fieldsOf(await (await world.get('/stop', ana)).text());
+    await globalStops.resumeNextStep({ ...order, orderId: 'start' });
+
+    const stale = await world.send('/stop', { ...shown, order: 'start' }, ana);
+
+    expect([shown['step'], stale.status, fieldsOf(await stale.text())['step']]).toEqual(['decisions', 409, 'effects']);
+    expect((await globalStops.getGlobalStop())?.still).toEqual(['effects', 'runs']);
   });
 
   it('opens the page of a form again after a new sign-in', async () => {

@@ -17,7 +17,7 @@ export function Result({ state, hasIcon = true }: { state: RequestState; hasIcon
       {typeof url === 'string' && /^https?:\/\//.test(url) && (
         <>
           {' '}
-          <a href={url}>Open</a>
+          <a href={url}>See it</a>
         </>
       )}
       {group === 'unknown' && (

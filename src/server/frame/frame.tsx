@@ -80,7 +80,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
       </nav>
       <main id="main">
         {viewer.isStopped && title !== 'Everything is stopped' && (
-          <section class="notice" role="status">
+          <section class="notice notice-stop" role="status">
             <p>
               <b class="danger">Everything is stopped.</b>{' '}
               {viewer.areDecisionsStopped

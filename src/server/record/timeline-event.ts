@@ -74,7 +74,8 @@ function describeAction(at: string, state: RequestState): TimelineEvent {
     isCall: false,
     kind: draft?.status === 'executing' ? 'running' : group,
     result: text,
-    notes: dropEmpty([reason, decidedByText(state)]),
+    // The reason of a rejection already names the approver.
+    notes: dropEmpty([reason, reason?.startsWith(`${text} by `) ? undefined : decidedByText(state)]),
     href: group === 'unknown' ? '/unknown' : request,
     runId: draft?.request.run,
     url: findUrlInReceipt(draft?.receipt),

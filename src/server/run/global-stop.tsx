@@ -8,11 +8,16 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
+import { INCOMPLETE, Notice, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { ordersOf } from '../orders.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
+
+const STEP_CHANGED: PageNotice = {
+  notice: <Notice isBad>That step is no longer the next one. Nothing was changed.</Notice>,
+  status: 409,
+};
 
 /** Adds the page that stops everything, and resumes it step by step. */
 export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
@@ -20,8 +25,11 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
   app.get('/stop', (context) => showGlobalStop(context));
 
   app.post('/stop', async (context) => {
-    const { order, reason } = await context.req.parseBody();
+    const { order, reason, step } = await context.req.parseBody();
     if (order !== 'stop' && order !== 'start') return showGlobalStop(context, INCOMPLETE);
+    // An order takes whichever step is next, but the button has named one.
+    if (step !== undefined && step !== (await store.globalStops.getGlobalStop())?.still[0])
+      return showGlobalStop(context, STEP_CHANGED);
     const answer = await runOrderWithNotice(() =>
       ordersOf(context.get('session'), options).orderAll({ order, reason: readReason(reason) }),
     );
@@ -99,6 +107,7 @@ const STEPS: Readonly<Record<GlobalStopStep, string>> = {
 /** Shows the stopped runs, and the next step to resume. */
 export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): Html {
   const { standstill: globalStop, runs } = view;
+  const next = globalStop?.still[0] ?? 'runs';
   const going = runs.filter(({ working, begun }) => working.length + begun.length > 0);
   const stopped = runs.filter((run) => !going.includes(run));
   return (
@@ -108,72 +117,73 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
       top={<b class="danger">Everything is stopped</b>}
       notice={notice}
     >
-      <div data-live="standstill">
-        <header class="head">
-          <h1>
-            {stopped.length} of {countText(runs.length, 'run')} stopped
-            {going.length > 0 && (
-              <>
-                , <span class="danger">{going.length} not stopped</span>
-              </>
-            )}
-          </h1>
-          {globalStop !== undefined && (
-            <p>
-              {escapeNonAscii(globalStop.by)} stopped everything at {viewer.clock.formatDateTime(globalStop.since)}:{' '}
-              {escapeMisleadingCharacters(globalStop.reason)}
-            </p>
+      <header class="head" data-live="standstill">
+        <h1>
+          {stopped.length} of {countText(runs.length, 'run')} stopped
+          {going.length > 0 && (
+            <>
+              , <span class="danger">{going.length} not stopped</span>
+            </>
           )}
-        </header>
-        <div class="columns">
-          <div>
-            {going.length > 0 && (
-              <section class="group">
-                <h2>
-                  Not stopped <span class="count">{going.length}</span>
-                </h2>
-                <ul class="not-stopped">
-                  {going.map((run) => (
-                    <NotStopped run={run} />
-                  ))}
-                </ul>
-              </section>
-            )}
+        </h1>
+        {globalStop !== undefined && (
+          <p>
+            {escapeNonAscii(globalStop.by)} stopped everything at {viewer.clock.formatDateTime(globalStop.since)}:{' '}
+            {escapeMisleadingCharacters(globalStop.reason)}
+          </p>
+        )}
+      </header>
+      <div class="columns">
+        <div data-live="runs">
+          {going.length > 0 && (
             <section class="group">
               <h2>
-                Stopped <span class="count">{stopped.length}</span>
+                Not stopped <span class="count">{going.length}</span>
               </h2>
-              <ul class="rows stopped">
-                {stopped.map(({ runId, pipeline }) => (
-                  <li>
-                    <ResultIcon kind="done" /> <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
-                  </li>
+              <ul class="not-stopped">
+                {going.map((run) => (
+                  <NotStopped run={run} />
                 ))}
               </ul>
             </section>
-          </div>
+          )}
           <section class="group">
-            <h2>Start again, step by step</h2>
-            <ol class="steps">
-              {GlobalStopStep.options.map((step) => (
-                <li aria-current={globalStop?.still[0] === step ? 'step' : undefined}>
-                  {STEPS[step]} {globalStop?.still.includes(step) === false && <small>done</small>}
+            <h2>
+              Stopped <span class="count">{stopped.length}</span>
+            </h2>
+            <ul class="rows stopped">
+              {stopped.map(({ runId, pipeline }) => (
+                <li>
+                  <ResultIcon kind="done" /> <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
                 </li>
               ))}
-            </ol>
-            <p class="small">Each step is recorded with your name.</p>
+            </ul>
           </section>
         </div>
+        <section class="group">
+          <h2>Start again, step by step</h2>
+          <ol class="steps" data-live="steps">
+            {GlobalStopStep.options.map((step) => (
+              <li aria-current={globalStop?.still[0] === step ? 'step' : undefined}>
+                {STEPS[step]} {globalStop?.still.includes(step) === false && <small>done</small>}
+              </li>
+            ))}
+          </ol>
+          {viewer.isOperator && (
+            <form method="post" action="/stop">
+              <input type="hidden" name="form" value={viewer.formToken} />
+              <input type="hidden" name="step" value={next} />
+              <button class="button button-primary" name="order" value="start">
+                {STEPS[next]}
+              </button>
+            </form>
+          )}
+          <p class="hint small">
+            Each step is recorded with your name. In a terminal: <code>mandate start-again</code>
+          </p>
+        </section>
       </div>
-      {viewer.isOperator && (
-        <form method="post" action="/stop">
-          <input type="hidden" name="form" value={viewer.formToken} />
-          <button class="button button-primary" name="order" value="start">
-            {STEPS[globalStop?.still[0] ?? 'runs']}
-          </button>
-        </form>
-      )}
-      <PauseList pauses={pauses} viewer={viewer} />
+      <PauseList pauses={pauses.filter(({ scope }) => scope !== 'everything')} viewer={viewer} />
     </Frame>
   );
 }

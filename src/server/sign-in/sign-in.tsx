@@ -68,13 +68,13 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
   const role = viewer.isAuditor ? ' (auditor, read-only)' : viewer.isOperator ? ' (operator)' : '';
   return (
     <Frame title={person} viewer={viewer}>
-      <form class="confirm" method="post" action="/sign-out">
+      <form class="account" method="post" action="/sign-out">
         <input type="hidden" name="form" value={formToken} />
-        <p>
+        <p class="byline">
           You are signed in as <b>{person}</b>
           {role}. A session ends after an hour without use, and after 12 hours in any case.
         </p>
-        <ul class="sessions">
+        <ul class="rows sessions">
           {sessions.map(({ token, createdAt, usedAt }) => (
             <li>
               <span>
@@ -90,7 +90,7 @@ export function MePage({ viewer, sessions, here }: MeProps): Html {
           ))}
         </ul>
         {sessions.length > 1 && (
-          <p class="buttons">
+          <p>
             <button class="button" name="session" value="all">
               Sign out everywhere
             </button>
