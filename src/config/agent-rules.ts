@@ -108,7 +108,8 @@ export function findToolRulesFile({ rulesFile, dataFolder }: RulesSettings): str
 
 /** Returns the server's rules for the calls of agents with a key, as the file is now. */
 export function loadToolRules(settings: RulesSettings): LoadedRules {
-  return loadRulesFile(findToolRulesFile(settings));
+  const file = findToolRulesFile(settings);
+  return file === undefined ? { rules: DEFAULT_RULES, isMissing: true } : loadRulesFile(file);
 }
 
 function loadRulesFile(file: string | undefined): LoadedRules {

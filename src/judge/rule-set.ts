@@ -28,6 +28,8 @@ export interface LoadedRules {
   readonly rules: RuleSet;
   /** The mistakes in the file. While it has any, `rules` are the default rules. */
   readonly faults?: string | undefined;
+  /** Set if a server has found no rules file for the tools of agents. */
+  readonly isMissing?: true;
 }
 
 export interface Judgement {

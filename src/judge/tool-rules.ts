@@ -25,8 +25,11 @@ export interface ToolJudgement {
   readonly budget?: BudgetUse;
 }
 
+const NO_LINE = 'no line of the rules file matches this call';
+const NO_FILE = 'Mandate follows no rules file; start it in the folder of mandate.rules.yaml, or set MANDATE_RULES';
+
 /** Judges a call by the first `tool` line that matches it. A rules file with mistakes denies every call. */
-export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJudgement {
+export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
   if (faults !== undefined) {
     const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
     return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
@@ -40,8 +43,7 @@ export function judgeTool(call: ToolCall, { rules, faults }: LoadedRules): ToolJ
         )
       : undefined;
   const terms = completeTerms(mergeTerms(line?.terms, asking?.terms), rules.approvers);
-  if (line === undefined)
-    return { verdict: 'unmatched', rule: '', because: 'no line of the rules file matches this call', terms };
+  if (line === undefined) return { verdict: 'unmatched', rule: '', because: isMissing ? NO_FILE : NO_LINE, terms };
   const judgement: ToolJudgement = {
     verdict: line.verdict,
     rule: describeLine(line),

@@ -108,6 +108,16 @@ describe('a call of a tool', () => {
     expect(refuseEdit({ tool: 'refund', input: { amount: before } }, { amount }, SHOP) === undefined).toBe(isAllowed);
   });
 
+  it('says if the server has no rules file, and not if its file is empty', () => {
+    const dataFolder = mkdtempSync(join(tmpdir(), 'mandate-rules-'));
+    onTestFinished(() => rmSync(dataFolder, { recursive: true }));
+    const judge = () => judgeTool({ tool: 'pay', input: {} }, loadToolRules({ rulesFile: undefined, dataFolder }));
+
+    expect(judge()).toMatchObject({ verdict: 'unmatched', because: expect.stringContaining('no rules file') });
+    writeFileSync(join(dataFolder, 'mandate.rules.yaml'), '');
+    expect(judge()).toMatchObject({ verdict: 'unmatched', because: expect.stringContaining('no line') });
+  });
+
   it('follows changes of the file, and is denied while the file is missing or faulty', () => {
     const dataFolder = mkdtempSync(join(tmpdir(), 'mandate-rules-'));
     onTestFinished(() => rmSync(dataFolder, { recursive: true }));
