@@ -18,6 +18,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createHookCommand } from '../../src/cli/agent/setup/hook-script.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
+import { runHosted } from '../cli/support/hosts.ts';
 import { fakeCondaManager } from '../support/fake-programs.ts';
 
 const CLAUDE = '.claude/settings.local.json';
@@ -253,9 +254,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     return Object.fromEntries(ofHooks.map(({ check, status, detail }) => [check.slice(5), `${status}: ${detail}`]));
   }
 
-  beforeEach(() => {
-    mandate('init', '--yes', '--no-start');
-  });
+  beforeEach(() => runHosted(['init', '--yes', '--no-start'], environment(), project));
 
   it('reports hooks that work, are missing, or are not trusted', () => {
     installCodex('trusted');
@@ -324,9 +323,7 @@ it('keeps the byte order mark of settings', () => {
 describe.each(['claude', 'codex', 'gemini', 'opencode'])('while Mandate is not running, the hook of %s', (client) => {
   const refused = client === 'gemini' ? '"decision":"deny"' : '"permissionDecision":"deny"';
 
-  beforeEach(() => {
-    mandate('init', '--yes', '--no-start');
-  });
+  beforeEach(() => runHosted(['init', '--yes', '--no-start'], environment(), project));
 
   it('refuses calls that are denied or need a person, and allows the rest', () => {
     expect(callHook(client, message('git push --force origin main'))).toContain(refused);

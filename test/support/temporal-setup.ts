@@ -19,7 +19,7 @@ declare module 'vitest' {
 
 // One namespace per vitest process. The spare ones are for files that need several, or that run tests in parallel. Each
 // belongs to one file, since any two files may run at the same time.
-const POOLS = ['pool-1', 'pool-2', 'pool-3', 'pool-4'];
+const POOLS = Array.from({ length: 7 }, (_, index) => `pool-${index + 1}`);
 const KILLED = ['kill-1', 'kill-2', 'kill-3', 'kill-4', 'kill-5', 'kill-6', 'kill-7', 'kill-8', 'kill-9'];
 // For tests with workers in other processes. Workflows that they leave open must not reach the next file's workers.
 const SPARE = ['bare', 'proven', 'cli-mail', 'cli-worker', 'monitoring', ...KILLED];
@@ -38,8 +38,15 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     namespaces: ['default', ...POOLS, ...SPARE],
     uiPort: null,
     searchAttributes: SEARCH_ATTRIBUTES,
-    // Otherwise the server waits half a minute before it deletes a workflow that has just ended.
-    settings: ['history.transferProcessorEnsureCloseBeforeDelete=false'],
+    settings: [
+      // Otherwise the server waits half a minute before it deletes a workflow that has just ended.
+      'history.transferProcessorEnsureCloseBeforeDelete=false',
+      // Each file starts new workers, which would poll four partitions of each queue.
+      'matching.numTaskqueueReadPartitions=1',
+      'matching.numTaskqueueWritePartitions=1',
+    ],
+    // Fewer garbage collections, for more memory.
+    env: { ...process.env, GOGC: '800' },
   });
   const [server, { code }] = await Promise.all([starting, bundleWorkflows()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);

@@ -4,7 +4,7 @@ import { mandate } from '../../../dist/cli/mandate.js';
 
 process.stdout.setMaxListeners(0);
 
-for await (const [{ args, env }] of on(process, 'message')) {
+for await (const [{ args, env, cwd }] of on(process, 'message')) {
   const said = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr']) {
     process[stream].write = (text) => {
@@ -16,6 +16,9 @@ for await (const [{ args, env }] of on(process, 'message')) {
   Object.assign(process.env, env);
   process.argv.splice(2, Infinity, ...args);
   process.exitCode = 0;
+  process.chdir(cwd);
   await mandate();
+  // The test may remove the folder.
+  process.chdir('/');
   process.send({ exitCode: process.exitCode, ...said });
 }

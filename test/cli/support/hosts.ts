@@ -14,9 +14,13 @@ const HOST = fileURLToPath(new URL('host.mjs', import.meta.url));
 const idle: ChildProcess[] = [];
 
 /** Runs a command line in a process that is there for several of them; those given at the same time have one each. */
-export async function runHosted(args: readonly string[], env: Record<string, string>): Promise<Ended> {
+export async function runHosted(
+  args: readonly string[],
+  env: Record<string, string>,
+  cwd = process.cwd(),
+): Promise<Ended> {
   const host = idle.pop() ?? startHost();
-  host.send({ args, env });
+  host.send({ args, env, cwd });
   const [{ exitCode, stdout, stderr }] = (await once(host, 'message')) as [Ended];
   idle.push(host);
   return { exitCode, stdout: stdout.replace(/\n$/, ''), stderr: stderr.replace(/\n$/, '') };
