@@ -165,7 +165,7 @@ it('changes nothing for a very short prefix, or for the start of a chosen name',
 it('grants for, resumes and continues a run, and signs a decision, by a prefix', async () => {
   const [cli, runId] = [clis.database, await start()];
   const prefix = runId.slice(0, 8);
-  const [{ requestId = '' } = {}] = await library.inbox({ run: runId });
+  const { requestId } = (await library.inbox({ run: runId }))[0]!;
   const { digest, stage = '' } = await library.request(requestId);
   const terms = '--kind github_comment --target repo=acme/* --agent packer --max-uses 1 --expires 1d --reason notes';
 
