@@ -63,7 +63,7 @@ export async function tryAdvanceRun(
     );
   }
   const ready = await Promise.all(messages.map((message) => prepareRunMessage(message, existing, deps)));
-  const proofs = ready.flatMap((each) => (each.kind === 'order' ? (each.verified.genuine ?? []) : []));
+  const proofs = ready.flatMap((each) => (each.kind === 'order' ? (identifyOrder(runId, each) ?? []) : []));
   // Proofs of orders and of decisions never overlap.
   const usedBefore = (await store.proofs.findAnswers(proofs)) as ReadonlyMap<string, unknown> as Map<
     string,
@@ -241,8 +241,8 @@ function applyMessage(
       changing.refuseMessage(message.name, message.message);
       return addRunStatusToAnswer(changing, { outcome: 'Invalid', message: message.message });
     case 'order': {
-      const { genuine: proof } = message.verified;
-      // A proof counts once. If it is sent again, it gets the same answer.
+      const proof = identifyOrder(changing.run.runId, message);
+      // An order counts once. If it is sent again, it gets the same answer.
       const before = proof === undefined ? undefined : answersByProof.get(proof);
       if (before !== undefined) return before;
       const answer = addRunStatusToAnswer(changing, judgeRunOrder(changing, message));
@@ -250,6 +250,18 @@ function applyMessage(
       return answer;
     }
   }
+}
+
+/**
+ * Returns the proof of an order, or a key made of its id. A client repeats a late update as a signal, and Temporal may
+ * deliver that update after later orders.
+ */
+function identifyOrder(
+  runId: string,
+  { wire, verified }: Extract<PreparedMessage, { kind: 'order' }>,
+): string | undefined {
+  if (verified.genuine !== undefined || !verified.ok || wire.orderId === undefined) return verified.genuine;
+  return JSON.stringify([runId, verified.by, wire.order, wire.orderId]);
 }
 
 function judgeRunOrder(

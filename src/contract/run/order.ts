@@ -38,7 +38,7 @@ export const IncomingOrder = z
     /** Optional if `proof` identifies the operator. */
     by: KnownId.exactOptional(),
     reason: Title.exactOptional(),
-    /** Chosen by the sender; the proof covers it. */
+    /** Chosen by the sender; the proof covers it. An order that is repeated with its id counts once. */
     orderId: Text.min(1).max(200).exactOptional(),
     /** Signature of the author, made with a personal token. */
     proof: Text.max(1_000).exactOptional(),

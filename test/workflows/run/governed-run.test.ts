@@ -252,6 +252,21 @@ describe('an operator', () => {
     expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
   });
 
+  it('keeps a pause when an earlier order to resume arrives a second time', async () => {
+    const { runId } = await client.start(aRunRequest([aGate()]));
+    await requestOf(runId);
+    const resume = { by: 'ana', orderId: 'first' };
+    await mandate.client.workflow.getHandle(runWorkflowId(runId)).signal('resume', resume);
+    await client.operate(runId, { order: 'pause', ...gus });
+
+    const repeated = await client.operate(runId, { order: 'resume', ...resume });
+
+    expect(repeated.outcome).toBe('unchanged');
+    expect(await client.show(runId)).toMatchObject({ status: 'paused', pause: gus });
+    await client.operate(runId, { order: 'cancel', by: 'ana' });
+    await client.result(runId);
+  });
+
   it('may give orders as signals, which wait for a worker', async () => {
     const { runId } = await client.start(aRunRequest([aGate()]));
     await requestOf(runId);
