@@ -30,20 +30,13 @@ const PROGRAM_SETUP = [
 // Reading extra certificates delays the start of each Node process, and these tests reach no registry.
 const OFFLINE = { NODE_EXTRA_CA_CERTS: '' };
 
-const PATIENT = {
-  globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP],
-  testTimeout: 900_000,
-  hookTimeout: 900_000,
-  maxWorkers: 4,
-  // Projects with another number of workers need a group.
-  sequence: { groupOrder: 1 },
-};
+const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout: 900_000, hookTimeout: 900_000 };
 
 export default defineConfig({
   test: {
-    // Workers have native threads, which forks keep apart. Each waits for a server or a timer for most of its time.
+    // Workers have native threads, which forks keep apart. Each waits for a server or a program for half of its time.
     pool: 'forks',
-    maxWorkers: 7,
+    maxWorkers: 4,
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,
@@ -71,7 +64,8 @@ export default defineConfig({
       { extends: true, test: { name: 'agents', include: ['test/agents/*.long.test.ts'], ...PATIENT } },
       {
         extends: true,
-        test: { name: 'clients', include: [AGENTS], ...PATIENT, maxWorkers: 2, sequence: { groupOrder: 2 } },
+        // A project with another number of workers needs its own group.
+        test: { name: 'clients', include: [AGENTS], ...PATIENT, maxWorkers: 2, sequence: { groupOrder: 1 } },
       },
     ],
   },
