@@ -26,7 +26,7 @@ const OpenItem = z.object({
   kind: z.string(),
   title: z.string(),
   since: z.string(),
-  /** What it waits for, or what is left of it. */
+  /** The reason for the wait, or the remaining uses. */
   detail: z.string(),
 });
 export type OpenItem = z.infer<typeof OpenItem>;

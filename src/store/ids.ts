@@ -25,17 +25,24 @@ const SESSION_NAME: Readonly<Record<DatabaseKind, string>> = {
 /** Returns the ids that start with a prefix, newest first. If the prefix is a whole id, returns only that. */
 export async function findIds(database: Database, { prefix, kind: only }: IdQuery): Promise<FoundId[]> {
   if (prefix === '') return [];
-  const select = async (condition: (kind: IdKind) => RawBuilder<boolean>): Promise<FoundId[]> => {
+  const wanted = only === undefined ? IdKind.options : [only];
+  const select = async (
+    kinds: readonly IdKind[],
+    condition: (kind: IdKind) => RawBuilder<boolean>,
+  ): Promise<FoundId[]> => {
     const found: FoundId[] = [];
-    for (const kind of only === undefined ? IdKind.options : [only]) {
+    for (const kind of kinds) {
       const query = sql<Row>`${sql.raw(SELECTS[kind])} where ${condition(kind)} limit ${MAX_FOUND_IDS}`;
       const { rows } = await database.read((db) => query.execute(db));
       found.push(...rows.map((row) => toFoundId(kind, row)));
     }
     return found;
   };
-  const search = async (match: (column: string, text: string) => RawBuilder<boolean>): Promise<FoundId[]> =>
-    select((kind) => {
+  const search = async (
+    kinds: readonly IdKind[],
+    match: (column: string, text: string) => RawBuilder<boolean>,
+  ): Promise<FoundId[]> =>
+    select(kinds, (kind) => {
       if (kind !== 'session') return match('id', prefix);
       const name = match(SESSION_NAME[database.kind], prefix);
       // Otherwise, the name of an agent would be a prefix of all its sessions.
@@ -43,10 +50,12 @@ export async function findIds(database: Database, { prefix, kind: only }: IdQuer
       return sql<boolean>`(${sql.join([name, ...whole.map((text) => match('id', text))], sql` or `)})`;
     });
 
-  const exact = await select(() => sql<boolean>`id = ${prefix}`);
+  const exact = await select(wanted, () => sql<boolean>`id = ${prefix}`);
   if (exact.length > 0) return exact;
-  const spelled = await search((column, text) => sql<boolean>`${sql.raw(column)} = ${text}`);
-  const started = await search((column, text) => sqlStartsWith(database.kind, column, text));
+  // Only a session has other spellings of its id.
+  const sessions = wanted.filter((kind) => kind === 'session');
+  const spelled = await search(sessions, (column, text) => sql<boolean>`${sql.raw(column)} = ${text}`);
+  const started = await search(wanted, (column, text) => sqlStartsWith(database.kind, column, text));
   // `claude s1` is the whole id of a session too, but does not hide a run whose id starts with `s1`.
   const found = spelled.length === 0 ? started : [...spelled, ...started.filter(({ kind }) => kind !== 'session')];
   return found.sort((a, b) => b.time.localeCompare(a.time));

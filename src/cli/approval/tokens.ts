@@ -137,7 +137,6 @@ async function printTokens(principal: string | undefined, { json = false }: { js
   );
 }
 
-/** Revokes a token and ends the sessions that it opened. */
 async function resolveTokenId(given: string): Promise<string> {
   if (!/^[\da-f]{1,15}$/.test(given)) return given;
   const tokens = await withStore((store) => store.tokens.list());
@@ -146,6 +145,7 @@ async function resolveTokenId(given: string): Promise<string> {
   return pickId(given, candidates, 'change') ?? given;
 }
 
+/** Revokes a token and ends the sessions that it opened. */
 async function revokeToken(idOrToken: string, { as, json = false }: { as?: string; json?: boolean }): Promise<void> {
   // Also accepts the token itself.
   const id = parsePersonalToken(idOrToken)?.id ?? (await resolveTokenId(idOrToken));

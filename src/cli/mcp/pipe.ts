@@ -80,7 +80,7 @@ export class Pipe {
     void this.connect();
   }
 
-  /** Lets the stand-in answer if Mandate or the server takes too long to start. */
+  /** Passes requests to the stand-in if Mandate or the server takes too long to start. */
   private async awaitStart(request: Unanswered): Promise<void> {
     await sleep(PATIENCE_MS.hurried);
     if (this.socket !== undefined && !this.standIn.isHurried()) await sleep(PATIENCE_MS.others);

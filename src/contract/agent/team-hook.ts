@@ -8,7 +8,7 @@ const Short = Text.max(200);
 const Long = Text.max(10_000);
 const Count = z.int().min(0);
 
-/** What a hook has decided about a call by the rules of its own machine. */
+/** A hook's judgement of a call, by the rules on its machine. */
 const HookDecision = z.object({
   verdict: z.enum(['allow', 'ask', 'deny']),
   rule: Long,

@@ -144,10 +144,17 @@ export function ShowMoreLink({ next }: { next: string | undefined }): Html {
   if (next === undefined) return <></>;
   return (
     <p class="hint">
-      <a class="button" href={next}>
-        Show more
-      </a>
+      <ShowMoreButton next={next} />
     </p>
+  );
+}
+
+export function ShowMoreButton({ next }: { next: string | undefined }): Html {
+  if (next === undefined) return <></>;
+  return (
+    <a class="button" href={next}>
+      Show more
+    </a>
   );
 }
 

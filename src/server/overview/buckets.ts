@@ -1,4 +1,5 @@
 import type { Period } from '../../store/agent/actions.ts';
+import { SLOT_MS } from '../../store/overview/tallies.ts';
 import type { Clock } from '../frame/clock.ts';
 import { getDayStart } from '../record/period.tsx';
 
@@ -16,8 +17,7 @@ export interface Buckets {
   readonly previous: Period;
 }
 
-const SLOT = 15 * 60_000;
-const HOUR = 4 * SLOT;
+const HOUR = 3_600_000;
 const DAY = 24 * HOUR;
 
 /** Splits the last days, including today, in the viewer's time zone. One day is split into 24 hours. */
@@ -40,7 +40,7 @@ export function splitPeriod(days: number, { nowMs, zone }: Clock): Buckets {
     return { from: toIso(fromMs), to: toIso(toMs), label: labels.format(fromMs + (isHourly ? 0 : DAY / 2)) };
   });
   const [firstMs = nowMs] = starts;
-  const previous = { from: toIso(firstMs - days * DAY), to: toIso(Math.ceil(nowMs / SLOT) * SLOT - days * DAY) };
+  const previous = { from: toIso(firstMs - days * DAY), to: toIso(Math.ceil(nowMs / SLOT_MS) * SLOT_MS - days * DAY) };
   return { unit: isHourly ? 'Hour' : 'Day', current, previous };
 }
 

@@ -8,7 +8,7 @@ import type { SessionTotals } from '../../store/agent/agent-sessions.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import type { ShownSession } from '../../store/agent/timeline.ts';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
+import { BackLink, Frame, ShowMoreButton } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { SessionRows } from '../session/sessions.tsx';
@@ -104,11 +104,7 @@ function AgentTimeline(props: AgentProps): Html {
         {calls.allowed > 0 && sessions.some(({ folder }) => folder !== '') && <p class="small">{COUNTED_ONLY}</p>}
       </div>
       <p class="hint buttons">
-        {next !== undefined && (
-          <a class="button" href={next}>
-            Show more
-          </a>
-        )}
+        <ShowMoreButton next={next} />
         {actions.some(([, count]) => count > 0) && (
           <a class="button" href={`${path}/actions.csv?${query.toString()}`} download={`${agent}.csv`}>
             Download CSV

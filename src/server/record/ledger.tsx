@@ -3,7 +3,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { Values } from '../approval/values.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
-import { Frame } from '../frame/frame.tsx';
+import { Frame, ShowMoreButton } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -64,11 +64,7 @@ export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notic
         <LedgerRows rows={rows} pipelines={pipelines} clock={viewer.clock} />
       )}
       <div class="hint buttons">
-        {next !== undefined && (
-          <a class="button" href={next}>
-            Show more
-          </a>
-        )}
+        <ShowMoreButton next={next} />
         <a class="button" href={download} download="ledger.jsonl">
           Download {run === '' ? 'all' : 'this run'}
         </a>

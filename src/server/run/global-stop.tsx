@@ -11,6 +11,7 @@ import { ResultIcon } from '../frame/result.tsx';
 import { INCOMPLETE, Notice, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { runPath } from './run-text.ts';
 import { ordersOf } from '../orders.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 
@@ -154,7 +155,7 @@ export function EverythingStoppedPage({ viewer, view, pauses, notice }: Props): 
             <ul class="rows stopped">
               {stopped.map(({ runId, pipeline }) => (
                 <li>
-                  <ResultIcon kind="done" /> <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
+                  <ResultIcon kind="done" /> <a href={runPath(runId)}>{pipeline}</a>
                 </li>
               ))}
             </ul>
@@ -222,7 +223,7 @@ function NotStopped({ run: { runId, pipeline, working, begun } }: { run: RunStop
   return (
     <li>
       <h3>
-        <a href={`/runs/${encodeURIComponent(runId)}`}>{pipeline}</a>
+        <a href={runPath(runId)}>{pipeline}</a>
       </h3>
       {working.map(({ agent, where }) => (
         <p>

@@ -4,7 +4,7 @@ import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
 import type { SessionStage } from '../../store/agent/timeline.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
+import { BackLink, Frame, ShowMoreButton } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge } from '../frame/result.tsx';
@@ -92,11 +92,7 @@ function SessionCalls({ viewer, session, inRun, events, next }: SessionProps): H
         {session.folder !== '' && session.allowed > 0 && <p class="small">{COUNTED_ONLY}</p>}
       </div>
       <p class="hint buttons">
-        {next !== undefined && (
-          <a class="button" href={next}>
-            Show more
-          </a>
-        )}
+        <ShowMoreButton next={next} />
         <a class="button" href={`/ledger?${ledger.toString()}`}>
           Open the ledger
         </a>

@@ -10,7 +10,7 @@ export type Tally = Record<(typeof TALLIES)[number], number>;
 const NOTHING: Tally = { allowed: 0, asked: 0, denied: 0, microUsd: 0, tokens: 0 };
 
 // Days begin at a quarter of an hour in all time zones.
-const SLOT_MS = 15 * 60_000;
+export const SLOT_MS = 15 * 60_000;
 
 /** Returns the start of the quarter of an hour that contains a time. */
 export function toSlot(time: string): string {
