@@ -24,7 +24,8 @@ it('announces a waiting call on the desktop, in the terminal and in the status',
   };
 
   const first = home.call('npm publish');
-  const notice = await until('the notification', () => home.read('notices'));
+  // The shell creates the file before it writes to it.
+  const notice = await until('the notification', () => home.read('notices')?.endsWith('\n') && home.read('notices'));
   const status = await readStatus(home);
   expect(status).toMatchObject({
     server: 'running',
