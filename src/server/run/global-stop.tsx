@@ -1,4 +1,5 @@
 import type { Context } from 'hono';
+import pLimit from 'p-limit';
 import { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { RunStopProgress, GlobalStopView } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
@@ -23,17 +24,20 @@ const STEP_CHANGED: PageNotice = {
 /** Adds the page that stops everything, and resumes it step by step. */
 export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
   const { store } = options;
+  const oneAtATime = pLimit(1);
   app.get('/stop', (context) => showGlobalStop(context));
 
   app.post('/stop', async (context) => {
     const { order, reason, step } = await context.req.parseBody();
     if (order !== 'stop' && order !== 'start') return showGlobalStop(context, INCOMPLETE);
-    // An order takes whichever step is next, but the button has named one.
-    if (step !== undefined && step !== (await store.globalStops.getGlobalStop())?.still[0])
-      return showGlobalStop(context, STEP_CHANGED);
-    const answer = await runOrderWithNotice(() =>
-      ordersOf(context.get('session'), options).orderAll({ order, reason: readReason(reason) }),
-    );
+    const send = (): Promise<PageNotice> =>
+      runOrderWithNotice(() =>
+        ordersOf(context.get('session'), options).orderAll({ order, reason: readReason(reason) }),
+      );
+    // An order takes whichever step is next, but the button has named one, and may be pressed twice.
+    const takeStep = async (): Promise<PageNotice> =>
+      step === (await store.globalStops.getGlobalStop())?.still[0] ? send() : STEP_CHANGED;
+    const answer = await (step === undefined ? send() : oneAtATime(takeStep));
     // Redirects, so that a reload does not repeat the order.
     return answer.status === 200 ? context.redirect('/stop', 303) : showGlobalStop(context, answer);
   });

@@ -6,6 +6,7 @@ import type { Mandate as Client } from '../../../src/client.ts';
 import { runWorkflowId, TASK_QUEUES } from '../../../src/contract/ids.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
+import { PageWorld } from '../../support/page-world.ts';
 import { aGate, anAgentStage, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { stateOf } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
@@ -107,4 +108,20 @@ it.each(['run', 'agent'] as const)('halts the programs of a paused %s until it i
   // It is not a pause that an operator could resume.
   expect(revoked).toMatchObject({ outcome: 'accepted', status: 'revoked' });
   expect((await client.result(runId)).status).toBe('revoked');
+});
+
+it('takes one step when the button to start again is pressed twice', async () => {
+  const { globalStops } = mandate.store;
+  const world = new PageWorld(mandate.store, { mandate: client });
+  await world.people('olga');
+  const cookie = await world.signIn('olga');
+  const order = { by: 'olga', reason: 'a drill' };
+  await client.orderAll({ ...order, order: 'stop' });
+  const [, form = ''] = /name="form" value="([^"]*)"/.exec(await (await world.get('/stop', cookie)).text()) ?? [];
+  const press = () => world.send('/stop', { form, order: 'start', step: 'decisions' }, cookie);
+
+  const answers = await Promise.all([press(), press()]);
+
+  expect(answers.map(({ status }) => status).sort((one, other) => one - other)).toEqual([303, 409]);
+  expect((await globalStops.getGlobalStop())?.still).toEqual(['effects', 'runs']);
 });
