@@ -82,7 +82,8 @@ function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
   );
 }
 
-function OpenWork({ viewer: { counts, clock }, waiting, working }: OverviewProps): Html {
+function OpenWork({ viewer, waiting, working }: OverviewProps): Html {
+  const { counts, clock } = viewer;
   const isForOthers = counts.requests === 0 && counts.all > 0;
   return (
     <div class="overview-open" data-live="open">
@@ -119,7 +120,7 @@ function OpenWork({ viewer: { counts, clock }, waiting, working }: OverviewProps
         link={<a href="/agents">Agents</a>}
         none="No agent is working."
       >
-        <AgentRows rows={working.rows} clock={clock} />
+        <AgentRows rows={working.rows} viewer={viewer} />
       </Part>
     </div>
   );

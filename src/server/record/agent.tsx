@@ -56,7 +56,7 @@ export function AgentPage(props: AgentProps): Html {
         <h1>{escapeNonAscii(name)}</h1>
         <p class="small">{escapeMisleadingCharacters(facts.filter(Boolean).join(' · '))}</p>
         <div class="agent-now">
-          <CurrentWork row={row} />
+          <CurrentWork row={row} viewer={viewer} />
         </div>
       </header>
       <div class="agent-page">

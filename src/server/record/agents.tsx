@@ -32,7 +32,7 @@ export function AgentsPage({ viewer, rows, hasSessions, next }: AgentsProps): Ht
             An agent appears here with its first task or call. For your own tools, use <code>govern(tool)</code>.
           </Empty>
         ) : (
-          <AgentRows rows={rows} clock={viewer.clock} />
+          <AgentRows rows={rows} viewer={viewer} />
         )}
       </div>
       {rows.length > 0 && <p class="hint small">The counts cover the last 7 days.</p>}
@@ -53,27 +53,32 @@ export function AgentTabs({ current }: { current: '/agents' | '/sessions' }): Ht
   );
 }
 
-export function AgentRows({ rows, clock }: { rows: readonly RosterRow[]; clock: Clock }): Html {
+export function AgentRows({ rows, viewer }: { rows: readonly RosterRow[]; viewer: Viewer }): Html {
   return (
     <ul class="rows">
       {rows.map((row) => (
-        <AgentRow row={row} clock={clock} />
+        <AgentRow row={row} viewer={viewer} />
       ))}
     </ul>
   );
 }
 
-function AgentRow({ row, clock }: { row: RosterRow; clock: Clock }): Html {
+interface RowProps {
+  readonly row: RosterRow;
+  readonly viewer: Viewer;
+}
+
+function AgentRow({ row, viewer }: RowProps): Html {
   const { sorts, stages, calls, lastActiveAt } = row.activity;
   return (
     <li class="row agent-row">
-      <ResultIcon kind={getAgentState(row)} />
+      <ResultIcon kind={getAgentState({ row, viewer })} />
       <p class="row-title">
         <a href={agentPath(row.agent)}>{escapeNonAscii(displayNameOfAgent(row.agent))}</a>{' '}
         <small>{sortsText(sorts)}</small>
       </p>
       <div class="agent-now">
-        <CurrentWork row={row} />
+        <CurrentWork row={row} viewer={viewer} />
       </div>
       <div class="agent-results">
         <ResultCounts
@@ -85,7 +90,7 @@ function AgentRow({ row, clock }: { row: RosterRow; clock: Clock }): Html {
         />
         <ResultCounts of="Calls" counts={listCallCounts(calls)} />
       </div>
-      {lastActiveAt !== undefined && <LastActive at={lastActiveAt} clock={clock} />}
+      {lastActiveAt !== undefined && <LastActive at={lastActiveAt} clock={viewer.clock} />}
     </li>
   );
 }
@@ -99,7 +104,7 @@ export function LastActive({ at, clock }: { at: string; clock: Clock }): Html {
 }
 
 /** Says what an agent is doing now, with links to the request, the run and the session. */
-export function CurrentWork({ row: { activity, revocation } }: { row: RosterRow }): Html {
+export function CurrentWork({ row: { activity, revocation }, viewer }: RowProps): Html {
   const { request, stage, session, lastActiveAt } = activity;
   if (revocation !== undefined) {
     return (
@@ -108,6 +113,8 @@ export function CurrentWork({ row: { activity, revocation } }: { row: RosterRow 
       </p>
     );
   }
+  // Only the page of the global stop knows whether a program has halted.
+  const [look, label] = viewer.isStopped ? ['is-open', 'Under global stop'] : ['is-running', 'Working'];
   return (
     <>
       {request && (
@@ -117,13 +124,13 @@ export function CurrentWork({ row: { activity, revocation } }: { row: RosterRow 
         </p>
       )}
       {stage && (
-        <p class="is-running">
-          <b>Working</b> <a href={runPath(stage.runId)}>{escapeNonAscii(`${stage.pipeline}: ${stage.name}`)}</a>
+        <p class={look}>
+          <b>{label}</b> <a href={runPath(stage.runId)}>{escapeNonAscii(`${stage.pipeline}: ${stage.name}`)}</a>
         </p>
       )}
       {session && (
-        <p class="is-running">
-          <b>Working</b>{' '}
+        <p class={look}>
+          <b>{label}</b>{' '}
           <a href={sessionPagePath(session.sessionId)}>{escapeNonAscii(`in ${sessionPlaceText(session)}`)}</a>
         </p>
       )}
@@ -132,10 +139,11 @@ export function CurrentWork({ row: { activity, revocation } }: { row: RosterRow 
   );
 }
 
-function getAgentState({ activity, revocation }: RosterRow): ResultKind {
+function getAgentState({ row: { activity, revocation }, viewer }: RowProps): ResultKind {
   if (revocation !== undefined) return 'failed';
   if (activity.request !== undefined) return 'open';
-  return isWorking(activity) ? 'running' : 'idle';
+  if (!isWorking(activity)) return 'idle';
+  return viewer.isStopped ? 'open' : 'running';
 }
 
 function isWorking({ stage, session }: AgentActivity): boolean {

@@ -73,6 +73,15 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     ]);
   });
 
+  it('shows no agent as working during a global stop', async () => {
+    const { store, read } = await open();
+    await startStage(store);
+    await store.globalStops.stopEverything({ orderId: 'stop', by: 'ana', reason: 'drill', time: ago(0) });
+
+    for (const path of ['/agents', '/agents/worker-1', '/overview'])
+      expect(textOf(await read(path))).toContain('Under global stop triage: work');
+  });
+
   it('tells work from waiting for people and from an end', async () => {
     const { world, store } = await open();
     const listBusy = async () =>
