@@ -1,5 +1,15 @@
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, existsSync, openSync, readFileSync, rmSync, statSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { findRunningHookServer, STARTING_FILE, STOPPED_FILE } from './hook-server.ts';
@@ -13,6 +23,9 @@ export const START_FILE = 'start.json';
 export interface StartFile {
   readonly program: string;
 }
+
+// Holds the path of the rules file that the last server followed for tools.
+const LAST_RULES_FILE = 'last-rules';
 
 const IDLE_TIMEOUT = '24h';
 const RETRY_AFTER_MS = 10_000;
@@ -54,6 +67,18 @@ export function startInBackground(hookFolder: string, gonePid?: number): boolean
   return true;
 }
 
+/** Stores which rules file a server follows for tools, so that its successor in the background follows it too. */
+export function rememberRulesFile(hookFolder: string, rulesFile = ''): void {
+  mkdirSync(hookFolder, { recursive: true, mode: 0o700 });
+  writeFileSync(join(hookFolder, LAST_RULES_FILE), rulesFile, { mode: 0o600 });
+}
+
+function findLastRulesFile(hookFolder: string): string | undefined {
+  const file = join(hookFolder, LAST_RULES_FILE);
+  const rulesFile = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  return existsSync(rulesFile) ? rulesFile : undefined;
+}
+
 /** Starts Mandate as a process that outlives this one, with the needed settings and `variables`. */
 export function spawnServer(program: string, hookFolder: string, variables: NodeJS.ProcessEnv = {}): ChildProcess {
   const dataFolder = dirname(hookFolder);
@@ -66,7 +91,12 @@ export function spawnServer(program: string, hookFolder: string, variables: Node
   const { spawn } = process.getBuiltinModule('node:child_process');
   const child = spawn(process.execPath, [program, 'dev', '--idle-timeout', IDLE_TIMEOUT], {
     cwd: dataFolder,
-    env: { ...variables, ...Object.fromEntries(settings), MANDATE_DATA: dataFolder },
+    env: {
+      MANDATE_RULES: findLastRulesFile(hookFolder),
+      ...variables,
+      ...Object.fromEntries(settings),
+      MANDATE_DATA: dataFolder,
+    },
     detached: true,
     // Standard output has a link that signs in, which agents must not find in the log.
     stdio: ['ignore', 'ignore', log],

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { findToolRulesFile, loadToolRules } from '../../config/agent-rules.ts';
@@ -12,6 +13,8 @@ import type { DevServer } from '../../dev/environment.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
 import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
 import { warnAboutStop } from '../access/reader.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { rememberRulesFile } from '../agent/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
@@ -83,6 +86,7 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
         },
       );
     }
+    rememberRulesFile(join(config.dataFolder, HOOK_FOLDER), findToolRulesFile(config));
     // Set before the addresses are printed, because users may stop the command right after that.
     exitWhenNpmEnds();
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];

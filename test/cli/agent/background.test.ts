@@ -99,8 +99,13 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(await late).toBe('');
 });
 
-it('keeps the rules of the folder in which it was detached, and names them elsewhere', async () => {
+it('keeps the rules of the folder in which it was detached when a hook starts it again, and names them', async () => {
   await mandate('dev', '--detach');
+  const pid = serverPid();
+  process.kill(pid, 'SIGKILL');
+  await until('its end', () => isGone(pid));
+  await callHook('npm test');
+  await until('another server', () => serverPid() !== pid);
 
   const { stderr } = await run(process.execPath, [program, 'dev'], { cwd: root, env: environment() });
   expect(stderr).toContain(`govern follow ${join(project, 'mandate.rules.yaml')}`);
