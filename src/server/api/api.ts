@@ -28,7 +28,8 @@ const MAX_DISCARDED_BYTES = 128 * 1024 * 1024;
 export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler): Page {
   const api: Page = new Hono<Env>();
   const answers = createHandlers(options) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
-  const document = createOpenApiDocument();
+  // Created on demand, because it would delay each start.
+  let document: ReturnType<typeof createOpenApiDocument> | undefined;
 
   const { log = logToStderr } = options;
   const logFailure = ({ method, path }: Context['req'], error: unknown): void => {
@@ -61,7 +62,7 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
       },
     }),
   );
-  api.get('/openapi.json', (context) => context.json(document));
+  api.get('/openapi.json', (context) => context.json((document ??= createOpenApiDocument())));
   for (const [name, operation] of operations.filter(([, { agents }]) => agents === undefined)) {
     api.on(operation.method, toRoute(operation), async (context) => {
       context.header('Cache-Control', 'no-store');
