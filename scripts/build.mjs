@@ -22,18 +22,23 @@ const WORKFLOWS = ['workflows/index', 'workflows/shared/payload-converter'];
 
 // These dependencies are bundled, because few files load faster than many. The others are loaded as npm installed them.
 const BUNDLED = [
+  '@marcbachmann/cel-js',
   'cli-table3',
   'commander',
+  'diff',
   'fastest-levenshtein',
   'ipaddr.js',
   'jsonc-parser',
   'kysely',
   'p-limit',
   'picocolors',
+  'rate-limiter-flexible',
   'tar',
   'toml-eslint-parser',
+  'unbash',
   'uqr',
   'yaml',
+  'zod',
 ];
 
 // The first `npx mandate` in a clone links the package into npm's folder and runs this script again while the user waits.
