@@ -1,3 +1,4 @@
+import type { AsyncLocalStorage } from 'node:async_hooks';
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -124,7 +125,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
       await mandate.rest();
       // Includes workflows that the workers started in the meantime, and those that were listed late.
       await terminateOpen(client);
-      await nativeConnection.close();
+      await closeNative(nativeConnection);
       await connection.close();
       await store.close();
       await rm(folder, { recursive: true, force: true });
@@ -132,6 +133,12 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   };
   await mandate.work(options.roles);
   return mandate;
+}
+
+/** Closes a worker's connection. The SDK leaves its `AsyncLocalStorage` on, which would slow each later promise. */
+export async function closeNative(connection: NativeConnection): Promise<void> {
+  await connection.close();
+  (connection as unknown as { callContextStorage: AsyncLocalStorage<unknown> }).callContextStorage.disable();
 }
 
 /** Terminates open workflows, so that the workers of the next file do not continue them. */
