@@ -18,7 +18,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createHookCommand } from '../../src/cli/agent/setup/hook-script.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
-import { runHosted } from '../cli/support/hosts.ts';
+import { runHosted, type Ended } from '../cli/support/hosts.ts';
 import { fakeCondaManager } from '../support/fake-programs.ts';
 
 const CLAUDE = '.claude/settings.local.json';
@@ -59,12 +59,8 @@ function environment(): Record<string, string> {
   };
 }
 
-function mandate(...args: readonly string[]): {
-  readonly status: number | null;
-  readonly stdout: string;
-  readonly stderr: string;
-} {
-  return spawnSync(process.execPath, [program, ...args], { cwd: project, env: environment(), encoding: 'utf8' });
+function mandate(...args: readonly string[]): Promise<Ended> {
+  return runHosted(args, environment(), project);
 }
 
 /** The text of each file, but for Mandate's own data and the repository. */
@@ -121,11 +117,11 @@ it('installs the Temporal server once, so that the first call that asks does not
   expect(Object.keys(files())).toContainEqual(expect.stringMatching(/^home\/.*mandate\/.*\/temporal$/));
 });
 
-it('adds a hook for each client, changes nothing the second time, and restores each file exactly', () => {
+it('adds a hook for each client, changes nothing the second time, and restores each file exactly', async () => {
   const before = files();
 
-  const { status, stdout, stderr } = mandate('init', '--yes', '--no-start');
-  expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+  const { exitCode, stdout, stderr } = await mandate('init', '--yes', '--no-start');
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
   expect(stdout).not.toContain('Do not commit');
   const installed = files();
   expect(Object.keys(installed)).toEqual([
@@ -137,57 +133,56 @@ it('adds a hook for each client, changes nothing the second time, and restores e
   ]);
   expect(installed[`shop/${CLAUDE}`]).toContain('// mine');
 
-  expect(mandate('init', '--yes', '--no-start').stdout).toContain('Nothing to change');
+  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
   expect(files()).toEqual(installed);
 
-  expect(mandate('init', '--undo').status).toBe(0);
+  expect((await mandate('init', '--undo')).exitCode).toBe(0);
   expect(files()).toEqual(before);
 });
 
-it('removes only its own hook from settings that have changed since', () => {
-  mandate('init', '--yes', '--no-start');
+it('removes only its own hook from settings that have changed since', async () => {
+  await mandate('init', '--yes', '--no-start');
   const file = join(project, CLAUDE);
   writeFileSync(file, readFileSync(file, 'utf8').replace('Bash(ls)', 'Bash(cat)'));
   writeFile('mandate.rules.yaml', 'deny:\n  - drop-data\n');
-  mandate('init', '--undo');
+  await mandate('init', '--undo');
 
   expect(readFileSync(file, 'utf8')).toBe(SETTINGS.replace('Bash(ls)', 'Bash(cat)'));
   expect(readFileSync(join(project, 'mandate.rules.yaml'), 'utf8')).toBe('deny:\n  - drop-data\n');
 });
 
-it('updates an installation that has only the hook for calls', () => {
-  mandate('init', '--yes', '--no-start');
+it('updates an installation that has only the hook for calls', async () => {
+  await mandate('init', '--yes', '--no-start');
   const installed = files();
   const file = join(root, 'home', '.codex', 'hooks.json');
   const { hooks } = JSON.parse(readFileSync(file, 'utf8')) as { hooks: Record<string, unknown> };
   expect(Object.keys(hooks)).toEqual(['PreToolUse', 'Stop', 'SessionEnd']);
   writeFileSync(file, JSON.stringify({ hooks: { PreToolUse: hooks['PreToolUse'] } }, null, 2));
 
-  mandate('init', '--yes', '--no-start');
+  await mandate('init', '--yes', '--no-start');
   expect(JSON.parse(readFileSync(file, 'utf8'))).toEqual(JSON.parse(installed['home/.codex/hooks.json'] ?? ''));
 });
 
-it("keeps the team's hook when another member removes the hooks", () => {
-  mandate('init', '--shared', '--yes', '--no-start');
+it("keeps the team's hook when another member removes the hooks", async () => {
+  await mandate('init', '--shared', '--yes', '--no-start');
   const installed = files();
-  const asMember = { env: { ...environment(), MANDATE_DATA: join(root, 'data-of-a-member') } };
-  const member = (...args: string[]): string =>
-    execFileSync(process.execPath, [program, ...args], { cwd: project, encoding: 'utf8', ...asMember });
-  member('init', '--yes', '--no-start');
-  expect(member('init', '--undo')).toMatch(/settings\.json kept: the hook in this file belongs to your team/);
+  const asMember = { ...environment(), MANDATE_DATA: join(root, 'data-of-a-member') };
+  const member = async (...args: string[]): Promise<string> => (await runHosted(args, asMember, project)).stdout;
+  await member('init', '--yes', '--no-start');
+  expect(await member('init', '--undo')).toMatch(/settings\.json kept: the hook in this file belongs to your team/);
 
   expect(files()[`shop/.claude/settings.json`]).toBe(installed['shop/.claude/settings.json']);
-  expect(mandate('init', '--undo').stdout).toMatch(/\.claude\/settings\.json removed/);
+  expect((await mandate('init', '--undo')).stdout).toMatch(/\.claude\/settings\.json removed/);
 });
 
-it("writes a hook to the team's settings that works for each member", () => {
-  const { status, stdout, stderr } = mandate('init', '--shared', '--yes', '--no-start');
-  expect({ status, stderr }).toEqual({ status: 0, stderr: '' });
+it("writes a hook to the team's settings that works for each member", async () => {
+  const { exitCode, stdout, stderr } = await mandate('init', '--shared', '--yes', '--no-start');
+  expect({ exitCode, stderr }).toEqual({ exitCode: 0, stderr: '' });
   expect(stdout).not.toContain('Do not commit');
   const text = readFileSync(join(project, '.claude/settings.json'), 'utf8');
   expect(text).not.toContain(root);
   expect(readFileSync(join(project, '.gemini/settings.json'), 'utf8')).not.toContain(root);
-  expect(mandate('init', '--yes', '--no-start').stdout).toContain('Nothing to change');
+  expect((await mandate('init', '--yes', '--no-start')).stdout).toContain('Nothing to change');
 
   const [hook = ''] = hookCommands('.claude/settings.json');
   expect(runHook(hook, 'npm test', environment())).toBe('');
@@ -196,8 +191,8 @@ it("writes a hook to the team's settings that works for each member", () => {
   expect(runHook(hook, 'npm test', { PATH, HOME: join(root, 'colleague') })).toContain('install Mandate');
 });
 
-it('writes a personal hook that blocks nobody else', () => {
-  mandate('init', '--yes', '--no-start');
+it('writes a personal hook that blocks nobody else', async () => {
+  await mandate('init', '--yes', '--no-start');
   const [hook = '', ...events] = hookCommands(CLAUDE);
   const { PATH = '', HOME = '' } = environment();
   const colleague = { PATH, HOME: join(root, 'colleague') };
@@ -211,8 +206,8 @@ it('writes a personal hook that blocks nobody else', () => {
   expect(runHook(hook, 'npm test', { PATH, HOME })).toContain('install Mandate');
 });
 
-it('judges calls with a Node program alone on Windows', () => {
-  mandate('init', '--yes', '--no-start');
+it('judges calls with a Node program alone on Windows', async () => {
+  await mandate('init', '--yes', '--no-start');
   rmSync(join(root, 'data', 'judge', 'hook.sh'));
   const command = createHookCommand(join(root, 'data'), 'claude', 'call', 'win32');
   expect(command).toMatch(/^node "[^"\\]+\/judge\/hook\.cjs" claude$/);
@@ -245,85 +240,88 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     chmodSync(file, 0o700);
   }
 
-  function findings(): readonly { check: string; status: string; detail: string }[] {
-    return JSON.parse(mandate('doctor', '--json').stdout) as ReturnType<typeof findings>;
+  async function findings(): Promise<readonly { check: string; status: string; detail: string }[]> {
+    return JSON.parse((await mandate('doctor', '--json')).stdout) as Awaited<ReturnType<typeof findings>>;
   }
 
-  function checkHooks(): Record<string, string> {
-    const ofHooks = findings().filter(({ check }) => check.startsWith('hook '));
+  async function checkHooks(): Promise<Record<string, string>> {
+    const ofHooks = (await findings()).filter(({ check }) => check.startsWith('hook '));
     return Object.fromEntries(ofHooks.map(({ check, status, detail }) => [check.slice(5), `${status}: ${detail}`]));
   }
 
-  beforeEach(() => runHosted(['init', '--yes', '--no-start'], environment(), project));
+  beforeEach(() => mandate('init', '--yes', '--no-start'));
 
-  it('reports hooks that work, are missing, or are not trusted', () => {
+  it('reports hooks that work, are missing, or are not trusted', async () => {
     installCodex('trusted');
     const works = expect.stringMatching(/^ok: /) as string;
-    expect(checkHooks()).toEqual({ claude: works, codex: works, gemini: works, opencode: works });
+    expect(await checkHooks()).toEqual({ claude: works, codex: works, gemini: works, opencode: works });
 
     installCodex('untrusted');
     rmSync(join(root, 'home/.gemini/settings.json'));
-    expect(checkHooks()).toMatchObject({
+    expect(await checkHooks()).toMatchObject({
       codex: 'warn: Codex does not trust the hook, and skips it',
       gemini: `fail: the hook in ${join(root, 'home/.gemini/settings.json')} is missing or outdated, so Gemini CLI has no rules`,
     });
   });
 
-  it('reports mistakes in the rules file', () => {
-    const check = (): unknown => findings().find(({ check: name }) => name === 'rules file');
-    expect(check()).toMatchObject({ status: 'ok' });
+  it('reports mistakes in the rules file', async () => {
+    const check = async (): Promise<unknown> => (await findings()).find(({ check: name }) => name === 'rules file');
+    expect(await check()).toMatchObject({ status: 'ok' });
 
     writeFile('mandate.rules.yaml', 'denny: []\nask: publish\n');
-    expect(check()).toMatchObject({
+    expect(await check()).toMatchObject({
       status: 'fail',
       detail:
         'the built-in rules apply, because mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
     });
-    expect(mandate('judge', 'ls')).toMatchObject({ status: 2, stderr: expect.stringContaining('did you mean deny?') });
+    expect(await mandate('judge', 'ls')).toMatchObject({
+      exitCode: 2,
+      stderr: expect.stringContaining('did you mean deny?'),
+    });
   });
 
-  it('reports hooks that fail or refuse nothing', () => {
+  it('reports hooks that fail or refuse nothing', async () => {
     const script = join(root, 'data', 'judge', 'hook.sh');
     writeFileSync(script, 'exit 1');
-    expect(checkHooks()['claude']).toMatch(/^fail: .* fails or does not answer$/);
+    expect((await checkHooks())['claude']).toMatch(/^fail: .* fails or does not answer$/);
 
     writeFileSync(script, 'exit 0');
-    expect(checkHooks()['claude']).toMatch(/^fail: .* refuses nothing$/);
+    expect((await checkHooks())['claude']).toMatch(/^fail: .* refuses nothing$/);
   });
 });
 
-it.each(['rules.json', 'start.json'])('judges calls when a power failure has emptied %s', (name) => {
-  mandate('init', '--yes', '--no-start');
+it.each(['rules.json', 'start.json'])('judges calls when a power failure has emptied %s', async (name) => {
+  await mandate('init', '--yes', '--no-start');
   writeFileSync(join(root, 'data', 'judge', name), '');
 
   expect(callHook('claude', message('npm test'))).toBe('');
   expect(callHook('claude', message('git push --force origin main'))).toContain('rewrite-shared-branch');
 });
 
-it('leaves settings alone that are not JSON', () => {
+it('leaves settings alone that are not JSON', async () => {
   writeFile(CLAUDE, '{ "hooks": ');
 
-  expect(mandate('init', '--yes', '--no-start')).toMatchObject({
-    status: 1,
+  expect(await mandate('init', '--yes', '--no-start')).toMatchObject({
+    exitCode: 1,
     stderr: expect.stringContaining('was not changed: it is not JSON'),
   });
   expect(readFileSync(join(project, CLAUDE), 'utf8')).toBe('{ "hooks": ');
 });
 
-it('keeps the byte order mark of settings', () => {
+it('keeps the byte order mark of settings', async () => {
   const settings = '\uFEFF{ "model": "opus" }\n';
   writeFile(CLAUDE, settings);
 
-  mandate('init', '--yes', '--no-start');
+  await mandate('init', '--yes', '--no-start');
   expect(readFileSync(join(project, CLAUDE), 'utf8')).toMatch(/^\uFEFF\{[^]*hook\.sh/);
-  mandate('init', '--undo');
+  await mandate('init', '--undo');
   expect(readFileSync(join(project, CLAUDE), 'utf8')).toBe(settings);
 });
 
 describe.each(['claude', 'codex', 'gemini', 'opencode'])('while Mandate is not running, the hook of %s', (client) => {
   const refused = client === 'gemini' ? '"decision":"deny"' : '"permissionDecision":"deny"';
 
-  beforeEach(() => runHosted(['init', '--yes', '--no-start'], environment(), project));
+  beforeEach(() => mandate('init', '--yes', '--no-start'));
 
   it('refuses calls that are denied or need a person, and allows the rest', () => {
     expect(callHook(client, message('git push --force origin main'))).toContain(refused);
@@ -367,10 +365,10 @@ describe.each(['claude', 'codex', 'gemini', 'opencode'])('while Mandate is not r
 it.each([
   ['git', 'push', '--force'],
   ['npm', 'publish'],
-])('asks for quotes around a command: %s %s', (...command) => {
-  expect(mandate('judge', ...command)).toMatchObject({
-    status: 2,
+])('asks for quotes around a command: %s %s', async (...command) => {
+  expect(await mandate('judge', ...command)).toMatchObject({
+    exitCode: 2,
     stderr: expect.stringContaining('Put the command in quotes.'),
   });
-  expect(mandate('judge', '--force').stderr).toContain("unknown option '--force'");
+  expect((await mandate('judge', '--force')).stderr).toContain("unknown option '--force'");
 });

@@ -4,6 +4,7 @@ import path from 'node:path';
 import type { TestProject } from 'vitest/node';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
+import { writeLauncher } from './temporal-launcher.ts';
 import { startTemporalServer } from './temporal-server.ts';
 import { bundleWorkflows } from '../../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
@@ -32,8 +33,11 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     cacheFolder: getCacheFolder(process.env),
     onProgress: (line) => process.stderr.write(`${line}\n`),
   });
+  const launcher = await writeLauncher(binary.path, path.join(folder, 'temporal'));
+  // The long tests leave it to the commands to find the program.
+  if (project.name === 'server' && launcher !== binary.path) process.env['TEMPORAL_CLI_PATH'] = launcher;
   const starting = startTemporalServer({
-    binary: binary.path,
+    binary: launcher,
     dataFile: path.join(folder, 'temporal.db'),
     namespaces: ['default', ...POOLS, ...SPARE],
     uiPort: null,
@@ -45,15 +49,13 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
       'matching.numTaskqueueReadPartitions=1',
       'matching.numTaskqueueWritePartitions=1',
     ],
-    // Fewer garbage collections, for more memory.
-    env: { ...process.env, GOGC: '800' },
   });
   const [server, { code }] = await Promise.all([starting, bundleWorkflows()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);
   const bundle = path.join(folder, 'workflow-bundle.js');
   await writeFile(bundle, code);
   project.provide('temporalAddress', server.address);
-  project.provide('temporalBinary', binary.path);
+  project.provide('temporalBinary', launcher);
   project.provide('workflowBundle', bundle);
   return async () => {
     await server.stop();

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { isGone } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
-import { built } from '../support/built.ts';
+import { built, temporalSettings } from '../support/built.ts';
+import { runHosted } from '../support/hosts.ts';
 
 const run = promisify(execFile);
 
@@ -38,13 +38,15 @@ function environment(): Record<string, string> {
     PATH: process.env['PATH'] ?? '',
     HOME: join(root, 'home'),
     MANDATE_DATA: join(root, 'data'),
-    MANDATE_CACHE: getCacheFolder(process.env),
+    ...temporalSettings(),
     ANTHROPIC_API_KEY: 'of-the-client',
   };
 }
 
 async function mandate(...args: readonly string[]): Promise<string> {
-  return (await run(process.execPath, [program, ...args], { cwd: project, env: environment() })).stdout;
+  const { exitCode, stdout, stderr } = await runHosted(args, environment(), project);
+  if (exitCode !== 0) throw new Error(stderr);
+  return stdout;
 }
 
 async function callHook(command: string, program: readonly [string, string] = ['sh', 'hook.sh']): Promise<string> {
@@ -100,7 +102,7 @@ it('starts Mandate once for several sessions, and asks there', async () => {
 });
 
 it('keeps the rules of the folder in which it was detached when a hook starts it again, and names them', async () => {
-  await mandate('dev', '--detach');
+  await run(process.execPath, [program, 'dev', '--detach'], { cwd: project, env: environment() });
   const pid = serverPid();
   process.kill(pid, 'SIGKILL');
   await until('its end', () => isGone(pid));

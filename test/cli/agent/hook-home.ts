@@ -5,9 +5,9 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { onTestFinished } from 'vitest';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { until } from '../../support/until.ts';
-import { built } from '../support/built.ts';
+import { temporalSettings } from '../support/built.ts';
+import { runHosted } from '../support/hosts.ts';
 
 interface Options {
   /** Below the root. Default: the repository. */
@@ -52,10 +52,8 @@ export class HookHome {
   }
 
   async mandate(args: readonly string[], options: Options = {}): Promise<string> {
-    const { stdout, stderr } = await execa(process.execPath, [await built(), ...args], {
-      ...this.place(options),
-      reject: false,
-    });
+    const { env, cwd } = this.place(options);
+    const { stdout, stderr } = await runHosted(args, env, cwd);
     return options.all === true ? stdout + stderr : stdout;
   }
 
@@ -96,7 +94,7 @@ export class HookHome {
     const own = {
       HOME: this.path('home'),
       MANDATE_DATA: this.path('data'),
-      MANDATE_CACHE: getCacheFolder(process.env),
+      ...temporalSettings(),
     };
     return {
       cwd: this.path(cwd),

@@ -14,11 +14,11 @@ import { delimiter, join } from 'node:path';
 import { execa } from 'execa';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { createShop, gitIn, SCRIPTED_AGENT } from '../../support/shop.ts';
 import type { Shop } from '../../support/shop.ts';
 import { until } from '../../support/until.ts';
-import { built } from '../support/built.ts';
+import { built, temporalSettings } from '../support/built.ts';
+import { runHosted } from '../support/hosts.ts';
 
 const SCRIPTED = ['--program', SCRIPTED_AGENT, '--no-sandbox'];
 const TASK = ['do', 'fix the cart total', '--check', 'npm test', ...SCRIPTED];
@@ -36,7 +36,7 @@ beforeEach(() => {
   mkdirSync(join(root, 'home'));
 });
 afterEach(async () => {
-  if (hasStarted()) await mandate(['dev', '--stop']);
+  if (hasStarted()) await runHosted(['dev', '--stop'], shell());
   rmSync(root, { recursive: true });
 });
 
@@ -48,21 +48,24 @@ interface Call {
   readonly cwd?: string;
 }
 
-// Its type has the existing pipes.
-// oxlint-disable-next-line typescript/explicit-function-return-type
-function mandate(args: readonly string[], { env, input = '', cwd = shop.checkout }: Call = {}) {
-  const shell = {
+function shell(env = {}): Record<string, string | undefined> {
+  return {
     PATH: process.env['PATH'],
     HOME: join(root, 'home'),
     MANDATE_DATA: join(root, 'data'),
-    MANDATE_CACHE: getCacheFolder(process.env),
-    TEMPORAL_CLI_PATH: process.env['TEMPORAL_CLI_PATH'],
+    ...temporalSettings(),
     GIT_CEILING_DIRECTORIES: tmpdir(),
+    ...env,
   };
+}
+
+// Its type has the existing pipes.
+// oxlint-disable-next-line typescript/explicit-function-return-type
+function mandate(args: readonly string[], { env, input = '', cwd = shop.checkout }: Call = {}) {
   return execa(process.execPath, [program, ...args], {
     cwd,
     input,
-    env: { ...shell, ...env },
+    env: shell(env),
     extendEnv: false,
     reject: false,
   });
@@ -81,8 +84,11 @@ function pathWith(scripts: Record<string, string> = {}): string {
   return folder;
 }
 
-async function refusal(args: readonly string[], call?: Call): Promise<Record<string, unknown>> {
-  const { exitCode, stderr } = await mandate([...args, '--json'], call);
+async function refusal(
+  args: readonly string[],
+  { env, cwd = shop.checkout }: Call = {},
+): Promise<Record<string, unknown>> {
+  const { exitCode, stderr } = await runHosted([...args, '--json'], shell(env), cwd);
   return { exitCode, ...(JSON.parse(stderr) as { error: object }).error };
 }
 
@@ -243,7 +249,7 @@ exec node ${SCRIPTED_AGENT} "$@"`;
     writeFileSync(pipeline, JSON.stringify({ name: 'p', stages: [{ kind: 'agent', name: 's', agent }] }));
 
     const refusals = [await refusal(task, { env }), await refusal(['run', pipeline], { env })];
-    await mandate(['dev', '--stop']);
+    await runHosted(['dev', '--stop'], shell());
     const repeated = await mandate(task, { env, input: 'approve\n' });
 
     const named = new RegExp(`lacks ANTHROPIC_API_KEY.*background.*process ${pid}.*mandate dev --stop`);

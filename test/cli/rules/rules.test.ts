@@ -1,8 +1,7 @@
 import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { built } from '../support/built.ts';
+import { runHosted } from '../support/hosts.ts';
 import { openCli } from '../support/mandate-cli.ts';
 import type { Cli } from '../support/mandate-cli.ts';
 
@@ -110,8 +109,7 @@ describe('mandate rules', () => {
 async function printRules(rules?: string, args: readonly string[] = [], settings = {}): Promise<string> {
   const cwd = await mkdtemp(join(cli.folder, 'project-'));
   if (rules !== undefined) await writeFile(join(cwd, 'mandate.rules.yaml'), rules);
-  const options = { cwd, extendEnv: false, env: { MANDATE_DATA: cli.folder, ...settings } };
-  return (await execa(process.execPath, [await built(), 'rules', ...args], options)).stdout;
+  return (await runHosted(['rules', ...args], { MANDATE_DATA: cli.folder, ...settings }, cwd)).stdout;
 }
 
 function unwrap(text: string): string {

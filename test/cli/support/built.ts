@@ -3,12 +3,25 @@ import { readdirSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { withFileLock } from '../../../src/dev/lock.ts';
 
 const ROOT = fileURLToPath(new URL('../../../', import.meta.url));
 
+let building: Promise<string> | undefined;
+
 /** Builds the program when a source is newer than the build, once for all test files that run at the same time. */
-export async function built(): Promise<string> {
+export function built(): Promise<string> {
+  return (building ??= build());
+}
+
+/** Returns the settings with which a command in another home folder finds the tests' `temporal` program. */
+export function temporalSettings(): Record<string, string> {
+  const { TEMPORAL_CLI_PATH } = process.env;
+  return { MANDATE_CACHE: getCacheFolder(process.env), ...(TEMPORAL_CLI_PATH !== undefined && { TEMPORAL_CLI_PATH }) };
+}
+
+async function build(): Promise<string> {
   const lock = join(tmpdir(), `mandate-build-${statSync(ROOT).ino}.lock`);
   await withFileLock(lock, {}, () => {
     if (isStale()) execFileSync(process.execPath, [join(ROOT, 'scripts', 'build.mjs')], { stdio: 'inherit' });

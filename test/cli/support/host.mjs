@@ -15,10 +15,10 @@ for await (const [{ args, env, cwd }] of on(process, 'message')) {
   for (const name of Object.keys(process.env)) delete process.env[name];
   Object.assign(process.env, env);
   process.argv.splice(2, Infinity, ...args);
-  process.exitCode = 0;
+  process.exitCode = undefined;
   process.chdir(cwd);
   await mandate();
   // The test may remove the folder.
   process.chdir('/');
-  process.send({ exitCode: process.exitCode, ...said });
+  process.send({ exitCode: process.exitCode ?? 0, ...said });
 }

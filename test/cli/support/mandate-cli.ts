@@ -39,7 +39,8 @@ export async function openCli(common: Record<string, string> = {}): Promise<Cli>
   const environment = (env = {}): Record<string, string> => ({ ...bareEnvironment(folder), ...common, ...env });
   const start: Cli['start'] = (args, env) => running([program, ...args], environment(env));
   const run: Cli['run'] = (args, { input, env } = {}) => {
-    if (input === undefined && !LASTING.has(args[0] ?? '')) return runHosted(args, environment(env));
+    const isLasting = LASTING.has(args[0] ?? '') && !args.includes('--stop');
+    if (input === undefined && !isLasting) return runHosted(args, environment(env));
     const started = start(args, env);
     started.child.stdin.end(input);
     return started.ended();

@@ -6,10 +6,10 @@ import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/cli
 import type { CallToolResult, ClientOptions, RequestOptions, Transport } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { execa } from 'execa';
-import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import { MAX_MESSAGE_BYTES } from '../../../src/contract/mcp.ts';
-import { built } from '../../cli/support/built.ts';
+import { built, temporalSettings } from '../../cli/support/built.ts';
+import { runHosted } from '../../cli/support/hosts.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import type { Cli, Running } from '../../cli/support/mandate-cli.ts';
 import { until } from '../../support/until.ts';
@@ -125,7 +125,8 @@ export class Project {
     args: readonly string[],
     env: Record<string, string> = {},
     input = '',
-  ): Promise<{ exitCode?: number; stdout: string; stderr: string }> {
+  ): Promise<{ exitCode?: number | undefined; stdout: string; stderr: string }> {
+    if (args[1] === 'wrap' && input === '') return runHosted(args, this.createEnv(env), this.folder);
     const options = { cwd: this.folder, env: this.createEnv(env), extendEnv: false, reject: false, input };
     return execa(process.execPath, [await built(), ...args], options);
   }
@@ -167,7 +168,7 @@ export class Project {
       PATH,
       HOME: join(this.folder, 'home'),
       MANDATE_DATA: this.world.cli.folder,
-      MANDATE_CACHE: getCacheFolder(process.env),
+      ...temporalSettings(),
       ...env,
     };
   }
