@@ -13,13 +13,15 @@ export async function until<T>(
   seconds = PATIENCE_SECONDS,
 ): Promise<T> {
   const giveUpAt = Date.now() + seconds * 1_000;
+  let costMs = 0;
   for (;;) {
     const lookedAt = performance.now();
     const found = await lookOnce(look);
     if (found !== undefined && found !== false) return found;
     if (Date.now() > giveUpAt) throw new Error(`Waited ${seconds} s for ${what}.`);
-    // Costly looks are rarer, so that they leave the processor to the work that they wait for.
-    await sleep(Math.min(Math.max(2 * (performance.now() - lookedAt), 25), 100));
+    // Costly looks become rarer, so that they leave the processor to the work that they wait for.
+    costMs += performance.now() - lookedAt;
+    await sleep(Math.min(Math.max(2 * costMs, 25), 300));
   }
 }
 
