@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 
@@ -37,7 +37,10 @@ export function announceServerToHooks(dataFolder: string, url: string, secret: s
   const folder = join(dataFolder, HOOK_FOLDER);
   const file = join(folder, SERVER_FILE);
   const text = `# ${process.pid}\nurl = "${url}"\nheader = "Authorization: Bearer ${secret}"\nheader = "Content-Type: text/plain"\n`;
-  writeFileSync(file, text, { mode: 0o600 });
+  // A hook that read an empty file would start another server.
+  const staging = `${file}.${process.pid}`;
+  writeFileSync(staging, text, { mode: 0o600 });
+  renameSync(staging, file);
   for (const name of [STARTING_FILE, STOPPED_FILE]) rmSync(join(folder, name), { force: true });
   return () => {
     // Another server may have taken its place.
