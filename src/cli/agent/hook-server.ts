@@ -2,6 +2,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
+import { readOptionalText } from '../../files/read-file.ts';
 
 /** The subfolder of the data folder with the files for hooks. */
 export const HOOK_FOLDER = 'judge';
@@ -50,8 +51,7 @@ export function announceServerToHooks(dataFolder: string, url: string, secret: s
 
 /** Returns the server that was announced in the folder of the hooks, if its process is alive. */
 export function findRunningHookServer(hookFolder: string): HookServer | undefined {
-  const file = join(hookFolder, SERVER_FILE);
-  const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const text = readOptionalText(join(hookFolder, SERVER_FILE));
   const [, pid = '', url = '', authorization = ''] =
     /^# (\d+)\nurl = "([^"]+)"\nheader = "Authorization: ([^"]+)"/.exec(text) ?? [];
   return isProcessAlive(Number(pid)) ? { pid: Number(pid), url, authorization } : undefined;

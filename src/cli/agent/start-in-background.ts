@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
+import { readOptionalText } from '../../files/read-file.ts';
 import { findRunningHookServer, STARTING_FILE, STOPPED_FILE } from './hook-server.ts';
 
 /**
@@ -74,8 +75,7 @@ export function rememberRulesFile(hookFolder: string, rulesFile = ''): void {
 }
 
 function findLastRulesFile(hookFolder: string): string | undefined {
-  const file = join(hookFolder, LAST_RULES_FILE);
-  const rulesFile = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const rulesFile = readOptionalText(join(hookFolder, LAST_RULES_FILE));
   return existsSync(rulesFile) ? rulesFile : undefined;
 }
 
@@ -116,9 +116,7 @@ export function claimServerStart(hookFolder: string): boolean {
     writeFileSync(file, '', { flag: 'wx', mode: 0o600 });
     return true;
   } catch {
-    if (!existsSync(file)) return false;
-    if (Date.now() - statSync(file).mtimeMs < RETRY_AFTER_MS || findStartingServerPid(hookFolder) !== undefined)
-      return false;
+    if (readAgeMs(file) < RETRY_AFTER_MS || findStartingServerPid(hookFolder) !== undefined) return false;
     rmSync(file, { force: true });
     return claimServerStart(hookFolder);
   }
@@ -127,7 +125,13 @@ export function claimServerStart(hookFolder: string): boolean {
 /** Returns the process ID of a server that is starting in the background. */
 export function findStartingServerPid(hookFolder: string): number | undefined {
   const file = join(hookFolder, STARTING_FILE);
-  if (!existsSync(file) || Date.now() - statSync(file).mtimeMs > LONGEST_START_MS) return undefined;
-  const pid = Number(readFileSync(file, 'utf8'));
+  if (readAgeMs(file) > LONGEST_START_MS) return undefined;
+  const pid = Number(readOptionalText(file));
   return isProcessAlive(pid) ? pid : undefined;
+}
+
+/** Returns 0 for a missing file, because the server and other hooks remove theirs at any time. */
+function readAgeMs(file: string): number {
+  const stats = statSync(file, { throwIfNoEntry: false });
+  return stats === undefined ? 0 : Date.now() - stats.mtimeMs;
 }

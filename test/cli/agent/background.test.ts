@@ -56,8 +56,12 @@ async function callHook(command: string, program: readonly [string, string] = ['
   return text(hook.stdout);
 }
 
-async function approve(title: string): Promise<void> {
+/** Approves the request of a hook's call. Fails with the hook's answer if the hook does not wait. */
+async function approve(title: string, call: Promise<string>): Promise<void> {
+  let answer: string | undefined;
+  void call.then((said) => (answer = said));
   const requestId = await until(`a request about ${title}`, async () => {
+    expect(answer).toBeUndefined();
     if (!existsSync(join(hookFolder, 'server.conf'))) return undefined;
     const inbox = JSON.parse(await mandate('inbox', '--json')) as { requestId: string; title: string }[];
     return inbox.find((each) => each.title === title)?.requestId;
@@ -72,9 +76,9 @@ function serverPid(): number {
 it('starts Mandate once for several sessions, and asks there', async () => {
   expect(await callHook('npm test')).toBe('');
   // The second one is the program for Windows.
-  const calls = [callHook('npm publish'), callHook('cargo publish', ['node', 'hook.cjs'])];
-  await approve('npm publish');
-  await approve('cargo publish');
+  const calls = [callHook('npm publish'), callHook('cargo publish', ['node', 'hook.cjs'])] as const;
+  await approve('npm publish', calls[0]);
+  await approve('cargo publish', calls[1]);
   expect(await Promise.all(calls)).toEqual(['', '']);
 
   const log = readFileSync(join(root, 'data', 'dev.log'), 'utf8');
@@ -97,7 +101,7 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   process.kill(pid, 'SIGKILL');
   const late = callHook('gem push a.gem');
   await until('another server', () => serverPid() !== pid);
-  await approve('gem push a.gem');
+  await approve('gem push a.gem', late);
   expect(await late).toBe('');
 });
 
