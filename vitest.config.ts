@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import type { TestProjectConfiguration } from 'vitest/config';
 
 // No server is needed for these; the second Node version in CI runs them alone.
 const UNIT = [
@@ -32,7 +33,24 @@ const OFFLINE = { NODE_EXTRA_CA_CERTS: '' };
 
 const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout: 900_000, hookTimeout: 900_000 };
 
-export default defineConfig({
+// A process loads the libraries anew for each project, so `npm test` runs the unit tests in the project of the others.
+const listFastProjects = (isJoined: boolean): TestProjectConfiguration[] => [
+  ...(isJoined
+    ? []
+    : [{ extends: true as const, test: { name: 'unit', include: UNIT, exclude: [LONG], env: OFFLINE } }]),
+  {
+    extends: true,
+    test: {
+      name: 'server',
+      include: ['test/**/*.test.ts'],
+      exclude: [...(isJoined ? [] : UNIT), LONG, CLIENTS],
+      globalSetup: SERVER_SETUP,
+      env: OFFLINE,
+    },
+  },
+];
+
+export default defineConfig(({ mode }) => ({
   test: {
     // Workers have native threads, which forks keep apart. Each waits for a server or a program for half of its time.
     pool: 'forks',
@@ -44,17 +62,7 @@ export default defineConfig({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     projects: [
-      { extends: true, test: { name: 'unit', include: UNIT, exclude: [LONG], env: OFFLINE } },
-      {
-        extends: true,
-        test: {
-          name: 'server',
-          include: ['test/**/*.test.ts'],
-          exclude: [...UNIT, LONG, CLIENTS],
-          globalSetup: SERVER_SETUP,
-          env: OFFLINE,
-        },
-      },
+      ...listFastProjects(mode === 'joined'),
       {
         extends: true,
         // Each process that is killed here has loaded everything anew, which a busy machine needs minutes for.
@@ -69,4 +77,4 @@ export default defineConfig({
       },
     ],
   },
-});
+}));

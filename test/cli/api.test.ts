@@ -133,11 +133,11 @@ describe('with MANDATE_URL and without Temporal and database', () => {
   });
 
   it('names commands that need the database', async () => {
-    const people = await ana.refused(['people', '--json']);
-    const doctor = await ana.refused(['doctor', '--json']);
-    const unsigned = await ana.refused(['runs', '--json'], { env: { MANDATE_TOKEN: '' } });
-    const away = await ana.refused(['runs', '--json'], { env: { MANDATE_URL: 'http://127.0.0.1:9' } });
-    const another = await ana.refused(['run', ana.file('gate.yaml'), '--as', 'gus', '--json']);
+    const people = await ana.run(['people', '--json']);
+    const doctor = await ana.run(['doctor', '--json']);
+    const unsigned = await ana.run(['runs', '--json'], { env: { MANDATE_TOKEN: '' } });
+    const away = await ana.run(['runs', '--json'], { env: { MANDATE_URL: 'http://127.0.0.1:9' } });
+    const another = await ana.run(['run', ana.file('gate.yaml'), '--as', 'gus', '--json']);
 
     for (const { stderr } of [people, doctor]) {
       expect(JSON.parse(stderr)).toMatchObject({

@@ -116,7 +116,7 @@ describe('a pipeline that cannot run', () => {
     ],
   ])('is refused with the position of %s, before anything starts', async (_, text, fault) => {
     const file = await aFile('pipeline.yaml', text);
-    const { exitCode, stdout, stderr } = await cli.refused(['run', file]);
+    const { exitCode, stdout, stderr } = await cli.run(['run', file]);
 
     expect({ exitCode, stdout, stderr: stderr.split('\n')[0] }).toEqual({
       exitCode: 2,
@@ -128,7 +128,7 @@ describe('a pipeline that cannot run', () => {
 
   it('is refused as JSON with duplicate names', async () => {
     const file = await aFile('pipeline.json', '{\n  "name": "x",\n  "name": "y"\n}\n');
-    const { exitCode, stderr } = await cli.refused(['run', file]);
+    const { exitCode, stderr } = await cli.run(['run', file]);
 
     expect({ exitCode, stderr }).toEqual({
       exitCode: 2,
@@ -252,7 +252,7 @@ describe('an invalid command line', () => {
       `option '--roles <list>' argument 'worker,cook' is invalid. Unknown role: cook. Use: worker, executor, agents, mail\n${helpOf('mandate worker')}`,
     ],
   ])('is refused for %s', async (_, args, fault) => {
-    const { exitCode, stdout, stderr } = await cli.refused(args());
+    const { exitCode, stdout, stderr } = await cli.run(args());
 
     expect({ exitCode, stdout, stderr }).toEqual({ exitCode: 2, stdout: '', stderr: `mandate: ${fault}` });
   });
@@ -262,7 +262,7 @@ describe('an invalid command line', () => {
       '{ files: { type: list, entries: { type: path } }, site: { type: object, fields: { folder: { type: path } } } }';
     const file = await aFile('paths.yaml', `name: x\ninputs: ${inputs}\nstages: [{ ${GATE} }]\n`);
     const given = ['files=["package.json", "no/file"]', 'site={"folder": "no/where"}'];
-    const { exitCode, stderr } = await cli.refused(['run', file, ...given.flatMap((each) => ['--input', each])]);
+    const { exitCode, stderr } = await cli.run(['run', file, ...given.flatMap((each) => ['--input', each])]);
 
     expect(exitCode).toBe(2);
     expect(stderr.split('\n')).toEqual([
@@ -279,7 +279,7 @@ describe('an invalid command line', () => {
   });
 
   it('is reported as JSON with --json', async () => {
-    const { stderr } = await cli.refused(tell('--json', '-i', 'url=x', '-i', 'count=many'));
+    const { stderr } = await cli.run(tell('--json', '-i', 'url=x', '-i', 'count=many'));
 
     expect(JSON.parse(stderr)).toEqual({
       error: {
@@ -300,7 +300,7 @@ describe('an unusable data folder', () => {
     ['migrate', () => []],
   ])('is refused by %s', async (command, args) => {
     const file = await aFile('data', '');
-    const { exitCode, stdout, stderr } = await cli.refused([command, ...args()], { env: { MANDATE_DATA: file } });
+    const { exitCode, stdout, stderr } = await cli.run([command, ...args()], { env: { MANDATE_DATA: file } });
 
     expect({ exitCode, stdout, stderr }).toEqual({
       exitCode: 2,
@@ -350,9 +350,9 @@ describe('unusable channels', () => {
     const given = { MANDATE_DATA: data, MANDATE_CONFIG: config, ...env() };
 
     const ended = [
-      await cli.refused(['dev'], { env: given }),
-      await cli.refused(['run', cli.file('gate.yaml')], { env: given }),
-      await cli.refused(['worker', '--roles', 'worker'], { env: { ...given, TEMPORAL_ADDRESS: silent.address } }),
+      await cli.run(['dev'], { env: given }),
+      await cli.run(['run', cli.file('gate.yaml')], { env: given }),
+      await cli.run(['worker', '--roles', 'worker'], { env: { ...given, TEMPORAL_ADDRESS: silent.address } }),
     ];
 
     const [line] = ended.map(({ stderr }) => stderr);
@@ -391,7 +391,7 @@ describe("Temporal's own settings", () => {
     ],
   ])('are refused for %s', async (_, args, env: Record<string, string>, fault) => {
     const file = await aFile('temporal.toml', `[profile.home]\naddress = "${silent.address}"\n`);
-    const { exitCode, stderr } = await cli.refused(args, { env: { TEMPORAL_CONFIG_FILE: file, ...env } });
+    const { exitCode, stderr } = await cli.run(args, { env: { TEMPORAL_CONFIG_FILE: file, ...env } });
 
     expect(exitCode).toBe(2);
     expect(stderr).toMatch(fault);
@@ -419,7 +419,7 @@ describe('a data folder without any runs', () => {
 
 describe('a production worker', () => {
   it('refuses to start on a database that was not migrated', async () => {
-    const { exitCode, stderr } = await cli.refused(['worker'], {
+    const { exitCode, stderr } = await cli.run(['worker'], {
       env: { TEMPORAL_ADDRESS: silent.address },
     });
 

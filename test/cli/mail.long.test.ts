@@ -46,7 +46,7 @@ describe.skipIf(inject('dovecotTrouble') !== '')('mail, from the command line', 
 
     await world.send({ as: 'ana@example.org', text: 'APPROVE' });
     await until('the mail to be seen', async () => (await world.dovecot.unseen()) === 0);
-    reader.child.kill('SIGTERM');
+    reader.kill('SIGTERM');
 
     expect(await reader.ended()).toMatchObject({ exitCode: 0 });
   });

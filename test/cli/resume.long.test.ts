@@ -29,7 +29,7 @@ describe('mandate run, killed while its agent waits for a decision', () => {
       'killed',
     ]);
     await killed.sees(/A decision is needed/);
-    killed.child.kill('SIGKILL');
+    killed.kill('SIGKILL');
     await killed.ended();
     const resumed = await cli.run(['run', '--resume', '--as', 'gus', '--json'], { input: 'approve\n' });
 
@@ -51,7 +51,7 @@ it('continues a run with an embedded server after mandate dev ends', async () =>
   await dev.sees(/Ready.* Ctrl-C/);
   const following = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'moved']);
   await following.sees(/A decision is needed/);
-  dev.child.kill('SIGTERM');
+  dev.kill('SIGTERM');
   await dev.ended();
 
   await following.sees(/does not answer\. Searching for another/);

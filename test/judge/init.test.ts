@@ -18,7 +18,8 @@ import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { createHookCommand } from '../../src/cli/agent/setup/hook-script.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
-import { runHosted, type Ended } from '../cli/support/hosts.ts';
+import { runHosted } from '../cli/support/hosts.ts';
+import type { Ended } from '../cli/support/running.ts';
 import { fakeCondaManager } from '../support/fake-programs.ts';
 
 const CLAUDE = '.claude/settings.local.json';

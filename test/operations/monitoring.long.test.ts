@@ -65,7 +65,7 @@ describeOnPostgresql('a process for each role', (fresh) => {
     );
     const connection = await Connection.connect({ address });
     onTestFinished(async () => {
-      for (const { running } of processes) running.child.kill('SIGKILL');
+      for (const { running } of processes) running.kill('SIGKILL');
       await Promise.all([prometheus.stop(), connection.close(), receiver.close(), mailbox.close(), cli.remove()]);
     });
     const shows = (query: string) => until(query, async () => (await prometheus.query(query)).length > 0);
@@ -112,7 +112,7 @@ describeOnPostgresql('a process for each role', (fresh) => {
     });
 
     for (const each of [executor, page]) {
-      each?.running.child.kill('SIGTERM');
+      each?.running.kill('SIGTERM');
       expect(await each?.running.ended()).toMatchObject({ exitCode: 0 });
     }
     await shows('ALERTS{alertname="MandateProcessDown"}');

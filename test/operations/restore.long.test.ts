@@ -32,7 +32,7 @@ it('continues after a lost data folder, and repeats no effect that happened afte
       await work(createMandate(client), client);
     } finally {
       await connection?.close();
-      dev.child.kill('SIGTERM');
+      dev.kill('SIGTERM');
       await dev.ended();
     }
   };

@@ -29,7 +29,7 @@ export async function withDev<T>(
       await connection.close();
     }
   } finally {
-    dev.child.kill('SIGTERM');
+    dev.kill('SIGTERM');
     await dev.ended();
   }
 }

@@ -1,4 +1,4 @@
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import type { TestProject } from 'vitest/node';
@@ -6,7 +6,8 @@ import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { writeLauncher } from './temporal-launcher.ts';
 import { startTemporalServer } from './temporal-server.ts';
-import { bundleWorkflows } from '../../src/worker/workflow-bundle.ts';
+import { isStale } from '../cli/support/built.ts';
+import { bundleWorkflows, getPrebuiltBundlePath } from '../../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../../src/contract/ids.ts';
 
 declare module 'vitest' {
@@ -45,12 +46,14 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     settings: [
       // Otherwise the server waits half a minute before it deletes a workflow that has just ended.
       'history.transferProcessorEnsureCloseBeforeDelete=false',
+      // The default of development servers reads the search attributes from the database for each request.
+      'system.forceSearchAttributesCacheRefreshOnRead=false',
       // Each file starts new workers, which would poll four partitions of each queue.
       'matching.numTaskqueueReadPartitions=1',
       'matching.numTaskqueueWritePartitions=1',
     ],
   });
-  const [server, { code }] = await Promise.all([starting, bundleWorkflows()]);
+  const [server, code] = await Promise.all([starting, loadWorkflows()]);
   process.stderr.write(`Temporal (${binary.source}) at ${server.address}\n`);
   const bundle = path.join(folder, 'workflow-bundle.js');
   await writeFile(bundle, code);
@@ -61,4 +64,10 @@ export async function setup(project: TestProject): Promise<() => Promise<void>> 
     await server.stop();
     await rm(folder, { recursive: true, force: true });
   };
+}
+
+/** Returns the workflows of the build if it is current, because bundling takes seconds. */
+async function loadWorkflows(): Promise<string> {
+  if (isStale()) return (await bundleWorkflows()).code;
+  return readFile(new URL(`../../dist/${path.basename(getPrebuiltBundlePath())}`, import.meta.url), 'utf8');
 }

@@ -39,7 +39,7 @@ async function openInstallation(fresh: Fresh) {
     stop = async () => {
       await connection?.close();
       connection = undefined;
-      dev.child.kill('SIGTERM');
+      dev.kill('SIGTERM');
       await dev.ended();
     };
     await dev.sees(/Ready\. Stop with Ctrl-C/);

@@ -94,7 +94,7 @@ it('starts Mandate once for several sessions, and asks there', async () => {
 
   // The server runs in the data folder.
   writeFileSync(join(project, 'mandate.rules.yaml'), 'extends: built-in\ndeny: [{ tool: refund }]\n');
-  const { stderr } = await run(process.execPath, [program, 'dev', '--detach'], { cwd: project, env: environment() });
+  const { stderr } = await runHosted(['dev', '--detach'], environment(), project);
   expect(stderr).toContain(`do not follow ${join(project, 'mandate.rules.yaml')}`);
 
   // A killed server leaves its address behind.
@@ -113,7 +113,7 @@ it('keeps the rules of the folder in which it was detached when a hook starts it
   await callHook('npm test');
   await until('another server', () => serverPid() !== pid);
 
-  const { stderr } = await run(process.execPath, [program, 'dev'], { cwd: root, env: environment() });
+  const { stderr } = await runHosted(['dev'], environment(), root);
   expect(stderr).toContain(`govern follow ${join(project, 'mandate.rules.yaml')}`);
 });
 

@@ -11,14 +11,13 @@ import {
 } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
-import { execa } from 'execa';
 import { afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { createShop, gitIn, SCRIPTED_AGENT } from '../../support/shop.ts';
 import type { Shop } from '../../support/shop.ts';
-import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
+import { startProcess, type Ended } from '../support/running.ts';
 
 const SCRIPTED = ['--program', SCRIPTED_AGENT, '--no-sandbox'];
 const TASK = ['do', 'fix the cart total', '--check', 'npm test', ...SCRIPTED];
@@ -59,16 +58,8 @@ function shell(env = {}): Record<string, string | undefined> {
   };
 }
 
-// Its type has the existing pipes.
-// oxlint-disable-next-line typescript/explicit-function-return-type
-function mandate(args: readonly string[], { env, input = '', cwd = shop.checkout }: Call = {}) {
-  return execa(process.execPath, [program, ...args], {
-    cwd,
-    input,
-    env: shell(env),
-    extendEnv: false,
-    reject: false,
-  });
+function mandate(args: readonly string[], { env, input, cwd = shop.checkout }: Call = {}): Promise<Ended> {
+  return runHosted(args, shell(env), cwd, input);
 }
 
 const pushedBranches = (): string[] =>
@@ -84,11 +75,8 @@ function pathWith(scripts: Record<string, string> = {}): string {
   return folder;
 }
 
-async function refusal(
-  args: readonly string[],
-  { env, cwd = shop.checkout }: Call = {},
-): Promise<Record<string, unknown>> {
-  const { exitCode, stderr } = await runHosted([...args, '--json'], shell(env), cwd);
+async function refusal(args: readonly string[], call?: Call): Promise<Record<string, unknown>> {
+  const { exitCode, stderr } = await mandate([...args, '--json'], call);
   return { exitCode, ...(JSON.parse(stderr) as { error: object }).error };
 }
 
@@ -115,16 +103,17 @@ describe('a task', () => {
   });
 
   it('says that it waits when the piped answers run out, and continues in the background after Ctrl-C', async () => {
-    const following = mandate([...TASK, '--json'], { input: 'approve\n' });
-    let [printed, said] = ['', ''];
-    following.stderr.on('data', (part: Buffer) => (said += part.toString()));
-    following.stdout.on('data', (part: Buffer) => (printed += part.toString()));
-    await until('the notice', () => /Push .*\nStandard input has no answer left.*: mandate approve \S+\n/.test(said));
-    expect(said.match(/no answer left/g)).toHaveLength(1);
+    const following = startProcess(program, [...TASK, '--json'], shell(), shop.checkout);
+    following.closeInput('approve\n');
+    await following.sees(/Push .*\nStandard input has no answer left.*: mandate approve \S+\n/);
+    expect(following.output.stderr.match(/no answer left/g)).toHaveLength(1);
     following.kill('SIGINT');
-    const { runId } = JSON.parse(printed.split('\n')[0] ?? '') as { runId: string };
+    const { runId } = JSON.parse(following.output.stdout.split('\n')[0] ?? '') as { runId: string };
 
-    expect(await following).toMatchObject({ exitCode: 130, stderr: expect.stringContaining(`--resume ${runId}`) });
+    expect(await following.ended()).toMatchObject({
+      exitCode: 130,
+      stderr: expect.stringContaining(`--resume ${runId}`),
+    });
     expect(await mandate(['run', '--resume', runId], { input: 'approve\n' })).toMatchObject({ exitCode: 0 });
     expect(pushedBranches()).toHaveLength(1);
   });

@@ -150,7 +150,7 @@ describe('a gate after a stage with a patch', () => {
     /^unit-tests passed\. 1 file, \+1 -1\.$[^]*^\| Rounded the sum\.$[^]*^ {2}7 \+ return round\(sum\);<U\+001B>\[2K$/m;
 
   it('shows the check and the diff in the run and in the inbox, and takes no request for changes', async () => {
-    const run = cli.start(['run', cli.file('patch-gate.yaml'), '--as', 'gus', '--run-id', 'patched']);
+    const run = cli.host(['run', cli.file('patch-gate.yaml'), '--as', 'gus', '--run-id', 'patched']);
     const [, requestId = ''] = await run.sees(/mandate approve (\S+)/);
     const inbox = await cli.run(['inbox', requestId]);
     const changes = await cli.run(['reject', requestId, '--changes', 'more', '--as', 'gus']);

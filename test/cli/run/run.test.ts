@@ -86,9 +86,9 @@ describe('mandate run', () => {
   it('confirms Ctrl-C with an embedded server, and continues with --resume', async () => {
     const first = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'slept']);
     await first.sees(/A decision is needed/);
-    first.child.kill('SIGINT');
+    first.kill('SIGINT');
     await first.sees(/Stop the server of run slept\?[^]*mandate run --resume slept/);
-    first.child.kill('SIGINT');
+    first.kill('SIGINT');
     const left = await first.ended();
     await recordNewerEndedRuns(100);
     const second = await cli.run(['run', '--resume', '--as', 'gus'], { input: 'approve\n' });
@@ -100,7 +100,7 @@ describe('mandate run', () => {
   it('continues with a decision that was made without a server', async () => {
     const run = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'away']);
     const [, requestId = ''] = await run.sees(/mandate approve (\S+)/);
-    run.child.kill('SIGKILL');
+    run.kill('SIGKILL');
     await run.ended();
     const approved = await cli.run(['approve', requestId, '--as', 'gus']);
 
@@ -144,11 +144,11 @@ describe('mandate run', () => {
 describe('mandate run with a running server', () => {
   let dev: Running;
   beforeAll(async () => {
-    dev = cli.start(['dev']);
+    dev = cli.host(['dev']);
     await dev.sees(/Ready.* Ctrl-C/);
   });
   afterAll(async () => {
-    dev.child.kill('SIGTERM');
+    dev.kill('SIGTERM');
     await dev.ended();
   });
 
@@ -188,7 +188,7 @@ describe('mandate run with a running server', () => {
   });
 
   it('refuses a piped line for an unknown stage at once, and names the nearest one', async () => {
-    const run = cli.start(['run', cli.file('two-gates.yaml'), '--as', 'gus']);
+    const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus']);
     run.type('publsih: approve');
     run.type('delete: approve');
     await run.sees(/Run \w+ has no stage "publsih", so the line was ignored\. Did you mean "publish"\?/);
@@ -198,7 +198,7 @@ describe('mandate run with a running server', () => {
   });
 
   it('names a piped line for an entry that a list does not have', async () => {
-    const run = cli.start(['run', cli.file('regions.yaml'), '--as', 'gus']);
+    const run = cli.host(['run', cli.file('regions.yaml'), '--as', 'gus']);
     run.type('deploy[7]: approve');
     await run.sees(/No piped line is for stage deploy\[\d\]\. Not used: "deploy\[7\]: approve"/);
     run.type('deploy[0]: approve');
@@ -208,7 +208,7 @@ describe('mandate run with a running server', () => {
   });
 
   it('refuses a piped line without a stage if several requests can be open', async () => {
-    const run = cli.start(['run', cli.file('two-gates.yaml'), '--as', 'gus']);
+    const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus']);
     run.type('approve');
     await run.sees(/The stage is missing.* Pipe this line instead: "(delete|publish): approve"/);
     run.type('delete: approve');
@@ -239,7 +239,7 @@ describe('mandate run with a running server', () => {
   });
 
   it('reports that another person has decided a shown request', async () => {
-    const run = cli.start(['run', cli.file('two-gates.yaml'), '--as', 'gus', '--run-id', 'elsewhere']);
+    const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus', '--run-id', 'elsewhere']);
     await run.sees(/^title [^]*^title /m);
     const requests = await cli.json<{ requestId: string; title: string }[]>(['inbox', '--run', 'elsewhere']);
     const deletion = requests.find(({ title }) => title.startsWith('Delete'));
@@ -251,16 +251,7 @@ describe('mandate run with a running server', () => {
   });
 
   it('does not ask for decisions of other approvers', async () => {
-    const run = cli.start([
-      'run',
-      cli.file('two-gates.yaml'),
-      '--as',
-      'gus',
-      '-i',
-      'remover=ana',
-      '--run-id',
-      'shared',
-    ]);
+    const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus', '-i', 'remover=ana', '--run-id', 'shared']);
     await run.sees(/waits for (gus|ana): [^]*waits for (gus|ana): /);
     run.type('publish: approve');
     await run.sees(/"Publish the new release": approved by gus/);

@@ -18,7 +18,8 @@ beforeAll(async () => {
   await dev.sees(/Ready\. Stop with Ctrl-C/);
 });
 afterAll(async () => {
-  dev.child.kill('SIGKILL');
+  dev.kill('SIGTERM');
+  await dev.ended();
   await cli.remove();
   await receiver.close();
 });
@@ -123,7 +124,7 @@ describe('with mandate dev in another terminal', () => {
   });
 
   it('shows a decision from another terminal', async () => {
-    const following = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'noticed']);
+    const following = cli.host(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'noticed']);
     const [, requestId = ''] = await following.sees(/mandate approve (\S+)/);
     await cli.run(['reject', requestId, '--as', 'gus', '--reason', 'no']);
 
@@ -136,7 +137,7 @@ describe('with mandate dev in another terminal', () => {
   it('leaves a running run with Ctrl-C, and prints how to follow it', async () => {
     const following = cli.start(['run', cli.file('gate.yaml'), '--as', 'gus', '--run-id', 'left']);
     await following.sees(/A decision is needed/);
-    following.child.kill('SIGINT');
+    following.kill('SIGINT');
 
     expect(await following.ended()).toMatchObject({
       exitCode: 130,
@@ -198,7 +199,7 @@ describe('with mandate dev in another terminal', () => {
 
   it('prints its addresses as JSON and ends on SIGTERM', async () => {
     await cli.run(['stop-all', '--as', 'gus', '--reason', 'a drill']);
-    dev.child.kill('SIGTERM');
+    dev.kill('SIGTERM');
     const { exitCode, stdout } = await dev.ended();
 
     expect(exitCode).toBe(0);
@@ -207,9 +208,9 @@ describe('with mandate dev in another terminal', () => {
 
   it('keeps its addresses after a restart', async () => {
     const { address, uiAddress, page } = JSON.parse((await dev.ended()).stdout) as Record<string, string>;
-    dev = cli.start(['dev']);
+    dev = cli.host(['dev']);
     await dev.sees(/Ready\. Stop with Ctrl-C/);
-    dev.child.kill('SIGTERM');
+    dev.kill('SIGTERM');
     const { stdout } = await dev.ended();
 
     expect(stdout).toContain(`export TEMPORAL_ADDRESS=${address}\n`);
@@ -218,7 +219,7 @@ describe('with mandate dev in another terminal', () => {
   });
 
   it('warns at its start that everything is stopped', async () => {
-    dev = cli.start(['dev']);
+    dev = cli.host(['dev']);
 
     const [said] = await dev.sees(/.*\nReady\./);
     expect(said).toMatch(/^Stopped: decisions, effects, runs, by gus since .*: a drill\. .*/);

@@ -42,7 +42,7 @@ describe.skipIf(inject('ntfy') === '')('a new user with a phone', () => {
       (await ntfy.messages(topic)).find(({ message }) => message.startsWith(`Run ${runId} has ended`)),
     );
     expect(ended.message).toBe(`Run ${runId} has ended: completed. Read the report with: mandate report ${runId}`);
-    dev.child.kill('SIGINT');
+    dev.kill('SIGINT');
     await dev.ended();
   });
 });

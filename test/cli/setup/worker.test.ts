@@ -18,15 +18,15 @@ afterAll(async () => cli.remove());
 describe('a deployment', () => {
   it('is migrated, works in the namespace that it is given, and ends politely', async () => {
     const migrated = await cli.json(['migrate']);
-    const untrusted = cli.start(['worker', '--roles', 'worker']);
+    const untrusted = cli.host(['worker', '--roles', 'worker']);
     await untrusted.sees(/^Decisions need a proof of identity: .* \(MANDATE_TRUST_NAMESPACE=no\)/m);
-    untrusted.child.kill('SIGTERM');
+    untrusted.kill('SIGTERM');
     await untrusted.ended();
     const worker = cli.start(['worker', '--roles', 'worker,executor'], { MANDATE_TRUST_NAMESPACE: 'yes' });
     await worker.sees(/^Decisions need no proof of identity: everyone who can send signals/m);
     await worker.sees(/Working as worker, executor in namespace cli-worker/);
     const run = await cli.run(['run', cli.file('gate.yaml'), '--as', 'gus'], { input: 'approve\n' });
-    worker.child.kill('SIGTERM');
+    worker.kill('SIGTERM');
 
     expect(migrated).toMatchObject({
       migrations: expect.arrayContaining([expect.any(String)]),
@@ -39,7 +39,7 @@ describe('a deployment', () => {
 
   it("gives an executor's credentials to executors alone, which do not start without draft keys", async () => {
     await cli.json(['migrate']);
-    const worker = cli.start(['worker', '--roles', 'worker,agents'], {
+    const worker = cli.host(['worker', '--roles', 'worker,agents'], {
       MANDATE_DRAFT_KEYS: 'not a key',
       MANDATE_TOKEN: 'not a token',
     });
@@ -48,7 +48,7 @@ describe('a deployment', () => {
     );
     await worker.sees(/^MANDATE_TOKEN: ignored, because workers use no personal token/m);
     await worker.sees(/Working as worker, agents in namespace/);
-    worker.child.kill('SIGTERM');
+    worker.kill('SIGTERM');
     const executor = await cli.run(['worker', '--roles', 'executor'], { env: { MANDATE_DRAFT_KEYS: '' } });
 
     expect(await worker.ended()).toMatchObject({ exitCode: 0 });

@@ -149,7 +149,7 @@ describe('mandate standing grant', () => {
 
     it('requests a standing approval and waits for the decision', async () => {
       const terms = ['--max-amount', '/body/amount=100.00', '--quorum', '2', '--approver', 'ben', '--as', 'gus'];
-      const running = cli.start([...GRANT, ...TERMS, ...ASKED, ...terms, '--wait', '--json'], env);
+      const running = cli.host([...GRANT, ...TERMS, ...ASKED, ...terms, '--wait', '--json'], env);
       const requestId = await until('the request', async () => {
         for await (const { workflowId } of mandate.client.workflow.list({
           query: 'WorkflowType = "approval" AND ExecutionStatus = "Running"',

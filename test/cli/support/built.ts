@@ -30,8 +30,8 @@ async function build(): Promise<string> {
   return join(ROOT, 'bin', 'mandate.js');
 }
 
-/** The last file that a build writes. */
-function isStale(): boolean {
+/** Returns whether a source is newer than the last file that a build writes. */
+export function isStale(): boolean {
   const help = statSync(join(ROOT, 'dist', 'cli', 'help.json'), { throwIfNoEntry: false });
   const src = join(ROOT, 'src');
   const changed = readdirSync(src, { recursive: true, encoding: 'utf8' }).map(

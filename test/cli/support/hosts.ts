@@ -1,45 +1,93 @@
 import { fork, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
+import { randomUUID } from 'node:crypto';
+import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
 import { built } from './built.ts';
-
-export interface Ended {
-  readonly exitCode: number | undefined;
-  readonly stdout: string;
-  readonly stderr: string;
-}
+import { startProcess, waitForText } from './running.ts';
+import type { Ended, Environment, Running } from './running.ts';
 
 const HOST = fileURLToPath(new URL('host.mjs', import.meta.url));
+// A process reads these settings only once.
+const READ_ONCE = /^NODE_|^OTEL_|_PROXY$/i;
+const STREAMS = ['stdout', 'stderr'] as const;
 
 // They end with this process.
 const idle: ChildProcess[] = [];
 
-/** Runs a command line in a process that is there for several of them; those given at the same time have one each. */
+/** Runs a command line to its end in a reused process. */
 export async function runHosted(
   args: readonly string[],
-  env: Readonly<Record<string, string | undefined>>,
+  env: Environment,
   cwd = process.cwd(),
+  input = '',
 ): Promise<Ended> {
-  const program = await built();
-  // Node reads its own settings only when it starts.
-  if (Object.keys(env).some((name) => name.startsWith('NODE_'))) {
-    const options = { env, cwd, extendEnv: false, reject: false, stdin: 'ignore' } as const;
-    const { exitCode, stdout, stderr } = await execa(process.execPath, [program, ...args], options);
-    return { exitCode, stdout, stderr };
-  }
+  const running = startHosted(await built(), args, env, cwd);
+  running.closeInput(input);
+  return running.ended();
+}
+
+/**
+ * Starts a command line in a reused process; simultaneous commands have one each. Signals are real, and a process that
+ * they end is not reused.
+ */
+export function startHosted(program: string, args: readonly string[], env: Environment, cwd = process.cwd()): Running {
+  if (Object.keys(env).some((name) => READ_ONCE.test(name))) return startProcess(program, args, env, cwd);
   const host = idle.pop() ?? startHost();
-  host.send({ args, env, cwd });
-  const [{ exitCode, stdout, stderr }] = (await once(host, 'message')) as [Ended];
-  idle.push(host);
-  return { exitCode, stdout: stdout.replace(/\n$/, ''), stderr: stderr.replace(/\n$/, '') };
+  const output = { stdout: '', stderr: '' };
+  const endMark = randomUUID();
+  let isRunning = true;
+  const ended = collectOutput(host, output, endMark).then((exitCode) => {
+    isRunning = false;
+    if (host.connected) idle.push(host);
+    return { exitCode, stdout: output.stdout.replace(/\n$/, ''), stderr: output.stderr.replace(/\n$/, '') };
+  });
+  const send = (input: string | null): void => void (isRunning && host.send({ input }, () => undefined));
+  host.send({ args, env, cwd, endMark });
+  return {
+    output,
+    type: (line) => send(`${line}\n`),
+    closeInput(text = '') {
+      send(text);
+      send(null);
+    },
+    kill: (signal) => isRunning && host.kill(signal),
+    sees: (pattern) => waitForText(output, pattern),
+    ended: () => ended,
+  };
+}
+
+/** Fills `output` until the end mark or the end of the host, and returns the exit code. */
+function collectOutput(
+  host: ChildProcess,
+  output: Record<(typeof STREAMS)[number], string>,
+  endMark: string,
+): Promise<number | undefined> {
+  const end = new RegExp(`${endMark}(\\d+)\\n$`);
+  let openStreams = STREAMS.length;
+  return new Promise((resolve) => {
+    const finish = (exitCode: number | null): void => {
+      for (const name of STREAMS) host[name]?.removeAllListeners('data');
+      host.off('close', finish);
+      resolve(exitCode ?? undefined);
+    };
+    host.on('close', finish);
+    for (const name of STREAMS) {
+      host[name]?.on('data', (part: string) => {
+        output[name] += part;
+        const found = end.exec(output[name].slice(-100));
+        if (found === null) return;
+        output[name] = output[name].slice(0, -found[0].length);
+        openStreams -= 1;
+        if (openStreams === 0) finish(Number(found[1]));
+      });
+    }
+  });
 }
 
 function startHost(): ChildProcess {
-  const host = fork(HOST, { execArgv: [], stdio: ['ignore', 'inherit', 'inherit', 'ipc'] });
-  // Pending calls fail with this error.
-  host.once('exit', (code) => host.emit('error', new Error(`A process for command lines ended with ${code}.`)));
+  const host = fork(HOST, { execArgv: [], stdio: ['ignore', 'pipe', 'pipe', 'ipc'] });
   host.unref();
   host.channel?.unref();
+  for (const name of STREAMS) (host[name] as Socket).setEncoding('utf8').unref();
   return host;
 }

@@ -38,17 +38,17 @@ export class McpWorld {
   }
 
   async start(): Promise<void> {
-    this.dev = this.cli.start(['dev', '--json']);
-    const printed = new Promise<Buffer>((resolve) => this.dev?.child.stdout.once('data', resolve));
-    await this.dev.sees(/Ready/);
-    this.page = (JSON.parse((await printed).toString()) as { page: string }).page;
+    const dev = (this.dev = this.cli.start(['dev', '--json']));
+    await dev.sees(/Ready/);
+    await until('the addresses', () => dev.output.stdout.endsWith('}\n'));
+    this.page = (JSON.parse(dev.output.stdout) as { page: string }).page;
   }
 
   /** Returns what Mandate has logged. */
   async stop(signal: NodeJS.Signals = 'SIGTERM'): Promise<string> {
     const { dev } = this;
     this.dev = undefined;
-    dev?.child.kill(signal);
+    dev?.kill(signal);
     return (await dev?.ended())?.stderr ?? '';
   }
 
@@ -126,7 +126,8 @@ export class Project {
     env: Record<string, string> = {},
     input = '',
   ): Promise<{ exitCode?: number | undefined; stdout: string; stderr: string }> {
-    if (args[1] === 'wrap' && input === '') return runHosted(args, this.createEnv(env), this.folder);
+    // The pipe of a session ends its process.
+    if (args[0] !== 'mcp' || args[1] === 'wrap') return runHosted(args, this.createEnv(env), this.folder, input);
     const options = { cwd: this.folder, env: this.createEnv(env), extendEnv: false, reject: false, input };
     return execa(process.execPath, [await built(), ...args], options);
   }
