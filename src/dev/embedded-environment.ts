@@ -1,4 +1,4 @@
-import { rename, rm, writeFile } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { findToolRulesFile } from '../config/agent-rules.ts';
 import { removePersonalToken } from '../config/config.ts';
@@ -6,6 +6,7 @@ import type { Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import { replaceFile } from '../files/replace-file.ts';
 import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
 import { getDevServerFilePath, findEnvironment, getTemporalDatabasePath } from './environment.ts';
 import type { DevServer, TemporalEnvironment } from './environment.ts';
@@ -88,7 +89,7 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
         : 'Decisions on this server need a proof of identity, such as a personal token, because MANDATE_TRUST_NAMESPACE=no is set. Create a token with: mandate tokens create PERSON',
     );
     const serverInfo = omitUndefined({ address, uiAddress, pid: process.pid });
-    await saveDevServerAddress(config, {
+    saveDevServer(config, {
       ...serverInfo,
       variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
       searchPath: serverEnv['PATH'] ?? '',
@@ -112,8 +113,6 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
   }
 }
 
-async function saveDevServerAddress(config: Config, server: DevServer): Promise<void> {
-  const staging = `${getDevServerFilePath(config)}.${process.pid}`;
-  await writeFile(staging, JSON.stringify(server), { mode: 0o600 });
-  await rename(staging, getDevServerFilePath(config));
+function saveDevServer(config: Config, server: DevServer): void {
+  replaceFile(getDevServerFilePath(config), JSON.stringify(server));
 }

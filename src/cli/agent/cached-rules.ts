@@ -1,5 +1,6 @@
-import { readFileSync, renameSync, statSync, writeFileSync } from 'node:fs';
+import { readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
+import { replaceFile } from '../../files/replace-file.ts';
 import { findRulesFile } from '../../judge/project.ts';
 import { DEFAULT_RULES, hasExpressions } from '../../judge/rule-set.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
@@ -30,10 +31,8 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
   }
   const { loadCodingAgentRules } = await import('../../config/agent-rules.ts');
   const { rules } = loadCodingAgentRules(project);
-  const staging = `${cache}.${process.pid}`;
   try {
-    writeFileSync(staging, JSON.stringify({ source, rules } satisfies CachedRules), { mode: 0o600 });
-    renameSync(staging, cache);
+    replaceFile(cache, JSON.stringify({ source, rules } satisfies CachedRules));
   } catch {
     // A full disk must not stop the agent.
   }

@@ -1,8 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { readOptionalText } from '../../files/read-file.ts';
+import { replaceFile } from '../../files/replace-file.ts';
 
 /** The subfolder of the data folder with the files for hooks. */
 export const HOOK_FOLDER = 'judge';
@@ -22,7 +23,7 @@ export interface HookServer {
 /** Returns the secret that the hooks of coding agents send. Only this user can read it. */
 export function ensureHookSecret(dataFolder: string): string {
   const file = join(dataFolder, HOOK_FOLDER, 'hook-secret');
-  const existing = existsSync(file) ? readFileSync(file, 'utf8') : '';
+  const existing = readOptionalText(file);
   if (existing !== '') return existing;
   mkdirSync(join(dataFolder, HOOK_FOLDER), { recursive: true, mode: 0o700 });
   const secret = randomBytes(32).toString('base64url');
@@ -39,13 +40,11 @@ export function announceServerToHooks(dataFolder: string, url: string, secret: s
   const file = join(folder, SERVER_FILE);
   const text = `# ${process.pid}\nurl = "${url}"\nheader = "Authorization: Bearer ${secret}"\nheader = "Content-Type: text/plain"\n`;
   // A hook that read an empty file would start another server.
-  const staging = `${file}.${process.pid}`;
-  writeFileSync(staging, text, { mode: 0o600 });
-  renameSync(staging, file);
+  replaceFile(file, text);
   for (const name of [STARTING_FILE, STOPPED_FILE]) rmSync(join(folder, name), { force: true });
   return () => {
     // Another server may have taken its place.
-    if (existsSync(file) && readFileSync(file, 'utf8') === text) rmSync(file);
+    if (readOptionalText(file) === text) rmSync(file);
   };
 }
 

@@ -1,6 +1,7 @@
-import { existsSync, readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { Script } from 'node:vm';
+import { replaceFile } from '../../files/replace-file.ts';
 
 /*
  * Loads `hook-program.cjs` from the same folder with V8's code cache, which saves half of its start-up time. Node has
@@ -29,10 +30,8 @@ function replaceCodeCacheFile(): void {
   try {
     for (const name of readdirSync(folder))
       if (name.endsWith('.cache') && name !== cacheName) rmSync(join(folder, name));
-    const staging = `${cache}.${process.pid}`;
     // Includes the functions that were compiled for this call.
-    writeFileSync(staging, script.createCachedData(), { mode: 0o600 });
-    renameSync(staging, cache);
+    replaceFile(cache, script.createCachedData());
   } catch {
     // The next call tries again.
   }

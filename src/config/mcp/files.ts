@@ -1,8 +1,9 @@
-import { mkdirSync, renameSync, writeFileSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import type { Tool } from '@modelcontextprotocol/server';
 import type { ServerProfile } from '../../contract/mcp.ts';
 import { readOptionalText } from '../../files/read-file.ts';
+import { replaceFile } from '../../files/replace-file.ts';
 
 /** Returns a path in the gateway's part of the data folder. */
 export function getMcpPath(dataFolder: string, ...names: readonly string[]): string {
@@ -18,9 +19,7 @@ export function readJson(file: string): unknown {
 /** Replaces a file in one step. Only this user can read it, because it may contain credentials. */
 export function saveJson(file: string, value: unknown): void {
   mkdirSync(dirname(file), { recursive: true, mode: 0o700 });
-  const draft = `${file}.${process.pid}.tmp`;
-  writeFileSync(draft, JSON.stringify(value), { mode: 0o600 });
-  renameSync(draft, file);
+  replaceFile(file, JSON.stringify(value));
 }
 
 /** Where pipes find Mandate. The file outlives the server. */
