@@ -63,9 +63,9 @@ export async function tryAdvanceRun(
     );
   }
   const ready = await Promise.all(messages.map((message) => prepareRunMessage(message, existing, deps)));
-  const proofs = ready.flatMap((each) => (each.kind === 'order' ? (identifyOrder(runId, each) ?? []) : []));
-  // Proofs of orders and of decisions never overlap.
-  const usedBefore = (await store.proofs.findAnswers(proofs)) as ReadonlyMap<string, unknown> as Map<
+  const keys = ready.flatMap((each) => (each.kind === 'order' ? (identifyOrder(runId, each) ?? []) : []));
+  // The keys of orders never equal the proofs of decisions, which share their table.
+  const usedBefore = (await store.proofs.findAnswers(keys)) as ReadonlyMap<string, unknown> as Map<
     string,
     RunOrderAnswer
   >;
@@ -79,7 +79,7 @@ export async function tryAdvanceRun(
       const used = new Map(usedBefore);
       const answers = ready.map((message) => applyMessage(changing, message, used));
       changing.advance(isStill);
-      const usedProofs = Array.from(used, ([proof, its]) => ({ proof, answer: its }));
+      const usedProofs = Array.from(used, ([key, its]) => ({ proof: key, answer: its }));
       return { run: changing.run, facts: changing.facts, usedProofs, answer: answers };
     },
   );
@@ -226,7 +226,7 @@ type Answer = Omit<RunOrderAnswer, 'goesOn'>;
 function applyMessage(
   changing: RunLifecycle,
   message: PreparedMessage,
-  answersByProof: Map<string, RunOrderAnswer>,
+  answersByKey: Map<string, RunOrderAnswer>,
 ): Answer | null {
   switch (message.kind) {
     case 'ended':
@@ -241,19 +241,19 @@ function applyMessage(
       changing.refuseMessage(message.name, message.message);
       return addRunStatusToAnswer(changing, { outcome: 'Invalid', message: message.message });
     case 'order': {
-      const proof = identifyOrder(changing.run.runId, message);
+      const key = identifyOrder(changing.run.runId, message);
       // An order counts once. If it is sent again, it gets the same answer.
-      const before = proof === undefined ? undefined : answersByProof.get(proof);
+      const before = key === undefined ? undefined : answersByKey.get(key);
       if (before !== undefined) return before;
       const answer = addRunStatusToAnswer(changing, judgeRunOrder(changing, message));
-      if (proof !== undefined) answersByProof.set(proof, { ...answer, goesOn: [] });
+      if (key !== undefined) answersByKey.set(key, { ...answer, goesOn: [] });
       return answer;
     }
   }
 }
 
 /**
- * Returns the proof of an order, or a key made of its id. A client repeats a late update as a signal, and Temporal may
+ * Returns the key of an order: its proof, or else its id. A client repeats a late update as a signal, and Temporal may
  * deliver that update after later orders.
  */
 function identifyOrder(
