@@ -1,3 +1,5 @@
+import { setMaxListeners } from 'node:events';
+
 // Rules decide immediately. People take longer, and each poll reads the whole request, so polling slows down.
 const FIRST_POLL_MS = 20;
 const MAX_POLL_MS = 2_000;
@@ -17,6 +19,8 @@ export class RequestWatch {
     const listener = (): void => wake?.();
     const listeners = this.#listeners.get(id) ?? new Set();
     this.#listeners.set(id, listeners.add(listener));
+    // An agent waits for all its proposals with one signal, and Node would warn of a leak above ten.
+    setMaxListeners(0, signal);
     signal.addEventListener('abort', listener);
     try {
       for (let pollMs = FIRST_POLL_MS; !signal.aborted; pollMs = Math.min(pollMs * 1.5, MAX_POLL_MS)) {

@@ -1,4 +1,4 @@
-import { afterEach, expect, it, vi } from 'vitest';
+import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import { RequestWatch } from '../../../src/store/approval/request-watch.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
 import { openOn } from '../../support/requests.ts';
@@ -59,4 +59,15 @@ it('keeps waking one caller after another has left', async () => {
   changes.notify('r1');
 
   expect(await woken).toEqual(MORE);
+});
+
+it('lets an agent wait for many requests without a warning in the log', async () => {
+  const warn = vi.spyOn(process, 'emitWarning');
+  onTestFinished(() => warn.mockRestore());
+  const changes = new RequestWatch();
+  const { signal } = new AbortController();
+
+  await Promise.all(Array.from({ length: 20 }, (_, index) => changes.watch(`r${index}`, signal).next()));
+
+  expect(warn).not.toHaveBeenCalled();
 });
