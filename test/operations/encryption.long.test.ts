@@ -76,7 +76,7 @@ it("keeps content out of Temporal's database, while keys are replaced and lost",
 
     const [port] = await findFreePorts(1);
     const codec = cli.start(['codec', '--listen', `127.0.0.1:${port}`], { MANDATE_PAYLOAD_KEYS: first });
-    onTestFinished(() => void codec.kill());
+    onTestFinished(() => codec.kill());
     const endpoint = `http://127.0.0.1:${port}`;
     await until('the codec', () => fetch(endpoint).then(Boolean, () => false));
     const show = ['workflow', 'show', '--address', address, '-w', `approval/${requestId}`, '--detailed'];

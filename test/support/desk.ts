@@ -22,6 +22,7 @@ import { openStore } from '../../src/store/open.ts';
 import type { Store, StoreLocation } from '../../src/store/open.ts';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import Sqlite from 'libsql';
+import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 /** Judges and executes actions without a Temporal server. Each method calls one activity. */
 export interface Desk {
@@ -69,6 +70,7 @@ export async function openDesk(env: Record<string, string> = {}, location?: Stor
   const folder = await mkdtemp(join(tmpdir(), 'mandate-desk-'));
   const config = readConfig({ MANDATE_DATA: folder, ...env });
   const file = join(folder, 'mandate.db');
+  if (location === undefined) await writeMigratedSqlite(file);
   const store = await openStore(location ?? { file });
   await store.migrate();
   const rules = {

@@ -12,6 +12,7 @@ import { digestOf } from '../../src/contract/canonical.ts';
 import type { Draft } from '../../src/contract/dispatch/draft.ts';
 import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
+import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 /** A store and settings for calling kinds like the executor does. */
 export interface KindContext {
@@ -23,8 +24,9 @@ export interface KindContext {
 
 export async function openKindContext(env: Record<string, string>): Promise<KindContext> {
   const folder = await mkdtemp(join(tmpdir(), 'mandate-kind-'));
-  const store = await openStore({ file: join(folder, 'store.db') });
-  await store.migrate();
+  const file = join(folder, 'store.db');
+  await writeMigratedSqlite(file);
+  const store = await openStore({ file });
   return {
     store,
     around: (action, overrides = {}) => ({

@@ -8,6 +8,7 @@ import type { ExecutorSettings } from '../../src/activities/kinds/kind.ts';
 import type { publishArtifact } from '../../src/activities/kinds/publish/publish-artifact.ts';
 import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
+import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 type Context = Parameters<typeof publishArtifact.execute>[0];
 
@@ -30,8 +31,9 @@ export interface Publishing {
 
 export async function openPublishing(): Promise<Publishing> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-publishing-'));
-  const store = await openStore({ file: path.join(folder, 'store.db') });
-  await store.migrate();
+  const file = path.join(folder, 'store.db');
+  await writeMigratedSqlite(file);
+  const store = await openStore({ file });
   const artifacts = createArtifactStore(path.join(folder, 'artifacts'));
   return {
     folder,

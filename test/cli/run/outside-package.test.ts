@@ -1,3 +1,4 @@
+import { randomUUID } from 'node:crypto';
 import { cp, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -42,7 +43,9 @@ describe('in a project without Mandate', () => {
 
 async function checkWithKind(code: string): ReturnType<Cli['run']> {
   const config = join(project, 'mandate.yaml');
-  await writeFile(join(project, 'ticket.mjs'), code);
-  await writeFile(config, 'kinds: [{ name: ticket, module: ./ticket.mjs }]');
-  return cli.run(['check', cli.file('gate.yaml')], { input: '', env: { MANDATE_CONFIG: config } });
+  // A reused process loads each module only once.
+  const module = `./${randomUUID()}.mjs`;
+  await writeFile(join(project, module), code);
+  await writeFile(config, `kinds: [{ name: ticket, module: ${module} }]`);
+  return cli.run(['check', cli.file('gate.yaml')], { env: { MANDATE_CONFIG: config } });
 }

@@ -28,7 +28,7 @@ export async function runHosted(
 
 /**
  * Starts a command line in a reused process; simultaneous commands have one each. Signals are real, and a process that
- * they end is not reused.
+ * got one is not reused.
  */
 export function startHosted(program: string, args: readonly string[], env: Environment, cwd = process.cwd()): Running {
   if (Object.keys(env).some((name) => READ_ONCE.test(name))) return startProcess(program, args, env, cwd);
@@ -38,7 +38,8 @@ export function startHosted(program: string, args: readonly string[], env: Envir
   let isRunning = true;
   const ended = collectOutput(host, output, endMark).then((exitCode) => {
     isRunning = false;
-    if (host.connected) idle.push(host);
+    // A signal may arrive after the command's end.
+    if (host.connected && !host.killed) idle.push(host);
     return { exitCode, stdout: output.stdout.replace(/\n$/, ''), stderr: output.stderr.replace(/\n$/, '') };
   });
   const send = (input: string | null): void => void (isRunning && host.send({ input }, () => undefined));
@@ -50,7 +51,7 @@ export function startHosted(program: string, args: readonly string[], env: Envir
       send(text);
       send(null);
     },
-    kill: (signal) => isRunning && host.kill(signal),
+    kill: (signal) => void (isRunning && host.kill(signal)),
     sees: (pattern) => waitForText(output, pattern),
     ended: () => ended,
   };
