@@ -22,8 +22,10 @@ describeOnPostgresql('a client whose workers have lost their database', (fresh) 
         /^The workers cannot reach the database\. PostgreSQL at .* does not answer/,
       ) as string,
     };
-    await expect(mandate.inbox()).rejects.toMatchObject(told);
-    await expect(mandate.show('any')).rejects.toMatchObject(told);
+    expect(await Promise.allSettled([mandate.inbox(), mandate.show('any')])).toMatchObject([
+      { reason: told },
+      { reason: told },
+    ]);
     proxy.mend();
 
     expect(await mandate.inbox()).toEqual([]);

@@ -87,7 +87,9 @@ it('is taken back while it waits, and stays as it has ended', async () => {
   await decide(rejected.mandateId, 'reject');
   const refused = newId();
   const options = { taskQueue: 'mandate', workflowId: `approval/${refused}`, args: [{}] };
-  await mandate.client.workflow.start('approval', options);
+  const invalid = await mandate.client.workflow.start('approval', options);
+  // Temporal would repeat a task that the stopping worker drops only after ten seconds.
+  await Promise.allSettled([invalid.result(), rejected.result()]);
   await mandate.rest(['worker']);
 
   const asked = await cancelStandingRequest(mandate.client, waiting.mandateId, 100);
