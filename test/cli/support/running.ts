@@ -11,7 +11,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** One `mandate` that runs. */
 export interface Running {
-  /** What it has written so far. */
+  /** The output so far. */
   readonly output: { readonly stdout: string; readonly stderr: string };
   type(line: string): void;
   closeInput(text?: string): void;
