@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, describe, inject } from 'vitest';
 import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
-import { writeMigratedSqlite } from './migrated-sqlite.ts';
+import { openMigratedStore, writeMigratedSqlite } from './migrated-sqlite.ts';
 import {
   borrowDatabase,
   databaseUrl,
@@ -77,9 +77,7 @@ export async function openFresh(fresh: Fresh): Promise<Store> {
 /** Opens one SQLite store for all tests of a file. */
 export async function openSharedStore(): Promise<{ readonly store: Store; readonly close: () => Promise<void> }> {
   const folder = await mkdtemp(join(tmpdir(), 'mandate-store-'));
-  const file = join(folder, 'store.db');
-  await writeMigratedSqlite(file);
-  const store = await openStore({ file });
+  const store = await openMigratedStore(join(folder, 'store.db'));
   return {
     store,
     async close() {

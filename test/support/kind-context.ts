@@ -10,9 +10,8 @@ import { readConfig } from '../../src/config/config.ts';
 import type { Action } from '../../src/contract/action.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import type { Draft } from '../../src/contract/dispatch/draft.ts';
-import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
-import { writeMigratedSqlite } from './migrated-sqlite.ts';
+import { openMigratedStore } from './migrated-sqlite.ts';
 
 /** A store and settings for calling kinds like the executor does. */
 export interface KindContext {
@@ -24,9 +23,7 @@ export interface KindContext {
 
 export async function openKindContext(env: Record<string, string>): Promise<KindContext> {
   const folder = await mkdtemp(join(tmpdir(), 'mandate-kind-'));
-  const file = join(folder, 'store.db');
-  await writeMigratedSqlite(file);
-  const store = await openStore({ file });
+  const store = await openMigratedStore(join(folder, 'store.db'));
   return {
     store,
     around: (action, overrides = {}) => ({

@@ -2,7 +2,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import Sqlite from 'libsql';
-import { openStore } from '../../src/store/open.ts';
+import { openStore, type Store } from '../../src/store/open.ts';
 
 let template: Promise<Buffer> | undefined;
 
@@ -12,6 +12,12 @@ export async function writeMigratedSqlite(file: string): Promise<void> {
   await writeFile(file, await template, { mode: 0o600, flag: 'wx' }).catch((error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error;
   });
+}
+
+/** Opens a store on a new SQLite database with the schema. */
+export async function openMigratedStore(file: string): Promise<Store> {
+  await writeMigratedSqlite(file);
+  return openStore({ file });
 }
 
 async function createTemplate(): Promise<Buffer> {

@@ -6,9 +6,8 @@ import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import type { ArtifactStore } from '../../src/activities/artifact-store.ts';
 import type { ExecutorSettings } from '../../src/activities/kinds/kind.ts';
 import type { publishArtifact } from '../../src/activities/kinds/publish/publish-artifact.ts';
-import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
-import { writeMigratedSqlite } from './migrated-sqlite.ts';
+import { openMigratedStore } from './migrated-sqlite.ts';
 
 type Context = Parameters<typeof publishArtifact.execute>[0];
 
@@ -31,9 +30,7 @@ export interface Publishing {
 
 export async function openPublishing(): Promise<Publishing> {
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-publishing-'));
-  const file = path.join(folder, 'store.db');
-  await writeMigratedSqlite(file);
-  const store = await openStore({ file });
+  const store = await openMigratedStore(path.join(folder, 'store.db'));
   const artifacts = createArtifactStore(path.join(folder, 'artifacts'));
   return {
     folder,

@@ -22,13 +22,8 @@ export interface Running {
 }
 
 /** Starts a command line in a new process. */
-export function startProcess(program: string, args: readonly string[], env: Environment, cwd?: string): Running {
-  const child = execa(process.execPath, [program, ...args], {
-    reject: false,
-    extendEnv: false,
-    env,
-    ...(cwd && { cwd }),
-  });
+export function startProcess(program: string, args: readonly string[], env: Environment, cwd = process.cwd()): Running {
+  const child = execa(process.execPath, [program, ...args], { reject: false, extendEnv: false, env, cwd });
   const output = { stdout: '', stderr: '' };
   for (const name of ['stdout', 'stderr'] as const)
     child[name].on('data', (part: Buffer) => (output[name] += part.toString()));

@@ -5,13 +5,13 @@ import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import type { CallToolResult, ClientOptions, RequestOptions, Transport } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
-import { execa } from 'execa';
 import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import { MAX_MESSAGE_BYTES } from '../../../src/contract/mcp.ts';
 import { built, temporalSettings } from '../../cli/support/built.ts';
 import { runHosted } from '../../cli/support/hosts.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import type { Cli, Running } from '../../cli/support/mandate-cli.ts';
+import { startProcess, type Ended } from '../../cli/support/running.ts';
 import { until } from '../../support/until.ts';
 
 export const BANK = fileURLToPath(new URL('../fixtures/bank.mjs', import.meta.url));
@@ -121,15 +121,12 @@ export class Project {
   }
 
   /** Runs a command in the folder. */
-  async run(
-    args: readonly string[],
-    env: Record<string, string> = {},
-    input = '',
-  ): Promise<{ exitCode?: number | undefined; stdout: string; stderr: string }> {
+  async run(args: readonly string[], env: Record<string, string> = {}, input = ''): Promise<Ended> {
     // The pipe of a session ends its process.
     if (args[0] !== 'mcp' || args[1] === 'wrap') return runHosted(args, this.createEnv(env), this.folder, input);
-    const options = { cwd: this.folder, env: this.createEnv(env), extendEnv: false, reject: false, input };
-    return execa(process.execPath, [await built(), ...args], options);
+    const pipe = startProcess(await built(), args, this.createEnv(env), this.folder);
+    pipe.closeInput(input);
+    return pipe.ended();
   }
 
   /** Starts a session through a pipe, which does not start Mandate. */

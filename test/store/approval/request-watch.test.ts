@@ -61,7 +61,7 @@ it('keeps waking one caller after another has left', async () => {
   expect(await woken).toEqual(MORE);
 });
 
-it('lets an agent wait for many requests without a warning in the log', async () => {
+it('watches many requests with one signal, without a warning', async () => {
   const warn = vi.spyOn(process, 'emitWarning');
   onTestFinished(() => warn.mockRestore());
   const changes = new RequestWatch();
