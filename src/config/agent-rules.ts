@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { describeReadError, readRegularFile, RefusedFile } from '../files/read-file.ts';
@@ -47,7 +48,10 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     }
     for (const [index, entry] of (list as readonly unknown[]).entries()) {
       try {
-        lines.push(parseRuleLine(verdict, entry, approvers));
+        lines.push({
+          ...parseRuleLine(verdict, entry, approvers),
+          line: Number.parseInt(yaml.locate([verdict, index])),
+        });
       } catch (error) {
         if (!(error instanceof LineFault)) throw error;
         addFault([verdict, index, ...error.path], error.message);
@@ -86,9 +90,6 @@ function parseWaitSeconds(value: unknown): number | undefined {
   return seconds > 0 && seconds <= LONGEST_WAIT_SECONDS ? seconds : undefined;
 }
 
-// The server needs the same rules for each call of an agent.
-const LAST_READ = new Map<string, LoadedRules & { readonly text: string }>();
-
 /** Returns the rules that apply in a folder, or the default rules if the file is missing or invalid. */
 export function loadCodingAgentRules(folder: string): LoadedRules {
   return loadRulesFile(findRulesFile(folder));
@@ -112,20 +113,39 @@ export function loadToolRules(settings: RulesSettings): LoadedRules {
   return file === undefined ? { rules: DEFAULT_RULES, isMissing: true } : loadRulesFile(file);
 }
 
-function loadRulesFile(file: string | undefined): LoadedRules {
+/** Returns the rules of a file as it is now. Without a file, or with `faults`, these are the default rules. */
+export function loadRulesFile(file: string | undefined): LoadedRules {
   if (file === undefined) return { rules: DEFAULT_RULES };
   try {
-    const text = decodeTextFile(readRegularFile(file, MAX_FILE_BYTES));
-    const last = LAST_READ.get(file);
-    if (last?.text === text) return last;
-    const loaded = { text, rules: parseCodingAgentRules(RULES_FILE, text) };
-    LAST_READ.set(file, loaded);
-    return loaded;
+    return loadRulesText(RULES_FILE, decodeTextFile(readRegularFile(file, MAX_FILE_BYTES)));
   } catch (error) {
     if (error instanceof RefusedFile)
       return { rules: DEFAULT_RULES, faults: `${file} ${error.message}; replace it with a text file of rules` };
     if (error instanceof Error && 'syscall' in error)
       return { rules: DEFAULT_RULES, faults: `${file} ${describeReadError(error)}` };
-    return { rules: DEFAULT_RULES, faults: error instanceof Error ? error.message : String(error) };
+    return toFaults(error);
   }
+}
+
+// A server needs the same few texts for each call of its agents.
+const PARSED = new Map<string, LoadedRules>();
+const MAX_PARSED = 200;
+
+/** Returns the rules of a text. A faulty text has `faults`, which begin with `name`, and no version. */
+export function loadRulesText(name: string, text: string): LoadedRules {
+  const known = PARSED.get(text);
+  if (known !== undefined) return known;
+  try {
+    const version = createHash('sha256').update(text).digest('hex');
+    const loaded = { rules: parseCodingAgentRules(name, text), version, text };
+    if (PARSED.size >= MAX_PARSED) PARSED.clear();
+    PARSED.set(text, loaded);
+    return loaded;
+  } catch (error) {
+    return toFaults(error);
+  }
+}
+
+function toFaults(error: unknown): LoadedRules {
+  return { rules: DEFAULT_RULES, faults: error instanceof Error ? error.message : String(error) };
 }

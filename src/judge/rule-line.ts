@@ -27,6 +27,8 @@ export interface RuleLine {
   readonly verdict: Permission;
   readonly kind: 'rule' | 'run' | 'tool' | 'write';
   readonly text: string;
+  /** Its number in the rules file. Built-in lines have none. */
+  readonly line?: number;
   readonly because?: string;
   readonly isIrreversible?: boolean;
   /** A CEL condition on `input`. */
@@ -80,6 +82,11 @@ export function namesPeople({ approvers, quorum }: LineTerms): boolean {
 /** Returns the line as people and models read it, such as `refund when input.amount > 1000`. */
 export function describeLine({ text, when }: RuleLine): string {
   return when === undefined ? text : `${text} when ${when}`;
+}
+
+/** Returns the fields with which a judgement names the line that decided. */
+export function citeLine(decided: RuleLine): { readonly rule: string; readonly line?: number } {
+  return { rule: describeLine(decided), ...(decided.line !== undefined && { line: decided.line }) };
 }
 
 const NAME_PATTERNS = new Map<string, RegExp>();

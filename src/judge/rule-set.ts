@@ -3,7 +3,7 @@ import type { JudgedCommand } from './judge.ts';
 import { isPlainMcpCall } from './mcp.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
-import { applyCondition, describeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
+import { applyCondition, citeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
 import type { BudgetUse, Evaluate, LineTerms, RuleLine } from './rule-line.ts';
 import { ruleMatch, RULES } from './rules.ts';
 import type { RuleMatch, RuleName, RuleText, Permission } from './rules.ts';
@@ -28,6 +28,10 @@ export interface LoadedRules {
   readonly rules: RuleSet;
   /** The mistakes in the file. While it has any, `rules` are the default rules. */
   readonly faults?: string | undefined;
+  /** The SHA-256 of `text`, in hexadecimal. */
+  readonly version?: string;
+  /** The text of the rules file, unless it is missing or has mistakes. */
+  readonly text?: string;
   /** Set if a server has found no rules file for the tools of agents. */
   readonly isMissing?: true;
 }
@@ -36,6 +40,8 @@ export interface Judgement {
   readonly verdict: Permission;
   /** The rule, or the line of the rules file; empty for a call that is allowed. */
   readonly rule: string;
+  /** The number of the deciding line in the rules file. */
+  readonly line?: number;
   readonly because: string;
   /** What the agent can do instead without an approval. */
   readonly instead?: string;
@@ -167,7 +173,7 @@ function isGuardrail({ rule }: RuleMatch): boolean {
 
 function createJudgement(line: RuleLine, finding?: RuleMatch): Judgement {
   const { verdict, isIrreversible, terms } = line;
-  const judgement = { verdict, rule: describeLine(line), ...(terms && { terms }) };
+  const judgement = { verdict, ...citeLine(line), ...(terms && { terms }) };
   if (verdict === 'allow') return { ...judgement, because: 'a rule for coding agents allows this call' };
   if (finding === undefined)
     return { ...judgement, because: explainLine(line), ...(isIrreversible && { isIrreversible }) };

@@ -2,6 +2,7 @@ import { resolve, sep } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../contract/json.ts';
 import type { ServerTool } from '../contract/mcp.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import { expandHome } from '../files/home.ts';
 import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
@@ -46,14 +47,14 @@ function judgeInput(
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
   const tool = `mcp__${server}__${name}`;
   const byRule = judgeCall({ tool, input }, getContext(tool, input), loaded.rules);
-  const { verdict, rule, because, budget, isIrreversible } = byRule;
+  const { verdict, rule, line, because, budget, isIrreversible } = byRule;
   if (verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
     const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;
     return { verdict: 'deny', rule, because: conflict, terms: {} };
   }
   const terms = completeTerms(mergeTerms(byRule.terms, byLine.terms), approvers);
   const isStricter = verdict === 'deny' || (verdict === 'ask' && budget === undefined && byLine.verdict !== 'ask');
-  if (isStricter) return { verdict, rule, because, terms, ...(isIrreversible && { isIrreversible }) };
+  if (isStricter) return { verdict, rule, because, terms, ...omitUndefined({ line, isIrreversible }) };
   if (byLine.verdict !== 'unmatched') return { ...byLine, terms };
   return isReading
     ? { verdict: 'allow', rule: 'reading-tool', because: 'the server declares that this tool only reads', terms }

@@ -1,8 +1,8 @@
 import { evaluate } from './conditions.ts';
 import {
   applyCondition,
+  citeLine,
   completeTerms,
-  describeLine,
   explainLine,
   matchesTool,
   measureBudget,
@@ -18,6 +18,8 @@ export interface ToolJudgement {
   readonly verdict: Permission | 'unmatched';
   /** The line of the rules file; empty if none matches. */
   readonly rule: string;
+  /** The number of that line in the file. */
+  readonly line?: number;
   readonly because: string;
   readonly isIrreversible?: true;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if approval rules require people. */
@@ -26,7 +28,8 @@ export interface ToolJudgement {
 }
 
 const NO_LINE = 'no line of the rules file matches this call';
-const NO_FILE = 'Mandate follows no rules file; start it in the folder of mandate.rules.yaml, or set MANDATE_RULES';
+const NO_FILE =
+  'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"';
 
 /** Judges a call by the first `tool` line that matches it. A rules file with mistakes denies every call. */
 export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
@@ -46,7 +49,7 @@ export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRu
   if (line === undefined) return { verdict: 'unmatched', rule: '', because: isMissing ? NO_FILE : NO_LINE, terms };
   const judgement: ToolJudgement = {
     verdict: line.verdict,
-    rule: describeLine(line),
+    ...citeLine(line),
     because: explainLine(line),
     ...(line.isIrreversible === true && { isIrreversible: true }),
     terms,

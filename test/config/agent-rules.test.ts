@@ -29,6 +29,7 @@ it('applies the first matching line', () => {
   expect(judge(rules, 'cd app && sudo npm --silent run release -- --minor')).toEqual({
     verdict: 'ask',
     rule: 'npm run release',
+    line: 5,
     because: 'it creates the release tag',
   });
 });
