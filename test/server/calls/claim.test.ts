@@ -1,0 +1,119 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
+import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
+import { TierRules } from '../../../src/policy/agent/tier.ts';
+import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
+import { govern } from '../../../src/tools.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
+import { until } from '../../support/until.ts';
+
+const RULES = `
+approvers: [ana]
+allow: [{ tool: ping }, { tool: deploy }, { tool: mail }, { tool: paused }]
+`;
+const DAY_MS = 86_400_000;
+
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: RULES });
+});
+afterEach(() => {
+  vi.useRealTimers();
+  vi.restoreAllMocks();
+});
+afterAll(() => world.stop());
+
+const aCall = (tool: string): ToolCallInput => ({ session: randomUUID(), tool, input: {}, timeoutSeconds: 3_600 });
+const askWithoutClaim = (call: ToolCallInput): Promise<CallAnswer> => world.call({ ...call, attempt: undefined });
+const isClaimed = async (id = ''): Promise<boolean> => (await world.mandate.store.claims.get(id)) !== undefined;
+
+/** Waits until people are asked about a call, and returns the id of its request. */
+function waitForRequest(call: ToolCallInput): Promise<string> {
+  return until('the request', async () => {
+    const { id = '' } = await askWithoutClaim(call);
+    return (await world.mandate.store.requests.get(id))?.state.question !== undefined && id;
+  });
+}
+
+async function approve(call: ToolCallInput): Promise<string> {
+  const id = await waitForRequest(call);
+  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await until('the approval', async () => (await askWithoutClaim(call)).status === 'ready');
+  return id;
+}
+
+it('does not run an approved call after the approval rules have become stricter', async () => {
+  const call = aCall('wire');
+  const id = await approve(call);
+  const stricter = MinimumApprovalRules.parse({ 'tool:wire': { approvers: [{ id: 'cfo' }] } });
+  Object.assign(world.mandate.config.approvalRules, stricter);
+
+  expect(await world.call(call)).not.toMatchObject({ status: 'run' });
+  expect(await isClaimed(id)).toBe(false);
+});
+
+it("does not run an allowed call outside the agent's trust tier", async () => {
+  const production = TierRules.parse({ environments: { production: [{ tool: 'deploy' }] } });
+  Object.assign(world.mandate.config.tierRules, production);
+  const answer = await world.call(aCall('deploy'));
+
+  expect(answer).toMatchObject({ message: expect.stringContaining('trust tier T1') });
+  expect(await isClaimed(answer.id)).toBe(false);
+  expect(await world.call(aCall('ping'))).toMatchObject({ status: 'run' });
+});
+
+it('asks people about a call whose standing approval was withdrawn before the claim', async () => {
+  const { store } = world.mandate;
+  const scope = { kinds: ['tool_call'], targets: [{ tool: 'covered' }], agents: ['support'] };
+  const [call, standing] = [aCall('covered'), await grantIn(store, aMandate({}, scope))];
+  await until('the standing approval', async () => (await askWithoutClaim(call)).status === 'ready');
+  await withdraw(store, standing.id);
+
+  expect(await askWithoutClaim(call)).toMatchObject({ status: 'waiting' });
+  expect(await isClaimed(await waitForRequest(call))).toBe(false);
+});
+
+it('holds an allowed call while its tool is paused', async () => {
+  const order = { by: 'ana', reason: 'a drill', time: new Date().toISOString() };
+  await world.mandate.store.pauses.pause({ scope: 'tool', tool: 'paused' }, order);
+  const answer = await world.call(aCall('paused'));
+
+  expect(answer).toMatchObject({ status: 'waiting', message: expect.stringContaining('a drill') });
+  expect(await isClaimed(answer.id)).toBe(false);
+});
+
+it('lets no other attempt settle an unknown outcome as failed', async () => {
+  const call = { ...aCall('ping'), attempt: randomUUID() };
+  const { id = '' } = await world.call(call);
+  await world.report(id, { attempt: call.attempt, outcome: 'unknown', error: 'socket hang up' });
+
+  for (const other of [{ attempt: randomUUID() }, {}])
+    expect(await world.report(id, { ...other, outcome: 'failed' })).toMatchObject({ status: 'refused' });
+  expect(await world.call({ ...call, attempt: randomUUID() })).toMatchObject({ status: 'unknown', id });
+});
+
+it('does not start a tool whose permission has expired on its way', async () => {
+  const tool = vi.fn<() => string>(() => 'sent');
+  const access = { url: world.url, agentKey: world.key, retrySeconds: 200, timeoutSeconds: 3_600 };
+  const mail = govern(() => tool(), { ...access, name: 'mail', session: randomUUID() });
+  const send = fetch;
+  vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (...request) => {
+    const response = await send(...request);
+    vi.setSystemTime(Date.now() + 60_000);
+    return response;
+  });
+
+  await expect(mail({})).rejects.toMatchObject({ status: 'failed', message: expect.stringContaining('too late') });
+  expect(tool).not.toHaveBeenCalled();
+  expect(await mail({})).toBe('sent');
+});
+
+it('does not use an approval that has expired', async () => {
+  const call = aCall('other');
+  const id = await approve(call);
+  vi.setSystemTime(Date.now() + 30 * DAY_MS);
+
+  expect(await askWithoutClaim(call)).not.toMatchObject({ status: 'ready' });
+  expect(await world.client.draft(id)).toMatchObject({ status: 'expired' });
+});
