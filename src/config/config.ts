@@ -92,7 +92,7 @@ const Variables = z.object({
 });
 
 /** Other names are rejected, because a misspelled setting would silently have no effect. */
-const KNOWN = new Set([...Object.keys(Variables.shape), 'MANDATE_CACHE', 'MANDATE_VECTORS']);
+const KNOWN = new Set([...Object.keys(Variables.shape), 'MANDATE_CACHE', 'MANDATE_STARTED_IN', 'MANDATE_VECTORS']);
 
 /**
  * Reads the environment and the configuration file. `NAME_FILE` names a file that contains the secret `NAME`, as

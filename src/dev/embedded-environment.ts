@@ -1,6 +1,5 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { findToolRulesFile } from '../config/agent-rules.ts';
 import { removePersonalToken } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
@@ -13,6 +12,7 @@ import type { DevServer, TemporalEnvironment } from './environment.ts';
 import { reserveStablePorts } from './stable-ports.ts';
 import { withFileLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';
+import { restartWhenEnded } from './restart-temporal.ts';
 import { ensureTemporal } from './temporal-binary.ts';
 import { spawnTemporalServer } from './temporal-server.ts';
 
@@ -70,7 +70,8 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
     uiPort,
     dataFile: getTemporalDatabasePath(config),
     searchAttributes: SEARCH_ATTRIBUTES,
-    env: serverEnv,
+    // Temporal refuses to start with values that other programs accept, such as OTEL_TRACES_EXPORTER=console.
+    env: Object.fromEntries(Object.entries(serverEnv).filter(([name]) => !name.startsWith('OTEL_'))),
   });
   const { address, uiAddress } = server;
   let closeWorkers = (): Promise<void> => Promise.resolve();
@@ -93,12 +94,12 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
       ...serverInfo,
       variables: Object.keys(serverEnv).filter((name) => serverEnv[name] !== ''),
       searchPath: serverEnv['PATH'] ?? '',
-      ...omitUndefined({ rulesFile: findToolRulesFile(config) }),
     });
     return {
       ...workers,
       ...serverInfo,
       source: 'embedded',
+      keepRunning: () => restartWhenEnded(server, { check: () => checkServer(address), onProgress }),
       async close() {
         await rm(getDevServerFilePath(config), { force: true });
         await workers.close();
@@ -111,6 +112,12 @@ async function startEmbedded({ config: given, env, onProgress }: EnvironmentOpti
     await server.stop();
     throw error;
   }
+}
+
+/** Uses a new connection, because the workers' connection retries a failed call for a long time. */
+async function checkServer(address: string): Promise<void> {
+  const { NativeConnection } = await import('@temporalio/worker');
+  await (await NativeConnection.connect({ address })).close();
 }
 
 function saveDevServer(config: Config, server: DevServer): void {

@@ -17,6 +17,8 @@ export interface TemporalEnvironment extends TemporalConnection {
    * process.
    */
   readonly source: 'given' | 'dev' | 'embedded';
+  /** Restarts an embedded server whenever it ends, until `close`. Rejects if the server no longer starts. */
+  keepRunning?(): Promise<void>;
   /** Closes the connection. If this process started the server, waits for running work and stops the server. */
   close(): Promise<void>;
 }
@@ -34,8 +36,6 @@ export interface DevServer {
   /** The names of its environment variables, and its PATH. Older versions record neither. */
   readonly variables?: readonly string[];
   readonly searchPath?: string;
-  /** The rules file for the tools of agents with a key, as it was found at the start. */
-  readonly rulesFile?: string;
 }
 
 /**

@@ -44,6 +44,9 @@ export interface TemporalServer {
   readonly uiAddress?: string;
   readonly pid: number;
   hasEnded(): boolean;
+  waitForEnd(): Promise<unknown>;
+  /** Replaces the process with a new one at the same address. Returns false after `stop`. */
+  restart(): Promise<boolean>;
   /**
    * Calls `connect` until it succeeds, and returns its result. Throws if the server ends or does not answer within 30
    * seconds.
@@ -61,20 +64,33 @@ export async function spawnTemporalServer(options: TemporalServerOptions): Promi
   if (options.dataFile) await mkdir(dirname(options.dataFile), { recursive: true });
   const [freePort = 0, freeUiPort = 0] = await findFreePorts(2);
   const { port = freePort, uiPort = freeUiPort } = options;
-  const server = await spawnProcessEndingWithParent(
-    options.binary,
-    createServerArguments(options, port, uiPort),
-    options,
-  );
+  const spawn = (): Promise<ServerProcess> =>
+    spawnProcessEndingWithParent(options.binary, createServerArguments(options, port, uiPort), options);
+  let server = await spawn();
+  let restarting: Promise<unknown> | undefined;
+  let isStopped = false;
   const address = `${IP}:${port}`;
   return {
     address,
     ...(uiPort !== null && { uiAddress: `http://${IP}:${uiPort}` }),
-    pid: server.pid,
+    get pid() {
+      return server.pid;
+    },
     hasEnded: () => server.hasEnded(),
+    waitForEnd: () => server.ended,
+    async restart() {
+      if (isStopped) return false;
+      restarting = server.stop().then(async () => (server = await spawn()));
+      await restarting;
+      return !isStopped;
+    },
     connectWhenReady: (connect) =>
       connectWhenReady(server, address, `The Temporal server (${options.binary})`, connect),
-    stop: () => server.stop(),
+    async stop() {
+      isStopped = true;
+      await restarting?.catch(() => undefined);
+      await server.stop();
+    },
   };
 }
 

@@ -1,5 +1,6 @@
 import type { DataConverter } from '@temporalio/common';
 import type { Config } from '../config/config.ts';
+import { findTraceProblem } from './trace-support.ts';
 import type { Traces } from './traces.ts';
 
 /** Encryption and traces, as far as they are turned on. */
@@ -11,7 +12,8 @@ export interface Extensions {
 
 /** Loads only the code of what is turned on. */
 export async function loadExtensions({ payloadKeys, isTraced }: Config): Promise<Extensions> {
-  const traces = isTraced ? await (await import('./traces.ts')).startTraces() : undefined;
+  const canTrace = isTraced && findTraceProblem({ isTraced }) === undefined;
+  const traces = canTrace ? await (await import('./traces.ts')).startTraces() : undefined;
   const dataConverter =
     payloadKeys === undefined ? undefined : (await import('./encryption.ts')).createDataConverter(payloadKeys);
   return { options: { ...(dataConverter && { dataConverter }), ...(traces && { plugins: [traces.plugin] }) }, traces };

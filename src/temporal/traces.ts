@@ -1,4 +1,3 @@
-import { createRequire } from 'node:module';
 import { fileURLToPath } from 'node:url';
 import { context, propagation, SpanKind, SpanStatusCode } from '@opentelemetry/api';
 import { OTLPTraceExporter } from '@opentelemetry/exporter-trace-otlp-proto';
@@ -7,7 +6,6 @@ import { BatchSpanProcessor, NodeTracerProvider } from '@opentelemetry/sdk-trace
 import type { ClientPlugin } from '@temporalio/client';
 import type { WorkerPlugin } from '@temporalio/worker';
 import { CODE_FOLDER } from '../code-folder.ts';
-import { BadConfiguration } from '../config/configuration-errors.ts';
 
 /** The traces of this process. */
 export interface Traces {
@@ -26,7 +24,6 @@ interface Answered {
   readonly status: number;
 }
 
-const PACKAGE = '@temporalio/interceptors-opentelemetry';
 // A command must not wait long for a collector that is down.
 const FLUSH_MS = 2_000;
 
@@ -38,7 +35,6 @@ export function startTraces(): Promise<Traces> {
 }
 
 async function createTraces(): Promise<Traces> {
-  requireInterceptors();
   const { OpenTelemetryPlugin } = await import('@temporalio/interceptors-opentelemetry');
   const resource = new Resource({ 'service.name': 'mandate' }).merge(envDetectorSync.detect());
   const spanProcessor = new BatchSpanProcessor(new OTLPTraceExporter({ timeoutMillis: FLUSH_MS }));
@@ -80,18 +76,4 @@ async function createTraces(): Promise<Traces> {
     // Lost traces must not fail the work.
     flush: () => provider.forceFlush().catch(() => undefined),
   };
-}
-
-/** The package requires exactly the version of Temporal's SDK, so it cannot be a dependency with a range. */
-function requireInterceptors(): void {
-  const require = createRequire(CODE_FOLDER);
-  try {
-    require.resolve(PACKAGE);
-  } catch (cause) {
-    const { version } = require('@temporalio/common/package.json') as { version: string };
-    throw new BadConfiguration(
-      `Traces need Temporal's interceptors. Unset OTEL_EXPORTER_OTLP_ENDPOINT, or install them beside Mandate: npm install ${PACKAGE}@${version}`,
-      { cause },
-    );
-  }
 }

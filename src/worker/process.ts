@@ -24,6 +24,7 @@ import type { Role } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
+import { warnAboutTraces } from '../temporal/trace-support.ts';
 
 /** Thrown if the deployment is not ready for a worker. The message says what to do. */
 export class NotReady extends Error {
@@ -48,6 +49,7 @@ export async function runWorkerProcess(roles: readonly Role[], say: (line: strin
   requireChannelSettings(roles, config);
   const working = resolveRoles(roles, config);
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
+  warnAboutTraces(config, say);
   const extensions = await loadExtensions(config);
   const store = await openStoreForRoles(roles, config, say);
   try {

@@ -2,13 +2,13 @@ import type { ChildProcess } from 'node:child_process';
 import {
   closeSync,
   existsSync,
-  mkdirSync,
   openSync,
   readFileSync,
   rmSync,
   statSync,
   truncateSync,
   writeFileSync,
+  writeSync,
 } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
@@ -25,14 +25,14 @@ export interface StartFile {
   readonly program: string;
 }
 
-// Holds the path of the rules file that the last server followed for tools.
-const LAST_RULES_FILE = 'last-rules';
-
 const IDLE_TIMEOUT = '24h';
 const RETRY_AFTER_MS = 10_000;
 // The first start may have to download or build Temporal.
 const LONGEST_START_MS = 15 * 60_000;
 const MAX_LOG_BYTES = 5_000_000;
+// The first line that each start adds to the log.
+const START_LINE = 'Starting in the background.\n';
+const CAUSE_LINES = 15;
 
 // The client's environment has the key of its model, and settings of the project such as DATABASE_URL.
 const NEEDED_SETTING =
@@ -68,23 +68,13 @@ export function startInBackground(hookFolder: string, gonePid?: number): boolean
   return true;
 }
 
-/** Stores which rules file a server follows for tools, so that its successor in the background follows it too. */
-export function rememberRulesFile(hookFolder: string, rulesFile = ''): void {
-  mkdirSync(hookFolder, { recursive: true, mode: 0o700 });
-  writeFileSync(join(hookFolder, LAST_RULES_FILE), rulesFile, { mode: 0o600 });
-}
-
-function findLastRulesFile(hookFolder: string): string | undefined {
-  const rulesFile = readOptionalText(join(hookFolder, LAST_RULES_FILE));
-  return existsSync(rulesFile) ? rulesFile : undefined;
-}
-
 /** Starts Mandate as a process that outlives this one, with the needed settings and `variables`. */
 export function spawnServer(program: string, hookFolder: string, variables: NodeJS.ProcessEnv = {}): ChildProcess {
   const dataFolder = dirname(hookFolder);
   const logFile = getBackgroundLogPath(dataFolder);
   if (existsSync(logFile) && statSync(logFile).size > MAX_LOG_BYTES) truncateSync(logFile);
   const log = openSync(logFile, 'a', 0o600);
+  writeSync(log, START_LINE);
   const settings = Object.entries(process.env)
     .filter(([name]) => NEEDED_SETTING.test(name))
     .map(([name, value = '']) => [name, PATH_SETTING.test(name) && /^[^~]/.test(value) ? resolve(value) : value]);
@@ -92,7 +82,6 @@ export function spawnServer(program: string, hookFolder: string, variables: Node
   const child = spawn(process.execPath, [program, 'dev', '--idle-timeout', IDLE_TIMEOUT], {
     cwd: dataFolder,
     env: {
-      MANDATE_RULES: findLastRulesFile(hookFolder),
       ...variables,
       ...Object.fromEntries(settings),
       MANDATE_DATA: dataFolder,
@@ -128,6 +117,28 @@ export function findStartingServerPid(hookFolder: string): number | undefined {
   if (readAgeMs(file) > LONGEST_START_MS) return undefined;
   const pid = Number(readOptionalText(file));
   return isProcessAlive(pid) ? pid : undefined;
+}
+
+/** Marks the start of this process as complete although it serves nothing, because another server does. */
+export function releaseServerStart(hookFolder: string): void {
+  const file = join(hookFolder, STARTING_FILE);
+  if (readOptionalText(file) === String(process.pid)) rmSync(file, { force: true });
+}
+
+/** Returns the cause if the last start in the background ended before it was ready, and no server runs. */
+export function findFailedStart(hookFolder: string): string | undefined {
+  const pid = Number(readOptionalText(join(hookFolder, STARTING_FILE)));
+  if (!(pid > 0) || isProcessAlive(pid) || existsSync(join(hookFolder, STOPPED_FILE))) return undefined;
+  return findRunningHookServer(hookFolder) === undefined ? readStartError(dirname(hookFolder)) : undefined;
+}
+
+/** Returns the error of the last start from the log, or else the last lines of that start. */
+export function readStartError(dataFolder: string): string {
+  const logged = readOptionalText(getBackgroundLogPath(dataFolder)).split(START_LINE).at(-1) ?? '';
+  const lines = logged.trim().split('\n');
+  const first = lines.findIndex((line) => line.startsWith('mandate: '));
+  const cause = first < 0 ? lines.slice(-CAUSE_LINES) : lines.slice(first, first + CAUSE_LINES);
+  return cause.map((line) => line.replace(/^mandate: /, '')).join('\n') || 'Its process ended without a message.';
 }
 
 /** Returns 0 for a missing file, because the server and other hooks remove theirs at any time. */

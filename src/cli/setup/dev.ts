@@ -2,7 +2,6 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
-import { findToolRulesFile, loadToolRules } from '../../config/agent-rules.ts';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
@@ -11,10 +10,11 @@ import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
-import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
+import { warnAboutTraces } from '../../temporal/trace-support.ts';
 import { warnAboutStop } from '../access/reader.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
-import { rememberRulesFile } from '../agent/start-in-background.ts';
+import { releaseServerStart } from '../agent/start-in-background.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
@@ -23,8 +23,7 @@ import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { createPageLink, startApproverPage } from './serve.ts';
 import type { RunningPage } from './serve.ts';
 import { startDetached } from './start-detached.ts';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Mandate } from '../../client.ts';
+import { waitUntilIdle } from './wait-until-idle.ts';
 
 interface DevOptions {
   readonly idleTimeout?: string;
@@ -39,7 +38,7 @@ export function addDevCommand(program: Command): void {
     .description('start everything on this machine')
     .option(
       '--idle-timeout <time>',
-      'stop after this time without runs and without calls of coding agents (default: never)',
+      'stop after this time without runs, calls of agents and open requests (default: never)',
     )
     .addOption(
       new Option('--detach', 'run in the background, until 24 hours without use').conflicts(['idleTimeout', 'stop']),
@@ -72,6 +71,7 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
     );
   }
   if (await reportRunningServer(config, json)) return;
+  warnAboutTraces(config, printToStderr);
   if (detach) return detachServer(config, json);
   const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
   try {
@@ -86,7 +86,6 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
         },
       );
     }
-    rememberRulesFile(join(config.dataFolder, HOOK_FOLDER), findToolRulesFile(config));
     // Set before the addresses are printed, because users may stop the command right after that.
     exitWhenNpmEnds();
     const signals = [once(process, 'SIGINT'), once(process, 'SIGTERM')];
@@ -100,7 +99,8 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
       printToStderr(
         'Ready. Stop with Ctrl-C. The next "mandate dev" continues all runs, but agents that you interrupt fail, unless they have repeatable: true in the pipeline.',
       );
-      await Promise.race([...signals, ...(idleMs === undefined ? [] : [waitUntilIdle(mandate, idleMs)])]);
+      const idle = idleMs === undefined ? [] : [waitUntilIdle(mandate, config, idleMs)];
+      await Promise.race([...signals, ...idle, environment.keepRunning?.()]);
       printToStderr('Completing running actions ...');
     } finally {
       await page.close();
@@ -111,8 +111,8 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
 }
 
 async function detachServer(config: Config, json: boolean): Promise<void> {
-  // The server runs in the data folder, where it would not find the rules of this folder.
-  await startDetached(config, { ...process.env, MANDATE_RULES: findToolRulesFile(config) });
+  // The server runs in the data folder. Keys of format 3 take the rules file of this folder at their first call.
+  await startDetached(config, { ...process.env, MANDATE_STARTED_IN: process.cwd() });
   await printRunningAddresses(config, json);
   printToStderr('Mandate runs in the background. Stop it with: mandate dev --stop');
 }
@@ -128,28 +128,18 @@ function parseIdleTimeoutMs(text: string): number {
 
 /** Describes the server that is already running. Returns false if there is none. */
 async function reportRunningServer(config: Config, json: boolean): Promise<boolean> {
-  const server = await printRunningAddresses(config, json);
-  if (server === undefined) return false;
+  if (!(await printRunningAddresses(config, json))) return false;
+  releaseServerStart(join(config.dataFolder, HOOK_FOLDER));
   printToStderr(
     'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
   );
-  warnAboutOtherRules(server, config);
   return true;
 }
 
-/** A server keeps the rules for tools of the folder in which it was started. */
-function warnAboutOtherRules({ rulesFile: followed }: DevServer, config: Config): void {
-  const here = findToolRulesFile(config);
-  if (here === followed) return;
-  if (followed !== undefined) printToStderr(`Until then, tools under govern follow ${escapeControls(followed)}.`);
-  else if (loadToolRules(config).rules.lines.some(({ kind }) => kind === 'tool'))
-    printToStderr(`Until then, tools under govern do not follow ${escapeControls(here ?? '')}.`);
-}
-
-/** Prints the addresses of the running server, and returns it. */
-async function printRunningAddresses(config: Config, json: boolean): Promise<DevServer | undefined> {
+/** Prints the addresses of the running server. Returns false if there is none. */
+async function printRunningAddresses(config: Config, json: boolean): Promise<boolean> {
   const [running, server] = [await findRunningPageServer(config.dataFolder), await findDevServer(config)];
-  if (running === undefined || server === undefined) return undefined;
+  if (running === undefined || server === undefined) return false;
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
   try {
@@ -157,7 +147,7 @@ async function printRunningAddresses(config: Config, json: boolean): Promise<Dev
   } finally {
     await store.close();
   }
-  return server;
+  return true;
 }
 
 function printAddresses(
@@ -175,24 +165,4 @@ function printAddresses(
       ['data folder', dataFolder],
     ]),
   );
-}
-
-const LONGEST_POLL_MS = 60_000;
-
-/** Resolves after `idleMs` milliseconds without runs and without calls of coding agents. */
-async function waitUntilIdle(mandate: Pick<Mandate, 'agentSessions' | 'runs'>, idleMs: number): Promise<void> {
-  const startedMs = Date.now();
-  for (;;) {
-    // The timer need not keep the process running, because the servers do.
-    await sleep(Math.min(idleMs, LONGEST_POLL_MS), undefined, { ref: false });
-    const sinceMs = Date.now() - idleMs;
-    if (startedMs > sinceMs) continue;
-    const sessions = await mandate.agentSessions();
-    if (sessions.some(({ lastCallAt }) => Date.parse(lastCallAt) > sinceMs)) continue;
-    const runs = await mandate.runs({ limit: Infinity });
-    const isInUse = runs.some(
-      ({ status, endedAt = '' }) => status === 'running' || status === 'paused' || Date.parse(endedAt) > sinceMs,
-    );
-    if (!isInUse) return;
-  }
 }

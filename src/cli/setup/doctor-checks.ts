@@ -16,11 +16,14 @@ import { requireNamespace } from '../../temporal/namespace.ts';
 import { findMissingSearchAttributes } from '../../temporal/registration.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../../temporal/standalone-activities.ts';
 import { countPollers } from '../../temporal/pollers.ts';
+import { findTraceProblem } from '../../temporal/trace-support.ts';
 import { SEARCH_ATTRIBUTES } from '../../contract/ids.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
 import { checkProject } from '../agent/check-hooks.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findFailedStart } from '../agent/start-in-background.ts';
 import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-channels.ts';
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
@@ -51,6 +54,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     ...(await checkTemporalServer(config, env)),
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
     await runCheck('database', () => checkDatabase(config)),
+    ...(config.isTraced ? [await runCheck('traces', () => checkTraces(config))] : []),
     await runCheck('retention', () => checkRetention(config)),
     await runCheck('executor', () => checkExecutorAvailability(config, env)),
     await runCheck('draft key', () => checkDraftSigningKey(config, env)),
@@ -95,14 +99,7 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
   } catch (error) {
     return [{ check: 'server', status: 'fail', detail: errorMessage(error) }];
   }
-  if (environment === undefined) {
-    return [
-      {
-        check: 'server',
-        ...passedCheck('no Temporal server is running; "mandate run" and "mandate dev" start an embedded server'),
-      },
-    ];
-  }
+  if (environment === undefined) return [{ check: 'server', ...checkLastStart(config) }];
   const { connection, namespace, address, source } = environment;
   try {
     return [
@@ -133,6 +130,22 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
   } finally {
     await environment.close();
   }
+}
+
+function checkLastStart({ dataFolder }: Config): CheckOutcome {
+  const cause = findFailedStart(path.join(dataFolder, HOOK_FOLDER));
+  if (cause === undefined)
+    return passedCheck('no Temporal server is running; "mandate run" and "mandate dev" start an embedded server');
+  return failureWithFix(
+    `Mandate could not start in the background: ${cause.replaceAll(/\s*\n\s*/g, ' ')}`,
+    'correct the cause, then run: mandate dev --detach',
+  );
+}
+
+function checkTraces(config: Config): CheckOutcome {
+  const problem = findTraceProblem(config);
+  if (problem === undefined) return passedCheck("sent to the collector that OpenTelemetry's variables name");
+  return warningWithFix(`no traces are sent: ${problem.detail}`, `for traces, ${problem.todo}`);
 }
 
 /** Checks that a process with this role is running. */

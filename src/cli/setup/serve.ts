@@ -13,11 +13,12 @@ import { formatTwoColumns } from '../../policy/plain-text.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { printAnswer } from '../output.ts';
+import { printAnswer, printToStderr } from '../output.ts';
 import { currentUser } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
 import { loadExtensions } from '../../temporal/extensions.ts';
+import { warnAboutTraces } from '../../temporal/trace-support.ts';
 
 interface ServeOptions {
   readonly listen: string;
@@ -40,6 +41,7 @@ export function addServeCommand(program: Command): void {
 async function servePage({ listen, json = false }: ServeOptions): Promise<void> {
   const config = readConfig(process.env);
   replaceConfiguredKindNames(config);
+  warnAboutTraces(config, printToStderr);
   const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NoServer', 'The page cannot start, because no Temporal server is running.', {

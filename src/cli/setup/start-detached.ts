@@ -1,4 +1,4 @@
-import { mkdirSync, readFileSync, statSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
@@ -8,7 +8,12 @@ import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
-import { findStartingServerPid, getBackgroundLogPath, spawnServer } from '../agent/start-in-background.ts';
+import {
+  findStartingServerPid,
+  getBackgroundLogPath,
+  readStartError,
+  spawnServer,
+} from '../agent/start-in-background.ts';
 import { CommandError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { findRunningPageServer } from './running-server.ts';
@@ -28,18 +33,14 @@ export async function startDetached({ dataFolder }: Config, variables: NodeJS.Pr
   });
   const hookFolder = join(dataFolder, HOOK_FOLDER);
   mkdirSync(hookFolder, { recursive: true, mode: 0o700 });
-  const log = getBackgroundLogPath(dataFolder);
-  const logged = statSync(log, { throwIfNoEntry: false })?.size ?? 0;
   const pid = findStartingServerPid(hookFolder) ?? spawnServer(MANDATE, hookFolder, variables).pid ?? 0;
   for (; ; await sleep(POLL_MS)) {
     // Read first: of two servers that start together, one ends when the other is ready.
     const isStarting = isProcessAlive(pid);
     if ((await findRunningPageServer(dataFolder)) !== undefined) return;
     if (isStarting) continue;
-    const said = readFileSync(log).subarray(logged).toString().trim().split('\n').slice(-5);
-    const lines = said.map((line) => line.replace(/^mandate: /, ''));
-    throw new CommandError('NoServer', ['Mandate could not start in the background.', ...lines].join('\n'), {
-      hint: `Its log is ${log}. To watch a start, run: mandate dev`,
+    throw new CommandError('NoServer', `Mandate could not start in the background.\n${readStartError(dataFolder)}`, {
+      hint: `Its log is ${getBackgroundLogPath(dataFolder)}. To watch a start, run: mandate dev`,
     });
   }
 }

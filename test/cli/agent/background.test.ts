@@ -92,29 +92,12 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(signIn).toContain(`${page}/sign-in#`);
   expect((await fetch(`${page}/sign-in`)).status).toBe(200);
 
-  // The server runs in the data folder.
-  writeFileSync(join(project, 'mandate.rules.yaml'), 'extends: built-in\ndeny: [{ tool: refund }]\n');
-  const { stderr } = await runHosted(['dev', '--detach'], environment(), project);
-  expect(stderr).toContain(`do not follow ${join(project, 'mandate.rules.yaml')}`);
-
   // A killed server leaves its address behind.
   process.kill(pid, 'SIGKILL');
   const late = callHook('gem push a.gem');
   await until('another server', () => serverPid() !== pid);
   await approve('gem push a.gem', late);
   expect(await late).toBe('');
-});
-
-it('keeps the rules of the folder in which it was detached when a hook starts it again, and names them', async () => {
-  await run(process.execPath, [program, 'dev', '--detach'], { cwd: project, env: environment() });
-  const pid = serverPid();
-  process.kill(pid, 'SIGKILL');
-  await until('its end', () => isGone(pid));
-  await callHook('npm test');
-  await until('another server', () => serverPid() !== pid);
-
-  const { stderr } = await runHosted(['dev'], environment(), root);
-  expect(stderr).toContain(`govern follow ${join(project, 'mandate.rules.yaml')}`);
 });
 
 it('stays stopped until people start it again', async () => {
