@@ -1,26 +1,18 @@
 import { defineConfig } from 'vitest/config';
-import type { TestProjectConfiguration } from 'vitest/config';
 
-// No server is needed for these; the second Node version in CI runs them alone.
-const UNIT = [
-  'test/{config,contract,judge,lib,pipeline,policy,vectors,docs,docker,bench,soak}/**/*.test.ts',
-  'test/activities/git/**/*.test.ts',
-  'test/activities/kinds/{git,github,publish,social}/**/*.test.ts',
-  'test/client/run/schedule-times.test.ts',
-  'test/server/sign-in/groups.test.ts',
-  'test/operations/keys.test.ts',
-  'test/*.test.ts',
-];
-
+// The name of a file gives its tier. A file without one of these suffixes is in `npm test`.
+// What `npm run test:all` adds: the further tests with servers and processes.
+const ALL = 'test/**/*.all.test.ts';
 // What takes long or much of the machine, such as kills, floods and the soak, or needs Dovecot, ntfy or a browser.
 const LONG = 'test/**/*.long.test.ts';
+const CLIENTS = 'test/**/*.clients.test.ts';
 
 // Everything with the real coding agents. CI runs only those of them that are long tests.
 const AGENTS = 'test/agents/**/*.test.ts';
-const CLIENTS = 'test/**/*.clients.test.ts';
 
-const SERVER_SETUP = ['test/support/temporal-setup.ts', 'test/support/postgres-notice.ts'];
-// These may install system packages, which `npm test` never does.
+const TEMPORAL_SETUP = 'test/support/temporal-setup.ts';
+const SERVER_SETUP = [TEMPORAL_SETUP, 'test/support/postgres-notice.ts'];
+// These may install system packages, which `npm test` and `npm run test:all` never do.
 const PROGRAM_SETUP = [
   'test/support/dovecot-notice.ts',
   'test/support/chromium-notice.ts',
@@ -33,22 +25,12 @@ const OFFLINE = { NODE_EXTRA_CA_CERTS: '' };
 
 const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout: 900_000, hookTimeout: 900_000 };
 
-// A process loads the libraries anew for each project, so `npm test` runs the unit tests in the project of the others.
-const listFastProjects = (isJoined: boolean): TestProjectConfiguration[] => [
-  ...(isJoined
-    ? []
-    : [{ extends: true as const, test: { name: 'unit', include: UNIT, exclude: [LONG], env: OFFLINE } }]),
-  {
-    extends: true,
-    test: {
-      name: 'server',
-      include: ['test/**/*.test.ts'],
-      exclude: [...(isJoined ? [] : UNIT), LONG, CLIENTS],
-      globalSetup: SERVER_SETUP,
-      env: OFFLINE,
-    },
-  },
-];
+// `npm test` narrows the project of `npm run test:all`, because a second project would load the libraries again.
+const CORE = {
+  exclude: [ALL, LONG, CLIENTS],
+  globalSetup: [TEMPORAL_SETUP, 'test/support/tier-notice.ts'],
+  provide: { isSqliteOnly: true },
+};
 
 export default defineConfig(({ mode }) => ({
   test: {
@@ -62,7 +44,15 @@ export default defineConfig(({ mode }) => ({
     testTimeout: 300_000,
     hookTimeout: 300_000,
     projects: [
-      ...listFastProjects(mode === 'joined'),
+      {
+        extends: true,
+        test: {
+          name: 'main',
+          include: ['test/**/*.test.ts'],
+          env: OFFLINE,
+          ...(mode === 'core' ? CORE : { exclude: [LONG, CLIENTS], globalSetup: SERVER_SETUP }),
+        },
+      },
       {
         extends: true,
         // Each process that is killed here has loaded everything anew, which a busy machine needs minutes for.

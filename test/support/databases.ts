@@ -32,10 +32,16 @@ interface FreshDatabase {
 /** `isEmpty` requests a database without the schema. */
 export type Fresh = (options?: { readonly isEmpty: boolean }) => Promise<FreshDatabase>;
 
+declare module 'vitest' {
+  interface ProvidedContext {
+    /** Set by `npm test`, which leaves PostgreSQL to `npm run test:all`. */
+    isSqliteOnly?: boolean;
+  }
+}
+
 const DATABASES = [
-  { name: 'SQLite', make: freshFile, missing: false },
-  // postgres-notice.ts reports this, too.
-  { name: 'PostgreSQL', make: freshPostgresql, missing: (await postgresTrouble()) !== undefined },
+  { name: 'SQLite', make: freshFile },
+  { name: 'PostgreSQL', make: freshPostgresql },
 ];
 
 /** Removes the triggers that protect the ledger, to simulate tampering. */
@@ -58,11 +64,17 @@ export function describeOnPostgresql(title: string, define: (fresh: Fresh) => vo
 }
 
 function describeOn(databases: typeof DATABASES, title: string, define: (fresh: Fresh) => void): void {
-  for (const { name, make, missing } of databases) {
-    describe.skipIf(missing)(`${title} (${name})`, () => {
-      define(dropped(make));
-    });
-  }
+  for (const { name, make } of databases) describeDatabase(name, title, () => define(dropped(make)));
+}
+
+function describeDatabase(name: string, title: string, define: () => void): void {
+  const isPostgresql = name === 'PostgreSQL';
+  if (isPostgresql && inject('isSqliteOnly') === true) return;
+  // postgres-notice.ts reports a missing server.
+  const isMissing = isPostgresql && (inject('postgresqlTemplate') as string | undefined) === undefined;
+  describe.skipIf(isMissing)(`${title} (${name})`, () => {
+    define();
+  });
 }
 
 /** Opens a store with its schema in a new database. */
@@ -147,8 +159,8 @@ export function describeOnSharedDatabases(
   title: string,
   define: (use: () => Promise<Record<string, string>>) => void,
 ): void {
-  for (const { name, missing } of DATABASES) {
-    describe.skipIf(missing)(`${title} (${name})`, () => {
+  for (const { name } of DATABASES) {
+    describeDatabase(name, title, () => {
       let drop: (() => Promise<void>) | undefined;
       // Registered first, so that it runs after the hooks that close the stores.
       afterAll(() => drop?.());

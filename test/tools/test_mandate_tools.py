@@ -1,4 +1,4 @@
-"""Started by govern.test.ts, with a Mandate that allows `ping` and asks about a `refund` above 100."""
+"""Started by govern.all.test.ts, with a Mandate that allows `ping` and asks about a `refund` above 100."""
 import asyncio
 import dataclasses
 import datetime
