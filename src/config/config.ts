@@ -22,6 +22,7 @@ import { readConfigFile, getDefaultFileSettings } from './file.ts';
 import type { ConfigFile } from './file.ts';
 import { expandHome } from '../files/home.ts';
 import { describeReadError, readUserFile } from '../files/read-file.ts';
+import type { StoreLocation } from '../store/open.ts';
 import type { LogLevel, LogSettings } from './log.ts';
 import { MAIL_VARIABLES } from './mail.ts';
 import { parsePayloadKeys } from './payload-keys.ts';
@@ -50,6 +51,7 @@ const Variables = z.object({
     .string()
     .regex(/^postgres(ql)?:\/\//, 'the address of the database must begin with postgres:// or postgresql://')
     .optional(),
+  MANDATE_PREPARED_STATEMENTS: z.enum(['yes', 'no']).optional(),
   MANDATE_DRAFT_KEYS: z.string().min(1).optional(),
   MANDATE_FOUNDER_KEYS: z.string().min(1).optional(),
   MANDATE_PAYLOAD_KEYS: z.string().optional(),
@@ -142,6 +144,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
     rulesFile: variables.MANDATE_RULES === undefined ? undefined : path.resolve(variables.MANDATE_RULES),
     /** Address of a PostgreSQL database. Default: a SQLite file in the data folder. */
     databaseUrl: variables.DATABASE_URL,
+    preparesStatements: variables.MANDATE_PREPARED_STATEMENTS !== 'no',
     /** `id:hex,…`. Default: a key generated in the data folder, for development only. */
     draftKeys: variables.MANDATE_DRAFT_KEYS,
     /** `founder:base64,…`: public keys for attestations. Default: none. */
@@ -233,8 +236,8 @@ function parseSwitch(text: 'yes' | 'no' | undefined): boolean | undefined {
   return text === undefined ? undefined : text === 'yes';
 }
 
-export function getStoreLocation({ dataFolder, databaseUrl }: Config): { url: string } | { file: string } {
-  return databaseUrl === undefined ? { file: path.join(dataFolder, 'mandate.db') } : { url: databaseUrl };
+export function getStoreLocation({ dataFolder, databaseUrl: url, preparesStatements }: Config): StoreLocation {
+  return url === undefined ? { file: path.join(dataFolder, 'mandate.db') } : { url, preparesStatements };
 }
 
 /** Returns the mail server's host, or the sender's domain in processes that cannot send mail. */

@@ -48,7 +48,7 @@ import { createPruning } from './operations/retention.ts';
 import { readPeriodReport } from './operations/period-report.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
-export type StoreLocation = { readonly url: string } | { readonly file: string };
+export type StoreLocation = { readonly url: string; readonly preparesStatements?: boolean } | { readonly file: string };
 
 /**
  * The data that runs share. Each method is atomic. It retries for some seconds while the database is locked or
@@ -75,7 +75,7 @@ export async function openDatabase(where: StoreLocation): Promise<Database> {
 
 /** Loads only the library of the configured database, because loading takes a while. */
 async function connectToDatabase(where: StoreLocation): Promise<Connection> {
-  if ('url' in where) return (await import('./database/postgresql.ts')).openPostgresql(where.url);
+  if ('url' in where) return (await import('./database/postgresql.ts')).openPostgresql(where.url, where);
   return (await import('./database/sqlite.ts')).openSqlite(where.file);
 }
 

@@ -1,21 +1,26 @@
 import type { PostgresPool, PostgresPoolClient } from 'kysely';
 import type { Pool, PoolClient } from 'pg';
-import { getErrorCode } from './unavailable.ts';
+import type { PreparedStatements } from './prepared-statements.ts';
+import { getErrorCode, isStaleStatement } from './unavailable.ts';
 
 /**
  * Adds a timeout to the queries of a pool, and closes the connection of a late query. A broken connection can stay
  * silent for a quarter of an hour. `query_timeout` of the pg package would return the connection to the pool.
  */
-export function addQueryTimeout(pool: Pool, timeoutMs: number): PostgresPool {
+export function addQueryTimeout(pool: Pool, timeoutMs: number, statements: PreparedStatements): PostgresPool {
   return {
     async connect() {
-      return addClientQueryTimeout(await pool.connect(), timeoutMs);
+      return addClientQueryTimeout(await pool.connect(), timeoutMs, statements);
     },
     end: () => pool.end(),
   };
 }
 
-function addClientQueryTimeout(client: PoolClient, timeoutMs: number): PostgresPoolClient {
+function addClientQueryTimeout(
+  client: PoolClient,
+  timeoutMs: number,
+  statements: PreparedStatements,
+): PostgresPoolClient {
   let lost: Error | undefined;
   const queryWithTimeout = async (text: string, parameters: readonly unknown[]): Promise<unknown> => {
     if (lost !== undefined) throw lost;
@@ -24,13 +29,17 @@ function addClientQueryTimeout(client: PoolClient, timeoutMs: number): PostgresP
       timer = setTimeout(() => {
         lost = new Error(`Connection terminated: PostgreSQL did not answer a query within ${timeoutMs} ms`);
         reject(lost);
+        // An orderly end would wait for answers, and the server keeps the locks until the socket closes.
+        client.connection.stream.destroy();
       }, timeoutMs);
     });
     try {
-      return await Promise.race([client.query(text, [...parameters]), timeout]);
+      const name = statements.nameOf(client, text, parameters);
+      return await Promise.race([client.query({ ...(name && { name }), text, values: [...parameters] }), timeout]);
     } catch (error) {
-      // The server is no longer the primary. A new connection may reach the new primary.
-      if (getErrorCode(error) === READ_ONLY && error instanceof Error) lost = error;
+      statements.noteError(error);
+      // A new connection may reach the new primary, and has no prepared statements.
+      if ((getErrorCode(error) === READ_ONLY || isStaleStatement(error)) && error instanceof Error) lost = error;
       throw error;
     } finally {
       clearTimeout(timer);
@@ -40,7 +49,7 @@ function addClientQueryTimeout(client: PoolClient, timeoutMs: number): PostgresP
     // Supports only a text with parameters, because Mandate uses no cursors.
     query: queryWithTimeout as PostgresPoolClient['query'],
     // With an error, the pool closes the connection, even if a query is still unanswered.
-    release: () => client.release(lost),
+    release: () => client.release(lost ?? statements.isFull(client)),
   };
 }
 

@@ -12,6 +12,7 @@ import { type CustomTypesConfig, Pool, TypeOverrides, types } from 'pg';
 import { addQueryTimeout } from './bounded-pool.ts';
 import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
+import { PreparedStatements } from './prepared-statements.ts';
 import type { Tables } from './tables.ts';
 import { getErrorCode, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
 
@@ -22,14 +23,24 @@ const KEEP_ALIVE_AFTER_MS = 10_000;
 // Longer than the server's limit for a statement, so that a missing answer means a lost connection.
 const ANSWER_WITHIN_MS = 20_000;
 
-/**
- * Sets read committed isolation, regardless of the server's default. If a process hangs in a transaction, the server
- * ends the transaction, so that other processes can write to the ledger.
- */
-const BEGIN_SLOW =
-  'begin isolation level read committed;' +
-  ' set local lock_timeout = 10000; set local idle_in_transaction_session_timeout = 30000';
-const BEGIN = `${BEGIN_SLOW}; set local statement_timeout = 15000`;
+// A process that freezes in a transaction keeps its locks until the server ends the transaction after this time.
+const IDLE_MS = 2_500;
+// Shorter, so that its other connections have left the line for a lock by then. Otherwise each would hold the lock in
+// turn. The sum of both limits is the longest delay for other processes. Work that leaves the line is retried.
+const LOCK_WAIT_MS = 2_000;
+
+const BEGIN = createBegin({
+  lock_timeout: LOCK_WAIT_MS,
+  idle_in_transaction_session_timeout: IDLE_MS,
+  statement_timeout: 15_000,
+});
+// Migrations, backups and restores work on files between their statements.
+const BEGIN_SLOW = createBegin({ lock_timeout: 10_000, idle_in_transaction_session_timeout: 30_000 });
+
+interface PostgresqlOptions {
+  readonly queryTimeoutMs?: number;
+  readonly preparesStatements?: boolean;
+}
 
 /**
  * Connects to PostgreSQL.
@@ -37,7 +48,7 @@ const BEGIN = `${BEGIN_SLOW}; set local statement_timeout = 15000`;
  */
 export async function openPostgresql(
   url: string,
-  { queryTimeoutMs = ANSWER_WITHIN_MS }: { readonly queryTimeoutMs?: number } = {},
+  { queryTimeoutMs = ANSWER_WITHIN_MS, preparesStatements = true }: PostgresqlOptions = {},
 ): Promise<Connection> {
   const where = describeDatabase(url);
   const pool = new Pool({
@@ -51,7 +62,8 @@ export async function openPostgresql(
   // An idle connection that fails must not end the process; the pool replaces it.
   pool.on('error', () => {});
   pool.on('connect', (client) => client.on('error', () => {}));
-  const kysely = createKysely(addQueryTimeout(pool, queryTimeoutMs), BEGIN);
+  const bounded = addQueryTimeout(pool, queryTimeoutMs, new PreparedStatements(preparesStatements));
+  const kysely = createKysely(bounded, BEGIN);
   // Schema changes of large tables take long, so they have no timeout. They use the same pool, which is closed only
   // once.
   const slow = createKysely(pool, BEGIN_SLOW);
@@ -72,6 +84,12 @@ export async function openPostgresql(
     },
     runSlowSchemaChange: (work) => work(slow),
   };
+}
+
+/** Sets read committed isolation, regardless of the server's default, and limits in milliseconds. */
+function createBegin(limits: Readonly<Record<string, number>>): string {
+  const settings = Object.entries(limits).map(([name, ms]) => `set local ${name} = ${ms}`);
+  return ['begin isolation level read committed', ...settings].join('; ');
 }
 
 function createKysely(pool: PostgresPool, begin: string): Kysely<Tables> {

@@ -7,14 +7,16 @@ export class StoreUnavailable extends Error {
 
 // Long enough for a restart of PostgreSQL or a long write by another process, and acceptable at a terminal.
 const PATIENCE_MS = 5_000;
+// A migration may hold a lock of PostgreSQL for longer, and a frozen process cannot.
+const LOCK_PATIENCE_MS = 10_000;
 const FIRST_PAUSE_MS = 5;
 // Processes with longer pauses would repeatedly lose a busy SQLite file to new processes.
 const LONGEST_PAUSE_MS = 100;
 
 /**
- * Retries database work for 5 seconds while the error is temporary. The work must be idempotent, because an earlier
+ * Retries database work for some seconds while the error is temporary. The work must be idempotent, because an earlier
  * attempt may have succeeded without an answer.
- * @throws StoreUnavailable after 5 seconds; other errors unchanged.
+ * @throws StoreUnavailable after that time; other errors unchanged.
  */
 export async function retryDatabaseWork<T>(where: string, work: () => Promise<T>): Promise<T> {
   const start = performance.now();
@@ -24,10 +26,11 @@ export async function retryDatabaseWork<T>(where: string, work: () => Promise<T>
       return await work();
     } catch (error) {
       if (!isTransientDatabaseError(error)) throw error;
-      // Detecting a lost connection can take longer than 5 seconds. The work is then tried once more with a new
-      // connection.
-      const isFirst = !retried && LOST_CONNECTION.test(getErrorMessage(error));
-      if (performance.now() - start > PATIENCE_MS && !isFirst) throw createUnavailableError(where, error);
+      const patienceMs = getErrorCode(error) === LOCK_TIMEOUT ? LOCK_PATIENCE_MS : PATIENCE_MS;
+      // Detecting a lost connection or a pause of this process can take longer. The work is then tried once more.
+      const isFirst =
+        !retried && (LOST_CONNECTION.test(getErrorMessage(error)) || PAUSE_CODES.has(getErrorCode(error)));
+      if (performance.now() - start > patienceMs && !isFirst) throw createUnavailableError(where, error, patienceMs);
       retried = true;
       // Random, so that colliding processes do not collide again.
       await sleep(pause * (0.5 + Math.random()));
@@ -41,12 +44,25 @@ export function isTransientDatabaseError(error: unknown): boolean {
     isSqliteLockErrorCode(code) ||
     PASSING_CODES.has(code) ||
     code.startsWith('08') ||
+    isStaleStatement(error) ||
     PASSING_MESSAGES.test(getErrorMessage(error))
   );
 }
 
-function createUnavailableError(where: string, error: unknown): StoreUnavailable {
-  const seconds = PATIENCE_MS / 1_000;
+/** Returns whether a prepared statement is missing or already exists, because a pooler has swapped the connection. */
+export function isPoolerError(error: unknown): boolean {
+  return ['26000', '42P05'].includes(getErrorCode(error));
+}
+
+/** Returns whether a prepared statement cannot be used: behind a pooler, or after a migration changed its columns. */
+export function isStaleStatement(error: unknown): boolean {
+  return (
+    isPoolerError(error) || (error instanceof Error && 'routine' in error && error.routine === 'RevalidateCachedQuery')
+  );
+}
+
+function createUnavailableError(where: string, error: unknown, patienceMs: number): StoreUnavailable {
+  const seconds = patienceMs / 1_000;
   const message = explainTransientDatabaseError(where, getErrorCode(error), `tried for ${seconds} seconds`);
   return new StoreUnavailable(message, { cause: error });
 }
@@ -61,6 +77,8 @@ function explainTransientDatabaseError(where: string, code: string, retryDuratio
       return `${where} has no disk space left (${retryDuration}). Free some space.`;
     case '25006':
       return `${where} is read-only (${retryDuration}). Check that DATABASE_URL points to the primary server.`;
+    case LOCK_TIMEOUT:
+      return `${where} is locked by another transaction (${retryDuration}). Look for it in pg_stat_activity.`;
     case '57014':
       return `${where} did not finish a query in time (${retryDuration}). Look for locks and slow queries in pg_stat_activity.`;
     default:
@@ -108,4 +126,7 @@ const PASSING_CODES: ReadonlySet<string> = new Set([
 // Messages of the pg package for lost connections, which have no code.
 const PASSING_MESSAGES =
   /^(Connection terminated|Client has encountered a connection error|timeout exceeded when trying to connect)/;
-const LOST_CONNECTION = /^Connection terminated/;
+const LOST_CONNECTION = /^(Connection terminated|Client has encountered a connection error)/;
+const LOCK_TIMEOUT = '55P03';
+// What a process learns after it was paused within a transaction.
+const PAUSE_CODES: ReadonlySet<string> = new Set(['25P03', LOCK_TIMEOUT]);
