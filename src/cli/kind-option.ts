@@ -22,16 +22,16 @@ export function parseKindOption(option: 'kind' | 'tool', text: string, otherAllo
   );
 }
 
-/** Reads `--tool`: a kind, or an agent's tool. A name that resembles a kind needs the prefix `tool:`. */
+/** Reads `--tool`: a kind, or a pattern for an agent's tools. A name that resembles a kind needs the prefix `tool:`. */
 export function parseToolOption(text: string): string {
   replaceConfiguredKindNames(readConfig(process.env));
   const subject = toToolSubject(text.replace(/^tool:/, ''));
   const isTool =
     text.startsWith('tool:') || (!isKnownKind(text) && findClosestName(text, listKindNames()) === undefined);
   if (!isTool) return parseKindOption('tool', text);
-  if (isToolPattern(subject) && !subject.endsWith('*')) return subject;
+  if (isToolPattern(subject)) return subject;
   throw usageError(
-    `--tool ${quoteInvalidValue(text)} is invalid: name one kind of action or one tool, such as refund.`,
+    `--tool ${quoteInvalidValue(text)} is invalid: name a kind of action or tools, such as refund or github/*.`,
     {
       field: 'tool',
       given: text,

@@ -1,7 +1,7 @@
 import { findClosestName } from '../contract/closest-name.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../contract/duration.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { exceedsGlobLimits, GLOB_LIMITS } from '../judge/glob.ts';
+import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
 import { MAX_BUDGET, toApprovers } from '../judge/rule-line.ts';
 import type { Budget, LineTerms, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
@@ -38,7 +38,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   const unknown = Object.keys(entry).find((name) => !LINE_FIELDS.includes(name));
   if (unknown !== undefined) throw new LineFault(describeUnknownWord(unknown, LINE_FIELDS));
   const [kind, second] = KINDS.filter((each) => entry[each] !== undefined);
-  const text = kind === undefined ? undefined : entry[kind];
+  const text = kind === undefined ? undefined : readPattern(kind, entry[kind]);
   if (kind === undefined || second !== undefined || typeof text !== 'string' || text.trim() === '') {
     throw new LineFault(
       'a line in allow, deny or ask must have exactly one of the fields run, tool, write and rule, such as run: git push',
@@ -66,6 +66,11 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   };
 }
 
+/** Reads `tool: [pay, refund]` as `pay|refund`. */
+function readPattern(kind: RuleLine['kind'], value: unknown): unknown {
+  return Array.isArray(value) && (kind === 'tool' || kind === 'write') ? parseNames(value)?.join('|') : value;
+}
+
 function parseShortLine(verdict: RuleLine['verdict'], entry: string): RuleLine {
   if (Object.hasOwn(RULES, entry)) return { verdict, kind: 'rule', text: entry };
   const [, field, text] = /^(run|tool|write):(\S.*)$/s.exec(entry) ?? [];
@@ -75,7 +80,8 @@ function parseShortLine(verdict: RuleLine['verdict'], entry: string): RuleLine {
   if (/^[a-z]+(?:-[a-z]+)+$/.test(entry) || (/^[a-z_-]+$/i.test(entry) && findClosestName(entry, names) !== undefined))
     throw new LineFault(`${describeUnknownWord(entry, names)} (for a program with this name, write "run: ${entry}")`);
   checkPatternLength('run', entry);
-  return { verdict, kind: 'run', text: entry };
+  const isBare = verdict !== 'allow' && /^(?=.*[a-z])[\w/|*-]+$/i.test(entry);
+  return { verdict, kind: 'run', text: entry, ...(isBare && { isBare }) };
 }
 
 /** Rejects a pattern that would match nothing. */
@@ -159,9 +165,15 @@ function parseQuorum(value: unknown, approvers: readonly string[] | undefined): 
   return value;
 }
 
-/** Returns a list of at least one name. A single name needs no brackets. */
+/** Returns a list of at least one name. The brackets around it may be missing. */
 export function parseNames(value: unknown): string[] | undefined {
-  const names: unknown = typeof value === 'string' ? [value] : value;
+  const names: unknown =
+    typeof value === 'string'
+      ? value
+          .split(',')
+          .map((name) => name.trim())
+          .filter((name) => name !== '')
+      : value;
   return Array.isArray(names) && names.length > 0 && names.every((name) => typeof name === 'string')
     ? names
     : undefined;

@@ -1,5 +1,5 @@
 import { parseGitCommand } from './git/arguments.ts';
-import { toGlobRegExpSource } from './glob.ts';
+import { toGlobRegExpSource } from '../contract/glob.ts';
 
 /**
  * A command as people write it in a rules file: `terraform destroy`. Options between the words are ignored. A word can

@@ -1,5 +1,5 @@
 import type { ApproverGroup } from '../contract/approval/terms.ts';
-import { toGlobRegExpSource } from './glob.ts';
+import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
 import type { ToolCall } from './tools.ts';
 
@@ -29,6 +29,8 @@ export interface RuleLine {
   readonly text: string;
   /** Its number in the rules file. Built-in lines have none. */
   readonly line?: number;
+  /** Set for a restriction of one word without `run:` or `tool:`, which may be the name of either. */
+  readonly isBare?: true;
   readonly because?: string;
   readonly isIrreversible?: boolean;
   /** A CEL condition on `input`. */
@@ -89,28 +91,23 @@ export function citeLine(decided: RuleLine): { readonly rule: string; readonly l
   return { rule: describeLine(decided), ...(decided.line !== undefined && { line: decided.line }) };
 }
 
-const NAME_PATTERNS = new Map<string, RegExp>();
-
-/** Returns whether a pattern matches a tool or a path, with or without its server or folder. */
-export function matchesName(text: string, name: string): boolean {
-  let pattern = NAME_PATTERNS.get(text);
-  if (pattern === undefined) {
-    pattern = new RegExp(`^(?:.*/)?(?:${text.split('|').map(toGlobRegExpSource).join('|')})$`, 's');
-    NAME_PATTERNS.set(text, pattern);
-  }
-  return pattern.test(name);
+/** Returns whether a line names a tool. */
+export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
+  return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
 }
 
-/**
- * Returns whether a pattern matches a tool. The gateway names a tool `files/write_file`, and hooks name it
- * `mcp__files__write_file`. A pattern in either form matches both.
- */
-export function matchesTool(text: string, tool: string): boolean {
-  if (matchesName(text, tool)) return true;
-  if (tool.includes('/')) return matchesName(text, `mcp__${tool.replace('/', '__')}`);
-  const [, server, name] = /^mcp__(.+?)__(.+)$/s.exec(tool) ?? [];
+/** Returns the globs of a `write` line. Folders in front of a glob are ignored anyway, and `build/` is all in it. */
+export function listFileGlobs({ text, verdict }: RuleLine): string[] {
+  const start = verdict === 'allow' ? /^\.\// : /^(?:\.|~|\*\*)\//;
+  return splitNames(text).map((glob) => glob.replace(start, '').replace(/\/$/, '/*'));
+}
+
+/** Returns whether a line names a file. Restrictions ignore case, as the file systems of macOS and Windows do. */
+export function namesFile(line: RuleLine, path: string): boolean {
+  // The name of a file may itself contain a comma.
   return (
-    name !== undefined && text.split('|').some((each) => each.includes('/') && matchesName(each, `${server}/${name}`))
+    line.kind === 'write' &&
+    matchesName([...listFileGlobs(line), ...line.text.split('|')], path, line.verdict === 'allow')
   );
 }
 

@@ -3,7 +3,7 @@ import type { JudgedCommand } from './judge.ts';
 import { isPlainMcpCall } from './mcp.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
 import type { Pattern } from './pattern.ts';
-import { applyCondition, citeLine, explainLine, matchesName, matchesTool, measureBudget } from './rule-line.ts';
+import { applyCondition, citeLine, explainLine, measureBudget, namesFile, namesTool } from './rule-line.ts';
 import type { BudgetUse, Evaluate, LineTerms, RuleLine } from './rule-line.ts';
 import { ruleMatch, RULES } from './rules.ts';
 import type { RuleMatch, RuleName, RuleText, Permission } from './rules.ts';
@@ -134,8 +134,11 @@ function matchesCommand(line: RuleLine, [program = '', ...args]: readonly string
 }
 
 function matchesLine(line: RuleLine, { words, isWrite = false }: JudgedCommand, { tool }: ToolCall): boolean {
-  if (line.kind === 'tool') return matchesTool(line.text, tool);
-  return line.kind === 'write' ? isWrite && matchesName(line.text, words[1] ?? '') : matchesCommand(line, words);
+  if (line.kind === 'tool') return namesTool(line, tool);
+  if (line.kind === 'write') return isWrite && namesFile(line, words[1] ?? '');
+  // A bare `grep` or `bash` is the program, although a client has such a tool too.
+  const mayBeTool = /^mcp[_:]/i.test(tool) || /[A-Z_]/.test(line.text);
+  return matchesCommand(line, words) || (mayBeTool && namesTool(line, tool));
 }
 
 function judgeByFirstMatchingLine(command: JudgedCommand, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {

@@ -4,9 +4,9 @@ import {
   citeLine,
   completeTerms,
   explainLine,
-  matchesTool,
   measureBudget,
   mergeTerms,
+  namesTool,
 } from './rule-line.ts';
 import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
 import type { LoadedRules } from './rule-set.ts';
@@ -61,8 +61,7 @@ export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRu
 
 function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
   for (const line of lines) {
-    const met =
-      line.kind === 'tool' && matchesTool(line.text, call.tool) ? applyCondition(line, call, evaluate) : undefined;
+    const met = namesTool(line, call.tool) ? applyCondition(line, call, evaluate) : undefined;
     if (met !== undefined) return met;
   }
   return undefined;

@@ -1,3 +1,4 @@
+import { namesSubject } from '../contract/dispatch/subject.ts';
 import type { PauseView } from '../contract/pause.ts';
 import { escapeControls, quoteForShell, toSafeText } from './plain-text.ts';
 
@@ -57,6 +58,15 @@ export function parsePauseKey(key: string): PauseTarget | undefined {
   if (scope !== 'tool') return undefined;
   const [, tool = name, agent] = /^([^/]*)\/agent\/(.*)$/s.exec(name) ?? [];
   return { scope, tool: decodeURIComponent(tool), agent };
+}
+
+/** Returns the pauses among these keys that name a kind or a tool for an agent, those for all agents first. */
+export function findToolPauses(keys: readonly string[], subject: string, agent: string): PauseTarget[] {
+  return keys
+    .map(parsePauseKey)
+    .filter((target) => target?.scope === 'tool')
+    .filter(({ tool, agent: its = agent }) => tool !== undefined && its === agent && namesSubject(tool, subject))
+    .sort((a, b) => Number(a.agent !== undefined) - Number(b.agent !== undefined));
 }
 
 /** Returns a short text for a target, such as `run 5062745219882361` or `webhook by agent packer`. */

@@ -85,8 +85,16 @@ describe('a call of a tool', () => {
     ['github/*', 'gitlab/create_issue', false],
     ['mcp__files__write_*', 'files/write_file', true],
     ['write_file', 'files/write_file', true],
-    ['write_file', 'mcp__files__write_file', false],
+    ['write_file', 'mcp__files__write_file', true],
+    ['write_file', 'mcp_files_write_file', true],
+    ['write_file', 'MCP:write_file', true],
+    ['file', 'mcp__files__write_file', false],
+    ['mcp__files', 'files/write_file', true],
     ['pay|refund', 'refund', true],
+    ['pay | refund', 'refund', true],
+    ['pay, refund', 'bank/pay', true],
+    ['Refund', 'refund', true],
+    ['[z-a]', '[z-a]', true],
   ])('with the pattern %s and the name %s matches: %s', (pattern, tool, matches) => {
     expect(judgeTool({ tool, input: {} }, load(`deny: [{ tool: '${pattern}' }]`)).verdict === 'deny').toBe(matches);
   });

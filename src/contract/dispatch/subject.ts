@@ -1,5 +1,7 @@
 import { TOOL_CALL } from '../call/call.ts';
+import { exceedsGlobLimits } from '../glob.ts';
 import type { JsonObject } from '../json.ts';
+import { matchesTool, splitNames, toServerName } from '../tool-name.ts';
 import { isKnownKind } from './kinds.ts';
 
 // Limits, pauses and approval rules apply to a subject: a kind of action, or `tool:NAME` for the calls of one tool.
@@ -13,17 +15,11 @@ export interface Aimed {
 
 /** Returns the subject of a tool. A tool of an MCP server has one subject behind the gateway and behind a hook. */
 export function toToolSubject(tool: string): string {
-  return `${PREFIX}${tool.replace(/^mcp__(.+?)__(?=.)/s, '$1/')}`;
+  return `${PREFIX}${toServerName(tool)}`;
 }
 
 export function isToolSubject(subject: string): boolean {
   return subject.startsWith(PREFIX);
-}
-
-/** Returns the tool of a subject without its prefix, unless that is the name of a kind. */
-export function toBareName(subject: string): string {
-  const name = isToolSubject(subject) ? subject.slice(PREFIX.length) : subject;
-  return isKnownKind(name) ? subject : name;
 }
 
 export function subjectOf({ kind, target }: Aimed): string {
@@ -36,23 +32,33 @@ export function isHookCall({ kind, target }: Aimed): boolean {
   return kind === TOOL_CALL && target?.['client'] !== undefined;
 }
 
-/** Returns whether an operator can write this name for tools: `tool:refund`, or `tool:github/*` for several. */
+/** Returns whether an operator can write this name for tools: `tool:` and a pattern such as `refund` or `github/*`. */
 export function isToolPattern(name: string): boolean {
-  return /^tool:(?=[^\s\p{C}])[^*\p{C}]{0,200}\*?$/u.test(name);
+  return /^tool:(?=[^\s\p{C}])\P{C}{1,201}$/u.test(name) && !splitNames(name).some(exceedsGlobLimits);
 }
 
-/** Returns the names that an operator has written for this tool, the most specific first. */
+/** Returns the names that an operator has written for this tool. */
 export function listMatchingNames(names: readonly string[], subject: string): string[] {
-  const rate = (name: string): number => (name.endsWith('*') ? name.length : Number.MAX_SAFE_INTEGER);
-  return names
-    .filter((name) => {
-      const pattern = isToolSubject(name) ? toToolSubject(name.slice(PREFIX.length)) : undefined;
-      return pattern?.endsWith('*') === true ? subject.startsWith(pattern.slice(0, -1)) : pattern === subject;
-    })
-    .sort((a, b) => rate(b) - rate(a));
+  if (!isToolSubject(subject)) return [];
+  const tool = subject.slice(PREFIX.length);
+  return names.filter(
+    (name) => isToolSubject(name) && (isSpelledOut(name, subject) || matchesTool(name.slice(PREFIX.length), tool)),
+  );
 }
 
-/** Returns whether a list of subjects has this one. The kind `tool_call` stands for all tools. */
-export function includesSubject(subjects: readonly string[], subject: string): boolean {
-  return subjects.includes(subject) || (isToolSubject(subject) && subjects.includes(TOOL_CALL));
+/** Returns whether a name is the tool's full name, or the start of it and a star. Only such a name relaxes a limit. */
+export function isSpelledOut(name: string, subject: string): boolean {
+  const full = toToolSubject(name.slice(PREFIX.length));
+  return full.endsWith('*') ? subject.startsWith(full.slice(0, -1)) : full === subject;
+}
+
+/** Returns whether a name in an order stands for a subject. The API and the library pass tools on without `tool:`. */
+export function namesSubject(name: string, subject: string): boolean {
+  const pattern = isToolSubject(name) || isKnownKind(name) ? name : `${PREFIX}${name}`;
+  return name === subject || listMatchingNames([pattern], subject).length > 0;
+}
+
+/** Returns whether a list of names has one for this subject. The kind `tool_call` stands for all tools. */
+export function includesSubject(names: readonly string[], subject: string): boolean {
+  return names.some((name) => namesSubject(name, subject) || (name === TOOL_CALL && isToolSubject(subject)));
 }

@@ -1,6 +1,6 @@
 import { forEachChild } from 'unbash';
 import type { Case, Function as ShellFunction, SyntaxNode, Word } from 'unbash';
-import { toGlobRegExpSource } from '../glob.ts';
+import { toGlobRegExpSource } from '../../contract/glob.ts';
 import { expandToText } from './expand.ts';
 import type { Substitution } from './expand.ts';
 import { hasPlaceholder, listRuntimePlaceholders } from './marks.ts';

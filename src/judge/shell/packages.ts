@@ -1,4 +1,4 @@
-import { toGlobRegExpSource } from '../glob.ts';
+import { toGlobRegExpSource } from '../../contract/glob.ts';
 import {
   countArgumentsBeforeOperands,
   getOptionValue,

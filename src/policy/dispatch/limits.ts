@@ -1,6 +1,6 @@
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
-import { includesSubject, isToolSubject, listMatchingNames } from '../../contract/dispatch/subject.ts';
+import { includesSubject, isSpelledOut, isToolSubject, listMatchingNames } from '../../contract/dispatch/subject.ts';
 import {
   createClosedBreaker,
   admitCall,
@@ -128,17 +128,28 @@ export function removeExpiredEntries({ state, limits }: Limiter, nowMs: number):
   };
 }
 
+/**
+ * Returns the cooldown of a kind or a tool. A tool's full name decides. Otherwise its longest prefix does, and a name
+ * such as `tool:pay` for `bank/pay` can only lengthen the cooldown.
+ */
 export function cooldownSeconds(limits: Limits | undefined, kind: string): number {
   if (!limits?.cooldown) return 0;
   const { byTool, seconds: general } = limits.cooldown;
-  const [name = TOOL_CALL] = isToolSubject(kind) ? listMatchingNames(Object.keys(byTool), kind) : [kind];
-  return (Object.hasOwn(byTool, name) ? byTool[name] : undefined) ?? general;
+  const secondsOf = (name: string): number => (Object.hasOwn(byTool, name) ? byTool[name] : undefined) ?? general;
+  if (!isToolSubject(kind)) return secondsOf(kind);
+  const names = listMatchingNames(Object.keys(byTool), kind);
+  const spelled = names.filter((name) => isSpelledOut(name, kind));
+  const full = spelled.find((name) => !name.endsWith('*'));
+  if (full !== undefined) return secondsOf(full);
+  const [prefix = TOOL_CALL] = spelled.toSorted((a, b) => b.length - a.length);
+  return Math.max(...[prefix, ...names.filter((name) => !spelled.includes(name))].map(secondsOf));
 }
 
 /** Returns the limits for a call of a coding agent's hook: only a cooldown that names its tool. */
 export function selectHookLimits(limits: Limits | undefined, kind: string): Limits | undefined {
   if (!limits?.cooldown || listMatchingNames(Object.keys(limits.cooldown.byTool), kind).length === 0) return undefined;
-  return { cooldown: limits.cooldown, hourlyCap: null, breaker: null, thermal: null };
+  const byTool = { ...limits.cooldown.byTool, [TOOL_CALL]: 0 };
+  return { cooldown: { ...limits.cooldown, byTool }, hourlyCap: null, breaker: null, thermal: null };
 }
 
 /** Returns the end of a kind's cooldown, or undefined if the kind was never used. */

@@ -3,9 +3,12 @@ import type { Kysely, RawBuilder, Transaction } from 'kysely';
 import type { AgentSession, AgentSessionCall } from '../../contract/agent/session.ts';
 import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
+import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { findToolPauses } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { IS_TOOL_PAUSE } from '../run/stops.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
 import type { Period } from './actions.ts';
 import { addToTally } from '../overview/tallies.ts';
@@ -25,7 +28,7 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
 export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
   readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
-  /** Set if one of the given pauses exists. */
+  /** Set if a pause names the given tool. */
   readonly isPaused?: true;
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
@@ -110,8 +113,8 @@ export function createCodingAgentSessions(database: Database) {
       );
     },
 
-    getStatus: (sessionId: string, pauseKeys: readonly string[] = []): Promise<SessionStatus> =>
-      database.read((db) => readSessionStatus(db, sessionId, pauseKeys)),
+    getStatus: (sessionId: string, call?: AgentTool | readonly string[]): Promise<SessionStatus> =>
+      database.read((db) => readSessionStatus(db, sessionId, call)),
 
     /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
     beginWait: (session: string, requestId: string, waitsUntil: string): Promise<void> =>
@@ -224,16 +227,19 @@ interface StatusRow {
   readonly reason: string | null;
 }
 
+interface AgentTool {
+  readonly agent: string;
+  readonly tool: string;
+}
+
 /** Uses one statement, because every call of an agent waits for it. */
 async function readSessionStatus(
   db: Kysely<Tables>,
   sessionId: string,
-  pauseKeys: readonly string[],
+  call: AgentTool | readonly string[] | undefined,
 ): Promise<SessionStatus> {
   const pauses =
-    pauseKeys.length === 0
-      ? sql``
-      : sql`union all select 'pause', what, null, null from pauses where what in (${sql.join(pauseKeys)})`;
+    call === undefined ? sql`` : sql`union all select 'pause', what, null, null from pauses where ${IS_TOOL_PAUSE}`;
   const client = sessionId.slice(0, sessionId.indexOf('/'));
   const { rows } = await sql<StatusRow>`
     select 'stop' as kind, ${EVERYTHING} as id, "by", reason from pauses where what = 'runs'
@@ -243,9 +249,15 @@ async function readSessionStatus(
       from awaited_requests left join requests on requests.id = request_id where session = ${sessionId}
     ${pauses}`.execute(db);
   const stop = rows.find(({ kind }) => kind === 'stop');
+  const keys = rows.flatMap(({ kind, id }) => (kind === 'pause' ? [id] : []));
+  const isPaused =
+    call !== undefined &&
+    ('tool' in call
+      ? findToolPauses(keys, toToolSubject(call.tool), call.agent).length > 0
+      : keys.some((key) => call.includes(key)));
   return {
     ...(stop !== undefined && { stop: { what: stop.id, by: stop.by, reason: stop.reason ?? '' } }),
-    ...(rows.some(({ kind }) => kind === 'pause') && { isPaused: true }),
+    ...(isPaused && { isPaused }),
     decided: rows.flatMap(({ kind, id }) => (kind === 'decided' ? [id] : [])),
     isWaiting: rows.some(({ kind }) => kind === 'open'),
   };

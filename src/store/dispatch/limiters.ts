@@ -1,7 +1,7 @@
 import type { Kysely } from 'kysely';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { LayerView, LimitView } from '../../contract/dispatch/limits.ts';
-import { includesSubject } from '../../contract/dispatch/subject.ts';
+import { includesSubject, namesSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { describeLimiter } from '../../policy/dispatch/limiter-view.ts';
@@ -74,7 +74,9 @@ export function createLimitControls(database: Database) {
       return database.read(async (db) => {
         const chosen = agent === undefined ? undefined : toAgentScope(agent);
         const rows = await db.selectFrom('limiters').select('scope').execute();
-        const paused = (await listPauseLayers(db)).filter(({ tool }) => tool === null || includesSubject(kinds, tool));
+        const paused = (await listPauseLayers(db)).filter(
+          ({ tool }) => tool === null || includesSubject(kinds, tool) || kinds.some((kind) => namesSubject(tool, kind)),
+        );
         const known = new Set([...rows, ...paused].map(({ scope }) => scope));
         const agents = [...known].filter((scope) => scope !== ALL).sort();
         const scopes = [ALL, ...(chosen === undefined ? agents : [chosen])];

@@ -1,10 +1,10 @@
 import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
-import { isHookCall, subjectOf, toBareName } from '../../contract/dispatch/subject.ts';
+import type { Kysely, RawBuilder } from 'kysely';
+import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Aimed } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { pauseKey, resumeCommand } from '../../policy/pause.ts';
+import { findToolPauses, pauseKey, resumeCommand } from '../../policy/pause.ts';
 import type { Pause, PauseTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
@@ -33,6 +33,9 @@ export type Stop =
 /** Selects agents that reported a finding and wait for people to decide whether to continue. */
 export const WITH_FINDING = sql<boolean>`status = 'PAUSED' and asking_about = 'finding'`;
 
+/** Selects the pauses of single tools and kinds. They may be patterns, so no key finds them. */
+export const IS_TOOL_PAUSE = sql<boolean>`what like 'tool/%'`;
+
 interface StopRow {
   readonly what: string;
   readonly by: string;
@@ -52,12 +55,10 @@ interface StopSubject {
 type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PauseTarget];
 
 /** Returns the pauses that would hold an effect, the widest first. Only those that name it hold the call of a hook. */
-function listPauseTargets({ run, agent, kind, target }: StopSubject): NamedTarget[] {
+function listPauseTargets({ run, agent, kind, target }: StopSubject, keys: readonly string[]): NamedTarget[] {
   const effect = kind === undefined ? undefined : { kind, target };
   const isHook = effect !== undefined && isHookCall(effect);
-  // The API and the library pass a tool's name on as it was given.
-  const names = effect === undefined ? [] : [subjectOf(effect), toBareName(subjectOf(effect))];
-  const tools = new Set([...(isHook || kind === undefined ? [] : [kind]), ...names]);
+  const subjects = new Set(effect === undefined ? [] : [...(isHook ? [] : [effect.kind]), subjectOf(effect)]);
   const general: NamedTarget[] = [
     ['executor', { scope: 'executors' }],
     ['tool', { scope: 'tool' }],
@@ -66,18 +67,21 @@ function listPauseTargets({ run, agent, kind, target }: StopSubject): NamedTarge
     ...(isHook ? [] : general),
     ['run', { scope: 'run', run }],
     ['agent', { scope: 'agent', agent }],
-    ...[...tools].flatMap((tool): NamedTarget[] => [
-      ['tool', { scope: 'tool', tool }],
-      ['tool', { scope: 'tool', tool, agent }],
-    ]),
+    ...[...subjects]
+      .flatMap((subject) => findToolPauses(keys, subject, agent))
+      .map((pause): NamedTarget => ['tool', pause]),
   ];
 }
 
 /** Returns the most severe stop: a revocation, then a finding, then the widest pause, then an overdue request. */
 export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): Promise<Stop | undefined> {
   const { run } = subject;
-  const targets = listPauseTargets(subject);
-  const rows = await readStopRows(db, subject, [EFFECTS_PAUSE, ...targets.map(([, target]) => pauseKey(target))]);
+  const keys = [EFFECTS_PAUSE, ...listPauseTargets(subject, []).map(([, target]) => pauseKey(target))];
+  const rows = await readStopRows(db, subject, sql`what in (${sql.join(keys)}) or ${IS_TOOL_PAUSE}`);
+  const targets = listPauseTargets(
+    subject,
+    rows.map(({ what }) => what),
+  );
   if (rows.some(({ what }) => what === 'revoked')) return { kind: 'revoked' };
   const finding = rows.find(({ what }) => what === 'finding');
   if (finding !== undefined) return { kind: 'finding', by: finding.by };
@@ -93,7 +97,9 @@ export async function findEffectStop(db: Kysely<Tables>, subject: StopSubject): 
     const pause = findPause(pauseKey(target));
     if (pause !== undefined) return { kind: 'paused', what, ...pause, resume: resumeCommand(target) };
   }
-  const requestId = rows.length === 0 ? undefined : (await findBlockingRequests(db, [run])).get(run);
+  const requestId = rows.some(({ what }) => what === 'overdue')
+    ? (await findBlockingRequests(db, [run])).get(run)
+    : undefined;
   return requestId === undefined ? undefined : { kind: 'overdue', requestId };
 }
 
@@ -104,17 +110,17 @@ export async function findProgramStop(
 ): Promise<'revoked' | 'halted' | undefined> {
   const { run, agent } = subject;
   const keys = [pauseKey({ scope: 'run', run }), pauseKey({ scope: 'agent', agent })];
-  const rows = await readStopRows(db, subject, [RUNS_PAUSE, ...keys]);
+  const rows = await readStopRows(db, subject, sql`what in (${sql.join([RUNS_PAUSE, ...keys])})`);
   if (rows.some(({ what }) => what === 'revoked')) return 'revoked';
   // An overdue request stops effects and new stages, but not running programs.
   return rows.some(({ what }) => what !== 'overdue') ? 'halted' : undefined;
 }
 
-/** Reads everything that can stop an agent in a run, including the pauses with these keys. */
+/** Reads everything that can stop an agent in a run, including the pauses that meet a condition. */
 async function readStopRows(
   db: Kysely<Tables>,
   { run, agent }: StopSubject,
-  pauses: readonly string[],
+  pauses: RawBuilder<unknown>,
 ): Promise<StopRow[]> {
   // Literal conditions, because databases do not use a partial index for parameters.
   const { rows } = await sql<StopRow>`
@@ -122,7 +128,7 @@ async function readStopRows(
       where run = ${run} and agent = ${agent} and type = 'agent.revoked'
     union all select 'revoked', '', revoked_at, '' from trust where agent = ${agent} and revoked_at is not null
     union all select 'finding', agent, '', '' from agents where run = ${run} and ${WITH_FINDING}
-    union all select what, "by", since, reason from pauses where what in (${sql.join(pauses)})
+    union all select what, "by", since, reason from pauses where ${pauses}
     union all select 'overdue', '', '', '' from requests
       where run = ${run} and status = 'suspended' and ended = 0`.execute(db);
   return rows;

@@ -129,7 +129,7 @@ it('pauses and shows one tool by its name', async () => {
   const { layers } = await cli.json<{ layers: object[] }>(['limits', '--tool', 'tool:files/write_file']);
   expect(layers).toContainEqual(expect.objectContaining({ tool: 'tool:files/write_file', state: 'paused' }));
   expect(await cli.json(['resume', '--tool', 'files/write_file'])).toMatchObject({ outcome: 'accepted' });
-  expect((await cli.run(['pause', '--tool', 'files/*'])).exitCode).toBe(2);
+  expect((await cli.run(['pause', '--tool', 'tool: '])).exitCode).toBe(2);
 });
 
 it('judges a call of a tool by the rules of the server', async () => {

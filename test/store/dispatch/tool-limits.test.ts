@@ -73,6 +73,24 @@ describeOnEachDatabase('limits of tools', (fresh) => {
     expect(await call({ tool: 'files/read' })).toBe('stopped');
   });
 
+  it.each(['tool:pay', 'pay', 'tool:bank/*', 'tool:mcp__bank__pay', 'tool:refund|PAY'])(
+    'holds the tool of an MCP server while %s is paused',
+    async (tool) => {
+      const store = await openFresh(fresh);
+      const call = createCaller(store);
+      const isPaused = async (agent: string) =>
+        (await store.agentSessions.getStatus('a/1', { agent, tool: 'bank/pay' })).isPaused;
+      await store.pauses.pause({ scope: 'tool', tool, agent: 'other' }, ORDER);
+      expect([await isPaused('other'), await isPaused('support')]).toEqual([true, undefined]);
+      expect(await call({ tool: 'bank/pay' })).toBe('claimed');
+      await store.pauses.pause({ scope: 'tool', tool }, ORDER);
+
+      expect(await call({ tool: 'bank/pay' })).toBe('stopped');
+      expect(await call({ ...BASH, tool: 'mcp__bank__pay' })).toBe('stopped');
+      expect(await call({ tool: 'shop/repay' })).toBe('claimed');
+    },
+  );
+
   it('reaches the calls of hooks only by the name of their tool', async () => {
     const store = await openFresh(fresh);
     const call = createCaller(store, Limits.parse({ hourlyCap: 1, cooldown: { byTool: { 'tool:Write': 60 } } }));

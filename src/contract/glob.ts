@@ -18,6 +18,12 @@ export function toGlobRegExpSource(glob: string): string {
   return glob.replaceAll(/\*+/g, '*').replaceAll(/\[[!^]?[\w-]+\]|[\\^$+?.()|{}*[\]]/g, (found) => {
     if (found === '*') return '.*';
     if (found === '?') return '.';
-    return found.length > 1 ? found.replace('[!', '[^') : `\\${found}`;
+    if (found.length === 1) return `\\${found}`;
+    return hasReversedRange(found) ? `\\${found.replace('^', '\\^')}` : found.replace('[!', '[^');
   });
+}
+
+/** A range such as `[z-a]` would make the regular expression invalid. */
+function hasReversedRange(set: string): boolean {
+  return [...set.replace(/^\[[!^]?|\]$/g, '').matchAll(/(.)-(.)/g)].some(([, from = '', to = '']) => from > to);
 }

@@ -1,0 +1,54 @@
+import { toGlobRegExpSource } from './glob.ts';
+
+// The one grammar in which rules, approval rules, limits and pauses name tools.
+
+/** Returns the parts of `pay|refund`, `pay | refund` or `pay, refund`. */
+export function splitNames(text: string): string[] {
+  return text
+    .split(/[|,]/)
+    .map((name) => name.trim())
+    .filter((name) => name !== '');
+}
+
+/** Returns `files/write` for `mcp__files__write`, as coding clients name the tool of an MCP server. */
+export function toServerName(tool: string): string {
+  return tool.replace(/^mcp__([^|,]+?)__(?=.)/s, '$1/');
+}
+
+/** Returns the names of a tool at all entrances. Gemini CLI writes `mcp_files_write`, and Cursor `MCP:write`. */
+export function listSpellings(tool: string): string[] {
+  const name = toServerName(tool)
+    .replace(/^mcp_([^_/]+)_(?=[^/]+$)/s, '$1/')
+    .replace(/^MCP:(?=.)/s, '/');
+  return [...new Set([tool, name, name.includes('/') ? `mcp__${name.replace('/', '__')}` : name])];
+}
+
+/** Returns the globs of a pattern for tools. As in Claude Code's settings, `mcp__files` is a whole server. */
+export function listToolGlobs(pattern: string): string[] {
+  return splitNames(pattern).map((name) => name.replace(/^tool:\s*/, '').replace(/^mcp__((?:(?!__)[\w-])+)$/, '$1/*'));
+}
+
+/**
+ * Returns whether a pattern such as `pay`, `bank/*` or `pay|refund` names a tool. A name without a server matches on
+ * every server. Case is ignored, except by a pattern that `allows`.
+ */
+export function matchesTool(pattern: string, tool: string, { allows = false } = {}): boolean {
+  // The name of a tool may itself contain a comma.
+  const globs = [...listToolGlobs(pattern), ...pattern.split('|')];
+  return listSpellings(tool).some((name) => matchesName(globs, name, allows));
+}
+
+const COMPILED = new Map<string, RegExp>();
+const MAX_COMPILED = 5_000;
+
+/** Returns whether one of the globs matches a tool or a path, with or without its server or folders. */
+export function matchesName(globs: readonly string[], name: string, isCaseSensitive: boolean): boolean {
+  const key = [isCaseSensitive, ...globs].join('|');
+  let pattern = COMPILED.get(key);
+  if (pattern === undefined) {
+    pattern = new RegExp(`^(?:.*/)?(?:${globs.map(toGlobRegExpSource).join('|')})$`, isCaseSensitive ? 's' : 'is');
+    if (COMPILED.size >= MAX_COMPILED) COMPILED.clear();
+    COMPILED.set(key, pattern);
+  }
+  return pattern.test(name);
+}
