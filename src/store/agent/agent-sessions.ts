@@ -22,6 +22,9 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
   readonly folder: string;
   /** Unique in its session. A repeated id is recorded once. */
   readonly id: string;
+  /** The line that decided, and the version of its file. */
+  readonly line?: number | undefined;
+  readonly rulesVersion?: string | undefined;
 }
 
 /** The information that a session needs before each call and at the end of a turn. */
@@ -181,12 +184,12 @@ export async function recordCodingAgentCallOnce(
   tx: Transaction<Tables>,
   recorded: RecordedCall,
 ): Promise<void> {
-  const { sessionId, id, result, time, folder, call, rule, because, requestId: request } = recorded;
+  const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
   const entryId = `${run}/${id}`;
   await database.lockLedger(tx);
   if (await isRecorded(tx, entryId)) return;
-  const body = { call, folder, rule, because, ...omitUndefined({ request }) };
+  const body = { call, folder, rule, because, ...omitUndefined({ request, line, rulesVersion }) };
   await appendFacts(database, tx, [{ entryId, run, agent: null, type: `call.${result}`, time, body }]);
   const counts = { ...NONE, [result]: 1 };
   await addSessionCallCounts(tx, [
