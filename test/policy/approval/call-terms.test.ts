@@ -27,7 +27,7 @@ it('combines the rules of a tool, its server, all tools and irreversible actions
   expect(ruleFor(rules, 'Bash', 'claude')).toMatchObject({ allowNone: true, where: [] });
 });
 
-it.each(['tool:', 'tool:*/pay', 'Refund'])('rejects a rule with the name %s', (name) => {
+it.each(['tool:', 'tool:*a*b*c*d*e*', 'Refund'])('rejects a rule with the name %s', (name) => {
   expect(MinimumApprovalRules.safeParse({ [name]: {} }).success).toBe(false);
 });
 
