@@ -129,5 +129,7 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
-  return file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
+  const name = file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
+  // The gate uses activities, and those of coding agents use the gate.
+  return name === 'calls' ? 'activities' : name;
 }

@@ -1,4 +1,5 @@
 import type { Implementation, ServerCapabilities, Tool } from '@modelcontextprotocol/server';
+import { CODING_CLIENTS, listClientsWith } from './coding-clients.ts';
 
 // The pipe of each session loads this file, so it has no schemas.
 
@@ -48,15 +49,11 @@ export interface McpClient {
   readonly agent: string;
   /** How long it waits for the result of a call, with a margin. */
   readonly patienceSeconds: number;
+  /** Set if it leaves out a server that takes a second to start. */
+  readonly isHurried?: true;
 }
 
-const CLIENTS: readonly (McpClient & { readonly name: RegExp })[] = [
-  { name: /^claude-code/, agent: 'claude', patienceSeconds: 600 },
-  { name: /^codex/, agent: 'codex', patienceSeconds: 240 },
-  { name: /^gemini-cli/, agent: 'gemini', patienceSeconds: 540 },
-  // Progress extends its limit of 60 seconds.
-  { name: /^opencode/, agent: 'opencode', patienceSeconds: 600 },
-];
+const CLIENTS = listClientsWith('mcp').map((agent) => ({ agent, ...CODING_CLIENTS[agent].mcp }));
 
 /** Returns the client that sends this name, or the defaults for others. */
 export function identifyClient(name: string | undefined): McpClient {

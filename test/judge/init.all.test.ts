@@ -273,7 +273,7 @@ require('node:readline').createInterface({ input: process.stdin }).on('line', (l
     expect(await check()).toMatchObject({
       status: 'fail',
       detail:
-        'the built-in rules apply, because mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
+        'the last good version applies, because mandate.rules.yaml:1:1: "denny" is unknown; did you mean deny?; mandate.rules.yaml:2:1: ask must be a list',
     });
     expect(await mandate('judge', 'ls')).toMatchObject({
       exitCode: 2,

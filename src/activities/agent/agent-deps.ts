@@ -1,4 +1,4 @@
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { HookRules } from '../../judge/hook/faults.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
 import type { Calls } from '../call/calls.ts';
@@ -14,7 +14,7 @@ export interface AgentDeps extends EnforcementDeps {
   /** The sandbox hides this folder. */
   readonly dataFolder: string;
   /** Returns the rules for coding agents of a checkout, and the mistakes in their file. */
-  readonly loadRules: (project: string) => { readonly rules: RuleSet; readonly faults?: string | undefined };
+  readonly loadRules: (project: string) => HookRules;
   /** Governs the calls of coding agents that need a person. */
   readonly calls: Calls;
 }

@@ -34,6 +34,8 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
     changing.addFact('preflight.checked', { ok: wrong === undefined, checks: checks.map((each) => ({ ...each })) });
     if ('fault' in prepared) return changing.markAsFailing(`PREFLIGHT failed: ${prepared.fault}`);
     if (prepared.coding !== undefined) changing.agent = { ...changing.agent, coding: prepared.coding };
+    if (prepared.warning !== undefined)
+      changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message: prepared.warning });
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
     if (isAgentWorking(changing.agent)) changing.beginWork(baseline);

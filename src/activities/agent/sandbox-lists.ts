@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { listLoginFiles } from '../../files/client-places.ts';
 
 /** Files and folders in the home folder that the sandbox hides. A client can read its own login. */
 export const CREDENTIALS = [
@@ -25,11 +26,7 @@ export const CREDENTIALS = [
   '.password-store',
   '.bash_history',
   '.zsh_history',
-  '.claude/.credentials.json',
-  '.codex/auth.json',
-  '.gemini/oauth_creds.json',
-  '.gemini/.env',
-  '.local/share/opencode/auth.json',
+  ...listLoginFiles((folder) => [folder.path]),
   // Another installation of Mandate than the one that runs the agent.
   '.local/share/mandate',
   'Library/Application Support/mandate',

@@ -5,6 +5,7 @@ import { createRequire } from 'node:module';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
+import { listLoginFiles, listMovedPaths } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
@@ -48,7 +49,10 @@ export function confineTo(
   artifacts: readonly { readonly path: string }[],
   { dataFolder, hostEnv }: { readonly dataFolder: string; readonly hostEnv: Env },
 ): Confinement {
-  const hidden = [dataFolder, hostEnv['MANDATE_CONFIG']].flatMap((each) => (each ? [path.resolve(each)] : []));
+  const logins = listLoginFiles((place) => listMovedPaths(place, hostEnv));
+  const hidden = [dataFolder, hostEnv['MANDATE_CONFIG'], ...logins].flatMap((each) =>
+    each ? [path.resolve(each)] : [],
+  );
   return { write: [folder], read: artifacts.map((each) => each.path), hidden, hosts: [], cache: `${folder}.cache` };
 }
 

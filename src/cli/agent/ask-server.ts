@@ -1,5 +1,6 @@
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
+import { formatVariables, VARIABLES_HEADER } from '../../judge/hook/moves.ts';
 import { isAnswering, postToServer, wakeServer } from './hook-server.ts';
 import type { HookServer } from './hook-server.ts';
 
@@ -41,6 +42,7 @@ export async function askServer(server: HookServer, question: ServerQuestion): P
       'X-Agent-Wait': 'notice',
       'X-Agent-Attended': isAttended ? '1' : '',
       'X-Agent-Folder': Buffer.from(sessionFolder.replaceAll(/\p{Cc}/gu, '?')).toString('latin1'),
+      [VARIABLES_HEADER]: Buffer.from(formatVariables(process.env)).toString('latin1'),
     },
     signal: ended.signal,
     onText(text) {

@@ -1,6 +1,7 @@
 import { readFileSync, statSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { replaceFile } from '../../files/replace-file.ts';
+import type { HookRules } from '../../judge/hook/faults.ts';
 import { findRulesFile } from '../../judge/project.ts';
 import { DEFAULT_RULES, hasExpressions } from '../../judge/rule-set.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
@@ -17,26 +18,27 @@ interface CachedRules {
 /**
  * Returns the rules of a project. Caches the latest ones as JSON, because parsing YAML takes a fifth of a hook's time.
  */
-export async function loadRulesThroughCache(project: string, hookFolder: string): Promise<RuleSet> {
+export async function loadRulesThroughCache(project: string, hookFolder: string): Promise<HookRules> {
   const file = findRulesFile(project);
   const cache = join(hookFolder, RULES_CACHE);
-  if (file === undefined) return DEFAULT_RULES;
-  const { size, mtimeMs, ino } = statSync(file);
-  const source = [file, size, mtimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
+  if (file === undefined) return { rules: DEFAULT_RULES };
+  const { size, ctimeMs, ino } = statSync(file);
+  const source = [file, size, ctimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
   const cached = readCache(cache);
   if (cached?.source === source) {
-    return hasExpressions(cached.rules)
-      ? (await import('../../judge/conditions.ts')).withConditions(cached.rules)
-      : cached.rules;
+    const { rules } = cached;
+    return { rules: hasExpressions(rules) ? (await import('../../judge/conditions.ts')).withConditions(rules) : rules };
   }
-  const { loadCodingAgentRules } = await import('../../config/agent-rules.ts');
-  const { rules } = loadCodingAgentRules(project);
+  const { loadHookRules } = await import('../../config/hook-rules.ts');
+  const loaded = loadHookRules(project, dirname(hookFolder));
+  const { rules, faults } = loaded;
+  if (faults !== undefined) return loaded;
   try {
     replaceFile(cache, JSON.stringify({ source, rules } satisfies CachedRules));
   } catch {
     // A full disk must not stop the agent.
   }
-  return rules;
+  return loaded;
 }
 
 function readCache(file: string): CachedRules | undefined {

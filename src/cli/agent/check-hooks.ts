@@ -1,10 +1,11 @@
 import { spawnSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { findRulesFile, loadCodingAgentRules } from '../../config/agent-rules.ts';
+import { findRulesFile } from '../../config/agent-rules.ts';
+import { loadHookRules } from '../../config/hook-rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
-import { CURSOR_ALLOWS } from '../../judge/hook/message.ts';
+import { nameFallback } from '../../judge/hook/faults.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { describeRulesOff } from '../../judge/rule-set.ts';
@@ -27,7 +28,7 @@ const REPAIR = 'run: mandate init';
 export async function checkProject(dataFolder: string): Promise<readonly Diagnosis[]> {
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
-  const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile) }];
+  const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile, dataFolder) }];
   const checks = listInstalledClients(homedir(), project).map(async (client): Promise<readonly Diagnosis[]> => {
     const check = `hook ${client}`;
     try {
@@ -47,10 +48,10 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   ];
 }
 
-function checkRulesFile(file: string): CheckOutcome {
-  const { rules, faults } = loadCodingAgentRules(process.cwd());
+function checkRulesFile(file: string, dataFolder: string): CheckOutcome {
+  const { rules, faults, isKept } = loadHookRules(process.cwd(), dataFolder);
   if (faults !== undefined)
-    return failureWithFix(`the built-in rules apply, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
+    return failureWithFix(`${nameFallback({ isKept })}, because ${faults.replaceAll('\n', '; ')}`, `correct ${file}`);
   const off = describeRulesOff(rules);
   return off === undefined ? passedCheck(file) : { status: 'warn', detail: `${file}: ${off}` };
 }
@@ -98,7 +99,7 @@ function tryCommand(command: string, { project, dataFolder }: SetupFolders): str
   };
   const allowed = send('true');
   if (allowed === undefined) return 'fails or does not answer';
-  if (allowed !== '' && allowed !== CURSOR_ALLOWS) return 'refuses a harmless call';
+  if (allowed.includes('"deny"')) return 'refuses a harmless call';
   return send(CHECK_COMMAND)?.includes(CHECK_ANSWER) === true ? undefined : 'refuses nothing';
 }
 

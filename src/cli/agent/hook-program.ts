@@ -1,27 +1,22 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
+import { homedir } from 'node:os';
 import { dirname } from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
 import { keepSessionProject } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
+import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import { getUserHookFile } from '../../files/client-places.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
-import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
-import {
-  CLIENTS,
-  CURSOR_ALLOWS,
-  NO_OBJECTION,
-  readHookMessage,
-  formatRefusalAnswer,
-} from '../../judge/hook/message.ts';
+import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
-import { createLocalContext } from '../../judge/local-context.ts';
 import { askServer } from './ask-server.ts';
-import { loadRulesThroughCache } from './cached-rules.ts';
 import { showDesktopNotice } from './desktop-notice.ts';
 import { findRunningHookServer } from './hook-server.ts';
+import { answerEventHere, judgeHere } from './judge-here.ts';
 import { saveLocalCall } from './local-calls.ts';
-import { containsMandateHook, getUserHookFile } from './setup/client-folders.ts';
 import {
   startInBackground,
   findStartingServerPid,
@@ -48,11 +43,13 @@ const LONGEST_HOOK_MS = 14.5 * 60_000;
 const { env } = process;
 const [, script = '', name, kind] = process.argv;
 const hookFolder = dirname(script);
-const hookClient = CLIENTS.find((each) => each === name) ?? 'claude';
+const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
 // Copilot CLI also runs the hooks of Claude Code, with the same messages and answers. Only its hooks get this variable.
 const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : hookClient;
 const text = readFileSync(0, 'utf8');
-const sessionFolder = client === 'codex' ? process.cwd() : client === 'claude' ? env['CLAUDE_PROJECT_DIR'] : undefined;
+const { answers, sessionVariable } = CODING_CLIENTS[client];
+// Without a shell, PWD is missing or outdated.
+const sessionFolder = sessionVariable === 'PWD' ? process.cwd() : sessionVariable && env[sessionVariable];
 const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor';
 let gonePid: number | undefined;
 let isServerBusy = false;
@@ -60,7 +57,7 @@ let isServerBusy = false;
 void answerHook().then(printAnswer);
 
 function printAnswer(answer: string): void {
-  const printed = answer === NO_OBJECTION && client === 'cursor' && kind !== 'event' ? CURSOR_ALLOWS : answer;
+  const printed = answer === NO_OBJECTION && kind !== 'event' ? (answers.allow ?? answer) : answer;
   // Opening standard output takes a while, and most answers are empty.
   if (printed !== '') process.stdout.write(printed);
 }
@@ -73,7 +70,8 @@ async function answerHook(): Promise<string> {
     const team = findTeamServer(hookFolder);
     if (team !== undefined) return await answerWithTeam(message, team);
     const answer = await fetchAnswer();
-    if (answer !== undefined || kind === 'event') return answer ?? NO_OBJECTION;
+    if (answer !== undefined) return answer;
+    if (kind === 'event') return 'event' in message ? await answerEventHere(message, hookFolder) : NO_OBJECTION;
     if ('event' in message) throw new Error('the hook for calls has received another event');
     return await judgeLocally(keepSessionProject(message, sessionFolder));
   } catch (error) {
@@ -88,7 +86,7 @@ async function answerHook(): Promise<string> {
 
 async function answerWithTeam(message: HookCall | HookEvent, team: TeamServer): Promise<string> {
   const hook = { team, hookFolder, client, isAttended, onWaiting: announceWait };
-  if ('event' in message) return answerTeamEvent(message, hook);
+  if ('event' in message) return (await answerTeamEvent(message, hook)) || answerEventHere(message, hookFolder);
   if (isCheckCall(message)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, message);
   return answerTeamCall(keepSessionProject(message, sessionFolder), hook);
@@ -103,7 +101,7 @@ function isInsideRun(): boolean {
 /** Returns whether the message comes from another client, whose own hook receives it too. */
 function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
   if (sender === hookClient || sender === 'claude') return false;
-  const file = getUserHookFile(sender, process.getBuiltinModule('node:os').homedir(), env);
+  const file = getUserHookFile(sender, env, homedir());
   return existsSync(file) && containsMandateHook(readRegularFile(file).toString());
 }
 
@@ -128,7 +126,7 @@ async function fetchAnswer(isPatient = false): Promise<string | undefined> {
 function announceWait(notice: WaitingNotice): void {
   showDesktopNotice(hookFolder, notice);
   // The other clients show only a fixed text from their settings while a hook runs.
-  if (client !== 'copilot' && client !== 'opencode') return;
+  if (answers.hasProgress !== true) return;
   const message = `This call waits for approval: ${notice.link}`;
   process.stdout.write(`${JSON.stringify({ type: 'progress', message })}\n`);
 }
@@ -136,9 +134,7 @@ function announceWait(notice: WaitingNotice): void {
 async function judgeLocally(call: HookCall): Promise<string> {
   if (isCheckCall(call)) return formatRefusalAnswer(client, CHECK_ANSWER);
   noteUnknownTool(hookFolder, call);
-  const context = createLocalContext(call.folder);
-  const rules = await loadRulesThroughCache(context.project, hookFolder);
-  const decision = decideCall(call, context, rules);
+  const { rules, decision, denial, answerAllowed } = await judgeHere(call, hookFolder);
   if (decision.verdict === 'ask' && isBehindGateway(hookFolder, call)) return NO_OBJECTION;
   if (decision.verdict === 'ask') return askAfterStart(call, decision, rules.waitSeconds);
   saveLocalCall(hookFolder, call, decision.verdict === 'deny' ? decision : undefined);
@@ -147,7 +143,7 @@ async function judgeLocally(call: HookCall): Promise<string> {
   } catch {
     // This call needs no server, and the next one tries again.
   }
-  return decision.verdict === 'allow' ? NO_OBJECTION : formatRefusalAnswer(client, explainDenial(decision, call));
+  return decision.verdict === 'allow' ? answerAllowed() : formatRefusalAnswer(client, denial);
 }
 
 /** Starts Mandate in the background if necessary, and passes the call to it. */

@@ -4,9 +4,10 @@ import { join } from 'node:path';
 import { isProcessAlive } from '../../dev/is-alive.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
+import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 
-/** The subfolder of the data folder with the files for hooks. */
-export const HOOK_FOLDER = 'judge';
+export { HOOK_FOLDER };
+
 /** Holds the process ID of a server that is starting in the background. */
 export const STARTING_FILE = 'starting';
 /** Exists after `mandate dev --stop`, until Mandate is started again. */

@@ -5,13 +5,11 @@ import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/truncate.ts';
-import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
 import type { AgentClient, HookCall, HookEvent } from '../../judge/hook/message.ts';
-import { createLocalContext } from '../../judge/local-context.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
-import { loadRulesThroughCache } from './cached-rules.ts';
+import { judgeHere } from './judge-here.ts';
 import { askTeam } from './team-server.ts';
 import type { TeamFailure, TeamServer } from './team-server.ts';
 
@@ -42,20 +40,19 @@ const MAX_TEXT = 2_000;
 
 /** Returns what the hook prints for a call. Only a call that needs a person is sent with its arguments. */
 export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<string> {
-  const context = createLocalContext(call.folder);
-  const { approvers, ...rules } = await loadRulesThroughCache(context.project, hook.hookFolder);
-  const decision = decideCall(call, context, rules);
+  const { project, rules, decision, denial, answerAllowed } = await judgeHere(call, hook.hookFolder, true);
+  const { approvers } = rules;
   const { tool, folder } = call;
-  const about = { tool, folder, repository: basename(context.project), decision: shorten(decision), input: {} };
+  const about = { tool, folder, repository: basename(project), decision: shorten(decision), input: {} };
   const from = { client: hook.client, session: call.session.slice(0, 200) };
   if (decision.verdict === 'ask') {
     const asked = { ...about, input: call.input as JsonObject, ...(approvers && { approvers: [...approvers] }) };
     const answer = await awaitDecision(from, asked, Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), hook);
     return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
   }
-  if (decision.verdict === 'allow') return (await tell({ ...from, call: about }, hook))?.output ?? NO_OBJECTION;
+  if (decision.verdict === 'allow') return (await tell({ ...from, call: about }, hook))?.output || answerAllowed();
   await tell({ ...from, call: { ...about, input: { command: createCallTitle(call) } } }, hook);
-  return formatRefusalAnswer(hook.client, explainDenial(decision, call));
+  return formatRefusalAnswer(hook.client, denial);
 }
 
 function shorten({ instead: _instead, ...decision }: Decision): TeamCall['decision'] {

@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { findDataFolder } from '../../config/data-folder.ts';
+import { joinClientNames, listClientsWith } from '../../contract/coding-clients.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import { Pipe } from './pipe.ts';
@@ -43,7 +44,7 @@ export function addMcpCommands(program: Command): void {
     .option('--undo', 'restore the settings')
     .addHelpText(
       'after',
-      '\nChanges the settings of Claude Code, Codex, Gemini CLI and opencode.\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo',
+      `\nChanges the settings of ${joinClientNames(listClientsWith('mcp'), 'and')}.\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo`,
     )
     .action(async (options: WrapOptions) => (await import('./wrap.ts')).wrapProject(options));
 }

@@ -27,7 +27,7 @@ const OPENING: readonly unknown[] = ['server/discover', 'initialize', 'tools/lis
 export class StandIn {
   private readonly greeting: Greeting;
   private readonly dataFolder: string;
-  private client = identifyClient(undefined).agent;
+  private client = identifyClient(undefined);
   private tools: readonly { readonly name: string }[] | undefined;
   private renewal: NodeJS.Timeout | undefined;
 
@@ -39,16 +39,15 @@ export class StandIn {
   noteRequest({ params }: Message): void {
     const meta = params?.['_meta'] as Readonly<Record<string, unknown>> | undefined;
     const info = (params?.['clientInfo'] ?? meta?.[CLIENT_INFO]) as { readonly name?: unknown } | undefined;
-    if (typeof info?.name === 'string') this.client = identifyClient(info.name).agent;
+    if (typeof info?.name === 'string') this.client = identifyClient(info.name);
   }
 
   mayAnswer({ method }: Message): boolean {
     return OPENING.includes(method) && this.tools === undefined;
   }
 
-  /** Codex leaves out a server that takes a second to start, and waits for one that is required. */
   isHurried(): boolean {
-    return this.client === 'codex';
+    return this.client.isHurried === true;
   }
 
   /** Returns the answer to a request, from the last known profile of the server. */
@@ -88,7 +87,7 @@ export class StandIn {
     if (server === undefined) return;
     const file = join(this.dataFolder, HOOK_FOLDER, GATEWAYS_FOLDER, String(process.pid));
     const gateway: RunningGateway = {
-      client: this.client,
+      client: this.client.agent,
       project: findProjectFolder(folder),
       server: server.name,
       tools: tools.map(({ name }) => name),

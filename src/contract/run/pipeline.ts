@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { listClientsWith } from '../coding-clients.ts';
 import {
   ApprovalTerms,
   ApproverList,
@@ -103,7 +104,7 @@ export const ErrorBudget = z.strictObject({
 });
 export type ErrorBudget = z.infer<typeof ErrorBudget>;
 
-export const CodingAdapter = z.enum(['claude', 'codex', 'gemini', 'opencode']);
+export const CodingAdapter = z.enum(listClientsWith('task'));
 export type CodingAdapter = z.infer<typeof CodingAdapter>;
 
 export const AgentSpec = z.strictObject({

@@ -27,17 +27,20 @@ export function decideCall(call: ToolCall, context: Context, rules: RuleSet): De
     : decision;
 }
 
-/** Returns the text that explains a denied call to the model. */
-export function explainDenial({ rule, because, instead, isFinal }: Judgement, call: ToolCall): string {
+/** Returns the text that explains a denied call to the model, with a note about the rules if there is one. */
+export function explainDenial({ rule, because, instead, isFinal }: Judgement, call: ToolCall, note?: string): string {
   const lines = [`Denied by rule ${rule}: ${because}.`];
   if (instead !== undefined) lines.push(`Instead: ${instead}`);
-  if (isFinal) return lines.join('\n');
-  if (findCommand(call) !== undefined && !call.tool.endsWith('patch')) {
-    lines.push('If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.');
-  } else if (!/^mcp[_:]/i.test(call.tool)) {
-    lines.push('If you need exactly this change, make it with a shell command that ends in " # ask: REASON".');
-  }
-  return lines.join('\n');
+  const request = isFinal ? undefined : explainRequest(call);
+  return [...lines, request, note].filter((line) => line !== undefined).join('\n');
+}
+
+function explainRequest(call: ToolCall): string | undefined {
+  if (findCommand(call) !== undefined && !call.tool.endsWith('patch'))
+    return 'If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.';
+  return /^mcp[_:]/i.test(call.tool)
+    ? undefined
+    : 'If you need exactly this change, make it with a shell command that ends in " # ask: REASON".';
 }
 
 function findCommand({ input }: ToolCall): string | undefined {

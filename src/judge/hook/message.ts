@@ -1,8 +1,10 @@
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import type { AgentClient } from '../../contract/coding-clients.ts';
 import { isKnownTool } from '../tools.ts';
 import type { ToolCall } from '../tools.ts';
 
-export const CLIENTS = ['claude', 'codex', 'gemini', 'opencode', 'copilot', 'cursor'] as const;
-export type AgentClient = (typeof CLIENTS)[number];
+export { CLIENT_IDS as CLIENTS } from '../../contract/coding-clients.ts';
+export type { AgentClient };
 
 /** The client and the session that send a message. */
 export interface HookSession {
@@ -127,26 +129,15 @@ function isRecord(value: unknown): value is Message {
 
 /** Returns the answer that makes a client refuse a call. The model reads the reason. */
 export function formatRefusalAnswer(client: AgentClient, reason: string): string {
-  if (client === 'gemini') return JSON.stringify({ decision: 'deny', reason });
-  if (client === 'cursor') return JSON.stringify({ permission: 'deny', user_message: reason, agent_message: reason });
-  return JSON.stringify({
-    hookSpecificOutput: {
-      hookEventName: 'PreToolUse',
-      permissionDecision: 'deny',
-      permissionDecisionReason: reason,
-    },
-  });
+  return JSON.stringify(CODING_CLIENTS[client].answers.refuse(reason));
 }
 
 /** The answer for a call that may run: none, so that the client's own rules still apply. */
 export const NO_OBJECTION = '';
 
-/** The hook of Cursor prints this instead, because Cursor refuses a call if its hook prints nothing. */
-export const CURSOR_ALLOWS = '{"permission":"allow"}';
-
 /** Returns whether a client can pass a text to the model when it runs a call. */
 export function canModelReceiveContext(client: AgentClient): boolean {
-  return client === 'claude' || client === 'codex';
+  return CODING_CLIENTS[client].answers.hasContext === true;
 }
 
 /** Returns the answer for a call that may run, with a text that the model reads. */
@@ -156,6 +147,5 @@ export function formatNoObjectionAnswer(context: string): string {
 
 /** Returns the answer that makes an agent continue after its turn. The model reads the reason. */
 export function formatKeepWorkingAnswer(client: AgentClient, reason: string): string {
-  if (client === 'cursor') return JSON.stringify({ followup_message: reason });
-  return JSON.stringify({ decision: client === 'gemini' ? 'deny' : 'block', reason });
+  return JSON.stringify(CODING_CLIENTS[client].answers.keepWorking(reason));
 }

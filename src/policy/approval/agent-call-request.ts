@@ -1,19 +1,12 @@
 import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { CODING_CLIENTS, isCodingClient } from '../../contract/coding-clients.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { ownValue } from '../../contract/own-value.ts';
 import { truncate } from '../../contract/text.ts';
 
-const CLIENT_NAMES: Readonly<Record<string, string>> = {
-  claude: 'Claude Code',
-  codex: 'Codex',
-  gemini: 'Gemini CLI',
-  opencode: 'opencode',
-  copilot: 'Copilot CLI',
-  cursor: 'Cursor',
-};
+export { isCodingClient };
 
 /** A call of a tool that a person decides. */
 export interface CodingAgentCallRequest {
@@ -80,17 +73,13 @@ function explainRule(rule: string, because: string | undefined): string {
   return because === undefined || because === '' ? `rule ${rule}` : `${because} (rule ${rule})`;
 }
 
-export function isCodingClient(agent: string): boolean {
-  return Object.hasOwn(CLIENT_NAMES, agent);
-}
-
 export function displayNameOfCodingAgent(client: string): string {
-  return ownValue(CLIENT_NAMES, client) ?? 'A coding agent';
+  return isCodingClient(client) ? CODING_CLIENTS[client].name : 'A coding agent';
 }
 
 /** Returns the name of a coding agent's program, or else the name of the agent's key. */
 export function displayNameOfAgent(agent: string): string {
-  return ownValue(CLIENT_NAMES, agent) ?? agent;
+  return isCodingClient(agent) ? CODING_CLIENTS[agent].name : agent;
 }
 
 // Applications often give their sessions names that differ only at the end.

@@ -1,3 +1,4 @@
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { restriction } from './restriction.ts';
 import type { Restriction } from './restriction.ts';
@@ -36,7 +37,9 @@ function canonicalPath(path: string): string {
 // File extensions of documents and data. A program named policy.ts contains no policy.
 const DATA = String.raw`(?:\.(?:md|mdx|txt|rst|adoc|jsonc?|ya?ml|toml|rego|cedar|hcl|csv))`;
 
-const FILES: readonly (readonly [NonDelegable, RegExp, holds: string])[] = [
+const CLIENT_SETTINGS = Object.values(CODING_CLIENTS).flatMap(({ guards }) => guards.files);
+
+const FILES: readonly (readonly [NonDelegable, Pick<RegExp, 'test'>, holds: string])[] = [
   ['constitutional_rewrite', /(?:^|\/)codeowners$/, 'the file defines who must approve changes'],
   [
     'constitutional_rewrite',
@@ -45,7 +48,7 @@ const FILES: readonly (readonly [NonDelegable, RegExp, holds: string])[] = [
   ],
   [
     'constitutional_rewrite',
-    /(?:^|\/)(?:\.claude(?:\/settings[^/]*\.json|\/hooks\/.+)?|\.codex\/config\.toml|\.gemini\/settings\.json)$/,
+    { test: (path) => CLIENT_SETTINGS.some(([pattern]) => pattern.test(`/${path}`)) },
     'the file defines the permissions of an agent',
   ],
   [

@@ -10,6 +10,7 @@ export const WorkEvent = z.discriminatedUnion('event', [
   StageUsage.extend({ event: z.literal('usage') }),
   EndedRound.extend({ event: z.literal('round') }),
   z.object({ event: z.literal('message'), message: z.string() }),
+  z.object({ event: z.literal('warning'), message: z.string() }),
   z.object({ event: z.literal('waiting'), until: z.string(), message: z.string() }),
 ]);
 

@@ -2,6 +2,7 @@ import { realpathSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../../contract/agent/agent.ts';
+import { nameFallback } from '../../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
 import type { CodingState } from '../../../policy/agent/record.ts';
@@ -33,7 +34,8 @@ export interface Folders {
 }
 
 export type Prepared =
-  { readonly results: readonly CheckResult[]; readonly coding?: CodingState } | { readonly fault: string };
+  | { readonly results: readonly CheckResult[]; readonly coding?: CodingState; readonly warning?: string | undefined }
+  | { readonly fault: string };
 
 const SETUP_SECONDS = 1_800;
 const ONLY_REGISTRIES =
@@ -69,8 +71,9 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     const access = await addAccess(folder, remote, options);
     if (actions.some(({ kind }) => kind === 'git_push'))
       await requirePushable({ folder, base, branch: branchOf(spec) }, access);
-    const { rules, faults } = deps.loadRules(findProjectFolder(folder));
-    if (faults !== undefined) return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
+    const { rules, faults, isKept } = deps.loadRules(findProjectFolder(folder));
+    if (faults !== undefined && isKept !== true)
+      return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
     await createClone({ folder, base, tree, gitFolder }, access);
@@ -78,7 +81,8 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     if (refusal !== undefined) return { fault: refusal };
     const results = await runChecksIn(tree, 'PREFLIGHT', spec, deps, signal);
     const startDigest = await treeDigest({ tree, gitFolder }, options);
-    return { results, coding: { base, tree, startDigest, rules: JSON.stringify(rules) } };
+    const warning = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
+    return { results, coding: { base, tree, startDigest, rules: JSON.stringify(rules) }, warning };
   } catch (error) {
     if (error instanceof GitError && !signal.aborted) return { fault: error.message };
     throw error;

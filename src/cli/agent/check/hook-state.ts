@@ -1,7 +1,7 @@
 import { join } from 'node:path';
 import { errorMessage } from '../../../contract/text.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
-import { getClientFolder } from '../setup/client-folders.ts';
+import { getClientFolder } from '../../../files/client-places.ts';
 import { listHookFiles, readSettings } from '../setup/client-settings.ts';
 import type { SetupFolders } from '../setup/client-settings.ts';
 
@@ -65,7 +65,7 @@ export function findHookFault(client: AgentClient, folders: SetupFolders): HookF
 
 function findSwitchedOff(client: AgentClient, { project, home }: SetupFolders): string | undefined {
   const { inProject = [], ofUser = [], pattern, off } = SWITCHES[client] ?? {};
-  const folder = getClientFolder(client, home, process.env);
+  const folder = getClientFolder(client, process.env, home);
   for (const file of [...inProject.map((name) => join(project, name)), ...ofUser.map((name) => join(folder, name))]) {
     const [, value] = pattern?.exec(readSettings(file) ?? '') ?? [];
     if (value !== undefined) return value === off ? file : undefined;

@@ -3,7 +3,8 @@ import { delimiter, join } from 'node:path';
 import { readRegularFile } from '../../../files/read-file.ts';
 import { CLIENTS } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
-import { containsMandateHook, getClientFolder, getUserHookFile } from './client-folders.ts';
+import { getClientFolder, getUserHookFile } from '../../../files/client-places.ts';
+import { containsMandateHook } from '../../../judge/hook/folder.ts';
 import { createHookCommand, createProjectHookCommand, DATA_FOLDER_FILE, yieldToHookIn } from './hook-script.ts';
 import type { HookKind } from './hook-script.ts';
 import { addHooks, removeHooks } from './json-hooks.ts';
@@ -76,7 +77,7 @@ const HOOKS: Readonly<Record<Exclude<AgentClient, 'opencode'>, readonly JsonHook
 export function listHookFiles(client: AgentClient, folders: SetupFolders): readonly [HookFile, ...HookFile[]] {
   const { project, home, dataFolder } = folders;
   if (client === 'claude') return listClaudeFiles(folders);
-  const file = getUserHookFile(client, home, process.env);
+  const file = getUserHookFile(client, process.env, home);
   const createCommand = (kind: HookKind): string => createHookCommand(dataFolder, client, kind);
   if (client === 'opencode') return [createOwnFile(file, createCommand('call'), createOpencodePlugin(dataFolder))];
   const users = { ...createJsonFile(client, file, createCommand), isUsers: true };
@@ -151,7 +152,7 @@ export function listInstalledClients(home: string, project?: string): readonly A
   return CLIENTS.filter(
     (client) =>
       (client === 'claude' && hasClaudeSettings) ||
-      existsSync(getClientFolder(client, home, process.env)) ||
+      existsSync(getClientFolder(client, process.env, home)) ||
       findClientProgram(client) !== undefined,
   );
 }

@@ -6,9 +6,6 @@ extends: built-in
 ${`mode: ${isShadow ? 'shadow' : 'enforce'}`.padEnd(30)} # shadow: record only
 
 # A line is a command, a built-in rule, an MCP tool (tool:) or a file (write:).
-allow:
-  # - npm run db:reset
-
 deny:                          # at once
   # - write: '*.lock'
 
@@ -16,5 +13,8 @@ ask:                           # a person decides
   # - skip-checks
   # - run: npm run release
   #   because: it creates the release tag
+
+allow:
+  # - npm run db:reset
 `;
 }

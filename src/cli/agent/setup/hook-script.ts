@@ -3,7 +3,9 @@ import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
-import { CURSOR_ALLOWS, formatRefusalAnswer } from '../../../judge/hook/message.ts';
+import { CLIENT_IDS, CODING_CLIENTS, PLACE_VARIABLES } from '../../../contract/coding-clients.ts';
+import type { CodingClient } from '../../../contract/coding-clients.ts';
+import { formatRefusalAnswer } from '../../../judge/hook/message.ts';
 import type { AgentClient } from '../../../judge/hook/message.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
@@ -11,6 +13,7 @@ import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
 import { START_FILE } from '../start-in-background.ts';
 import type { StartFile } from '../start-in-background.ts';
+import { TOLD_FILE } from '../told-faults.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
 const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
@@ -36,7 +39,7 @@ export function installHookFiles(dataFolder: string, hooksMayStartServer: boolea
   writeFileSync(script, createHookScript(process.execPath));
   chmodSync(script, 0o700);
   // Without the start file, the following test call only fills the code cache.
-  for (const name of [START_FILE, STOPPED_FILE, RULES_CACHE]) rmSync(join(folder, name), { force: true });
+  for (const name of [START_FILE, STOPPED_FILE, RULES_CACHE, TOLD_FILE]) rmSync(join(folder, name), { force: true });
   const call = { cwd: dataFolder, tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
   spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], { input: JSON.stringify(call) });
   const start: StartFile = { program: MANDATE };
@@ -101,6 +104,14 @@ export function yieldToHookIn(file: string, command: string): string {
   return `grep -qs /${HOOK_FOLDER}/hook "${file}" && exit 0; ${command}`;
 }
 
+/** Returns the branches of a shell's `case` for the clients that have a command. */
+function listBranches(createCommand: (row: CodingClient, client: AgentClient) => string | undefined): string {
+  return CLIENT_IDS.flatMap((client) => {
+    const command = createCommand(CODING_CLIENTS[client], client);
+    return command === undefined ? [] : [`  ${client}) ${command} ;;`];
+  }).join('\n');
+}
+
 // Some clients run the call when a hook fails or prints nothing, so the script always prints an answer.
 function createHookScript(node: string): string {
   return `#!/bin/sh
@@ -109,23 +120,24 @@ function createHookScript(node: string): string {
 folder=\${0%/*}
 message=$(cat)
 allow=
-[ "$*" != cursor ] || allow=${quoteForShell(CURSOR_ALLOWS)}
+case "$*" in
+${listBranches(({ answers }) => answers.allow && `allow=${quoteForShell(answers.allow)}`)}
+esac
 # A run gives its coding agent a hook of its own.
 if [ -S "$MANDATE_RUN_SOCKET" ]; then
   printf %s "$allow"
   exit 0
 fi
 session=
-foreign=
 case $1 in
-  codex) session=$PWD ;;
-  claude)
-    session=$CLAUDE_PROJECT_DIR
-    # Copilot CLI and Cursor run this hook too. The program knows whether they have their own.
-    foreign=$COPILOT_PROJECT_DIR
-    case $message in *'"workspace_roots"'*) foreign=1 ;; esac
-    ;;
+${listBranches(({ sessionVariable }) => sessionVariable && `session=$${sessionVariable}`)}
 esac
+foreign=
+if [ "$1" = claude ]; then
+  # Copilot CLI and Cursor run this hook too. The program knows whether they have their own.
+  foreign=$COPILOT_PROJECT_DIR
+  case $message in *'"workspace_roots"'*) foreign=1 ;; esac
+fi
 # With a team's server, the program judges each call.
 team=
 [ ! -f "$folder/${TEAM_KEY_FILE}" ] || team=1
@@ -137,12 +149,12 @@ if [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; }
   esac 2>/dev/null
   answer=
   [ -n "$foreign$team" ] || answer=$(bash -p "$folder/post.bash" "$folder/server.conf" \\
-    "$1" "$session" "$CLAUDE_CODE_SESSION_ATTENDED" 2>/dev/null <<MESSAGE
+    "$1" "$session" "$CLAUDE_CODE_SESSION_ATTENDED" ${PLACE_VARIABLES.join(' ')} 2>/dev/null <<MESSAGE
 $message
 MESSAGE
   ) || answer=
   case $answer in "mandate "*) answer=\${answer#mandate }; printf %s "\${answer:-$allow}"; exit 0 ;; esac
-elif [ "$2" = event ]; then
+elif [ "$2" = event ] && [ ! -f "$folder/${TOLD_FILE}" ]; then
   exit 0
 fi
 node=${quoteForShell(node)}
@@ -152,8 +164,7 @@ $message
 MESSAGE
 case "$*" in
   *' event') ;;
-  gemini) ${printRefusal('gemini', FAILURE)} ;;
-  cursor) ${printRefusal('cursor', FAILURE)} ;;
+${listBranches((_, client) => printRefusal(client, FAILURE))}
   *) ${printRefusal('claude', FAILURE)} ;;
 esac
 `;

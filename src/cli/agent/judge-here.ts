@@ -1,0 +1,62 @@
+import { dirname } from 'node:path';
+import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
+import type { Decision } from '../../judge/hook/decide.ts';
+import { explainFaults } from '../../judge/hook/faults.ts';
+import {
+  canModelReceiveContext,
+  formatKeepWorkingAnswer,
+  formatNoObjectionAnswer,
+  NO_OBJECTION,
+} from '../../judge/hook/message.ts';
+import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
+import { addMoves } from '../../judge/hook/moves.ts';
+import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { loadRulesThroughCache } from './cached-rules.ts';
+import { takeUntold } from './told-faults.ts';
+
+/** A call that the hook's own program has judged. */
+interface JudgedHere {
+  readonly project: string;
+  readonly rules: RuleSet;
+  readonly decision: Decision;
+  /** What the model reads if the call is denied. */
+  readonly denial: string;
+  /** Returns the answer for a call that may run. It tells each session once about mistakes in the rules file. */
+  readonly answerAllowed: () => string;
+}
+
+/** Judges a call by the rules of its project, without a server. With `isTeam`, the server chooses the approvers. */
+export async function judgeHere(call: HookCall, hookFolder: string, isTeam = false): Promise<JudgedHere> {
+  const context = addMoves(createLocalContext(call.folder), process.env, { MANDATE_DATA: dirname(hookFolder) });
+  const loaded = await loadRulesThroughCache(context.project, hookFolder);
+  const { approvers: _approvers, ...withoutApprovers } = loaded.rules;
+  const decision = decideCall(call, context, isTeam ? withoutApprovers : loaded.rules);
+  const faults = explainFaults(loaded);
+  return {
+    project: context.project,
+    rules: loaded.rules,
+    decision,
+    denial: explainDenial(decision, call, faults),
+    answerAllowed() {
+      if (faults === undefined || call.session === '') return NO_OBJECTION;
+      if (canModelReceiveContext(call.client))
+        return takeUntold(hookFolder, call.session, faults) ? formatNoObjectionAnswer(faults) : NO_OBJECTION;
+      // With this record, the hook's script starts the program at the end of the turn.
+      takeUntold(hookFolder, '', '');
+      return NO_OBJECTION;
+    },
+  };
+}
+
+/** Returns the answer to an event. It reaches the clients that show their model nothing beside an allowed call. */
+export async function answerEventHere(
+  { event, client, session, folder }: HookEvent,
+  hookFolder: string,
+): Promise<string> {
+  if (event !== 'turn ended' || folder === undefined) return NO_OBJECTION;
+  const faults = explainFaults(await loadRulesThroughCache(findProjectFolder(folder), hookFolder));
+  return faults !== undefined && takeUntold(hookFolder, session, faults)
+    ? formatKeepWorkingAnswer(client, faults)
+    : NO_OBJECTION;
+}

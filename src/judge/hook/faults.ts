@@ -1,0 +1,18 @@
+import type { LoadedRules } from '../rule-set.ts';
+
+/** The rules by which hooks and tasks judge. */
+export interface HookRules extends LoadedRules {
+  /** Set if the file has `faults`, and `rules` are its last good version instead of the built-in rules. */
+  readonly isKept?: true | undefined;
+}
+
+/** Names the rules that apply while a rules file has mistakes. */
+export function nameFallback({ isKept }: Pick<HookRules, 'isKept'>): string {
+  return isKept ? 'the last good version applies' : 'the built-in rules apply';
+}
+
+/** Returns what an agent reads about the mistakes in the rules file, if it has any. */
+export function explainFaults(loaded: Pick<HookRules, 'faults' | 'isKept'>): string | undefined {
+  if (loaded.faults === undefined) return undefined;
+  return `The rules file has mistakes, so ${nameFallback(loaded)}. Tell the person who runs you to correct them:\n${loaded.faults}`;
+}

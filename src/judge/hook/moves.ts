@@ -1,0 +1,55 @@
+import { existsSync, realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { CLIENT_PLACES, PLACE_VARIABLES } from '../../contract/coding-clients.ts';
+import type { Place } from '../../contract/coding-clients.ts';
+import { listMovedPaths } from '../../files/client-places.ts';
+import type { Env } from '../../files/client-places.ts';
+import { expandHome } from '../../files/home.ts';
+import type { Context } from '../context.ts';
+import { toPosixPath } from '../local-context.ts';
+import { replacePlaceholders } from '../shell/marks.ts';
+
+/** A context that knows where variables have moved the settings of clients and Mandate's data. */
+export interface MovedContext extends Context {
+  /** Each path that a variable names, with the usual path below the home folder. */
+  readonly moves?: readonly (readonly [path: string, usual: string])[];
+}
+
+const DATA = '.local/share/mandate';
+const PLACES: readonly Place[] = [...CLIENT_PLACES, { path: DATA, variables: { MANDATE_DATA: DATA } }];
+const REPLACED = new Map(PLACES.flatMap(({ variables }) => Object.entries(variables)));
+
+/** Adds the places that the variables of some environments name. */
+export function addMoves(context: Context, ...environments: readonly Env[]): MovedContext {
+  const moves = PLACES.flatMap((place) =>
+    environments
+      .flatMap((env) => listMovedPaths(place, env))
+      .map((path) => resolve(context.project, expandHome(path)))
+      .flatMap((path) => (existsSync(path) ? [path, realpathSync(path)] : [path]))
+      .map((path) => [toPosixPath(path), place.path] as const),
+  );
+  return { ...context, moves };
+}
+
+/** Returns what a path would be if no variable had moved it. Several variables can name one folder. */
+export function listUsualPaths(path: string, { home, moves = [] }: Pick<MovedContext, 'home' | 'moves'>): string[] {
+  const lower = `${path.toLowerCase()}/`;
+  const moved = moves.filter(([from]) => lower.startsWith(`${from.toLowerCase()}/`));
+  return [
+    ...moved.map(([from, usual]) => `${home}/${usual}${path.slice(from.length)}`),
+    replacePlaceholders(path, ({ name }) => REPLACED.get(name) ?? name),
+  ];
+}
+
+/** The header in which a hook tells the server its variables: `NAME=value`, with tabs between them. */
+export const VARIABLES_HEADER = 'X-Agent-Variables';
+
+export function formatVariables(env: Env): string {
+  return PLACE_VARIABLES.map((name) => `${name}=${env[name] ?? ''}`.replaceAll(/\p{Cc}/gu, '?')).join('\t');
+}
+
+export function parseVariables(header = ''): Env {
+  // Node reads headers as Latin-1.
+  const pairs = Buffer.from(header, 'latin1').toString().split('\t');
+  return Object.fromEntries(pairs.map((pair) => [pair.replace(/=.*/, ''), pair.slice(pair.indexOf('=') + 1)] as const));
+}
