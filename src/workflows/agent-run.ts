@@ -1,49 +1,59 @@
 import { CancellationScope, isCancellation, setCurrentDetails } from '@temporalio/workflow';
 import type { AgentOutcome } from '../contract/agent/agent.ts';
 import type { AgentEndReason, NextAgentStep } from '../contract/agent/next.ts';
+import type { Phase } from '../policy/agent/phase.ts';
 import { runTurn } from './agent/run-turn.ts';
 import { endAgent, finishAgent, prepareAgent } from './shared/activities.ts';
 import { toEndReason } from './shared/failures.ts';
 
 /**
- * Runs one agent through its phases:
- *
- *     BOOTSTRAP, PREFLIGHT, PLAN, EXECUTE, VERIFY, PACKAGE, REPORT, EXIT
- *                                    ^       |
- *                                    +-------+  a failed check or requested changes, up to maxRounds
- *
- * PLAN is skipped for stages without a plan. In any phase, an error can end the agent as FAILED, and an operator or a
- * broken rule as REVOKED.
+ * Runs one agent through its phases. In any phase, an error can end the agent as FAILED, and an operator or a broken
+ * rule as REVOKED.
  *
  * A stage of a governed run starts this workflow. It takes no messages: to end the agent, its run cancels it.
  */
 export async function agentRun(): Promise<AgentOutcome> {
-  // Used if the agent's record has no reason.
-  let why: AgentEndReason = { error: '' };
   try {
-    setCurrentDetails('BOOTSTRAP, PREFLIGHT');
-    const { secret, ...first } = await prepareAgent();
-    let next: NextAgentStep = first;
-    while (next.do !== 'give up') {
-      switch (next.do) {
-        // PLAN or EXECUTE: the agent's program runs now, after a decision, or after a usage limit.
-        case 'take a turn':
-        case 'ask':
-        case 'wait':
-          next = await runTurn(next, secret);
-          break;
-        case 'finish':
-          setCurrentDetails('VERIFY, PACKAGE, REPORT');
-          next = await finishAgent({ secret });
-          break;
-        case 'end':
-          setCurrentDetails('EXIT');
-          return next.outcome;
-      }
+    showPhases('BOOTSTRAP', 'PREFLIGHT');
+    const { secret, ...prepared } = await prepareAgent();
+    let next = await plan(prepared, secret);
+    // A failed check or requested changes start another round, up to `maxRounds`.
+    while (next.do !== 'end' && next.do !== 'give up') {
+      next = await execute(next, secret);
+      if (next.do !== 'finish') break;
+      showPhases('VERIFY', 'PACKAGE', 'REPORT');
+      next = await finishAgent({ secret });
+    }
+    if (next.do === 'end') {
+      showPhases('EXIT');
+      return next.outcome;
     }
   } catch (failed) {
-    why = isCancellation(failed) ? { error: 'The run of this agent was cancelled.' } : toEndReason(failed);
+    return giveUp(isCancellation(failed) ? { error: 'The run of this agent was cancelled.' } : toEndReason(failed));
   }
+  // The agent's record has the reason.
+  return giveUp({ error: '' });
+}
+
+/** Runs turns until the agent has a plan. A stage without a plan has no such turns. */
+async function plan(next: NextAgentStep, secret: string | undefined): Promise<NextAgentStep> {
+  while ('turn' in next && next.turn.phase === 'PLAN') next = await runTurn(next, secret);
+  return next;
+}
+
+/** Runs turns until the agent has done its work. */
+async function execute(next: NextAgentStep, secret: string | undefined): Promise<NextAgentStep> {
+  while ('turn' in next) next = await runTurn(next, secret);
+  return next;
+}
+
+/** Withdraws the agent's proposals and ends it, also after a cancellation. */
+function giveUp(reason: AgentEndReason): Promise<AgentOutcome> {
   setCurrentDetails('FAILED or REVOKED');
-  return CancellationScope.nonCancellable(() => endAgent(why));
+  return CancellationScope.nonCancellable(() => endAgent(reason));
+}
+
+/** Shows the phases that the next activity runs, in Temporal's web interface. */
+function showPhases(...phases: Phase[]): void {
+  setCurrentDetails(phases.join(', '));
 }
