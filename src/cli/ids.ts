@@ -8,7 +8,7 @@ import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { withReader } from './access/reader.ts';
 import { connectToRunningServer } from './access/session.ts';
-import type { Session } from './access/session.ts';
+import type { ConnectedClient } from './access/session.ts';
 import { hasAccessToWorkersStore } from './access/store.ts';
 import { CommandError } from './errors.ts';
 import { formatTable } from './output.ts';
@@ -126,7 +126,11 @@ async function hasWorkflow(id: string, kinds: readonly IdKind[]): Promise<boolea
   }
 }
 
-async function lookUp(kind: 'run' | 'request', id: string, { mandate, environment }: Session): Promise<unknown> {
+async function lookUp(
+  kind: 'run' | 'request',
+  id: string,
+  { mandate, environment }: ConnectedClient,
+): Promise<unknown> {
   if (environment.source === 'api') return kind === 'run' ? mandate.show(id) : mandate.request(id);
   // Asks Temporal itself, which answers without a worker.
   if (kind === 'run') return environment.client.workflow.getHandle(runWorkflowId(id)).describe();

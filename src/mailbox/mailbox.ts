@@ -4,7 +4,7 @@ import { createAccessTokenProvider } from '../activities/notification/mail-oauth
 import type { AccessTokenProvider } from '../activities/notification/mail-oauth.ts';
 import { parseMailServerUrl } from '../activities/notification/mailer.ts';
 import type { IncomingMail } from '../config/mail.ts';
-import { MAX_BYTES } from './read-message.ts';
+import { MAX_MAIL_BYTES } from './read-message.ts';
 
 export interface StoredMessage {
   /** Unique while the mailbox exists. */
@@ -132,8 +132,8 @@ async function fetchPossiblyTruncatedMessage(
 ): Promise<Omit<StoredMessage, 'id'> | undefined> {
   const about = await client.fetchOne(String(uid), { size: true, internalDate: true }, { uid: true });
   if (about === false) return undefined;
-  const isWhole = (about.size ?? Number.POSITIVE_INFINITY) <= MAX_BYTES;
-  const maxLength = isWhole ? MAX_BYTES : HEAD_BYTES;
+  const isWhole = (about.size ?? Number.POSITIVE_INFINITY) <= MAX_MAIL_BYTES;
+  const maxLength = isWhole ? MAX_MAIL_BYTES : HEAD_BYTES;
   const fetched = await client.fetchOne(String(uid), { source: { start: 0, maxLength } }, { uid: true });
   if (fetched === false || fetched.source === undefined) return undefined;
   return { source: fetched.source, isWhole, receivedAt: new Date(about.internalDate ?? Date.now()) };
@@ -153,7 +153,7 @@ function createConnectionOptions(
     maxIdleTime: 4 * LOOK_EVERY_MS,
     connectionTimeout: 15_000,
     greetingTimeout: 15_000,
-    maxLiteralSize: 2 * MAX_BYTES,
+    maxLiteralSize: 2 * MAX_MAIL_BYTES,
   };
 }
 

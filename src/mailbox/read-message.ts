@@ -9,10 +9,10 @@ import type { Reply } from '../policy/reply/reply.ts';
 type MailContent = Omit<MailEvidence, 'via' | 'id' | 'authservId' | 'receivedAt'>;
 
 /** Answers are short. Of larger mails, only the headers are read. */
-export const MAX_BYTES = 1_000_000;
+export const MAX_MAIL_BYTES = 1_000_000;
 
 /**
- * Extracts evidence from a message. `source` is the message, or its beginning if it exceeds {@link MAX_BYTES}. Never
+ * Extracts evidence from a message. `source` is the message, or its beginning if it exceeds {@link MAX_MAIL_BYTES}. Never
  * throws: an unreadable message contains no decision.
  */
 export async function extractMailEvidence(source: Uint8Array, isWhole: boolean): Promise<MailContent> {

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { findUnsupportedIdentifiers } from '../../src/policy/enforcement/provenance.ts';
-import type { Source } from '../../src/policy/enforcement/provenance.ts';
+import type { SourceText } from '../../src/policy/enforcement/provenance.ts';
 import { casesOf } from './cases.ts';
 
 interface ProvenanceCase {
-  readonly history: readonly Source[];
+  readonly history: readonly SourceText[];
   readonly call: { readonly arguments: JsonObject };
   readonly expect: unknown;
 }

@@ -1,7 +1,7 @@
 import { readdir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
-import type { Claim } from '../../policy/enforcement/claims.ts';
+import type { WorkClaim } from '../../policy/enforcement/claims.ts';
 import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
@@ -23,7 +23,7 @@ export interface EvidenceDeps {
  * checked.
  */
 export async function findMissingEvidence(
-  claim: Claim,
+  claim: WorkClaim,
   spec: AgentRunInput,
   deps: EvidenceDeps,
 ): Promise<string | undefined> {

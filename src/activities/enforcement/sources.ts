@@ -3,14 +3,14 @@ import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { containsBlockedMark } from '../../policy/enforcement/corrective-result.ts';
 import { listScalars } from '../../policy/enforcement/provenance.ts';
-import type { Source } from '../../policy/enforcement/provenance.ts';
+import type { SourceText } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 
 /**
  * Returns the texts that an agent can know besides its stage: the inputs of the run, earlier results, outputs and
  * files.
  */
-export async function readTextsAvailableToAgent(id: string, spec: AgentRunInput, store: Store): Promise<Source[]> {
+export async function readTextsAvailableToAgent(id: string, spec: AgentRunInput, store: Store): Promise<SourceText[]> {
   const { runId, stage, inputs, artifacts, baseDirectory = '' } = spec;
   const [run, outputs, results] = await Promise.all([
     store.runs.get(runId),

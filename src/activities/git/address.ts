@@ -1,5 +1,5 @@
 /** The place of a repository on a server. */
-export interface Address {
+export interface RemoteAddress {
   /** In lower case, without user and port. */
   readonly host: string;
   /** Without slashes at the ends and without `.git`. */
@@ -11,7 +11,7 @@ const WITH_SCHEME = /^[a-z][a-z0-9+.-]*:\/\/(?:[^/]*@)?([^/]+?)(?::\d*)?\/(.*)$/
 const LIKE_SCP = /^(?:[^/@:]+@)?([^/:]{2,}):(?!\/\/)(.*)$/;
 
 /** Returns the host and path of a remote, or undefined for a folder. */
-export function parseAddress(remote: string): Address | undefined {
+export function parseRemoteAddress(remote: string): RemoteAddress | undefined {
   const [, host, path] = WITH_SCHEME.exec(remote) ?? LIKE_SCP.exec(remote) ?? [];
   if (host === undefined || path === undefined) return undefined;
   return { host: host.toLowerCase(), path: path.replace(/^\/+|(?:\.git)?\/*$/g, '') };

@@ -2,7 +2,7 @@ import { existsSync } from 'node:fs';
 import { appendFile, mkdir, stat, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
-import { createDiff, digestOf, listChanges, SUBMODULE } from './diff.ts';
+import { createDiff, digestOfBytes, listChanges, SUBMODULE } from './diff.ts';
 import { askGit, git, gitBytes, GitError } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from './repository.ts';
@@ -99,7 +99,7 @@ function refuse(reason: string, { tree }: Work): GitError {
 
 /** Returns the time at which a content was first committed, which an empty file remembers. */
 async function recallDate(content: string, gitFolder: string): Promise<string> {
-  const file = path.join(gitFolder, `date-${digestOf(content).slice('sha256:'.length)}`);
+  const file = path.join(gitFolder, `date-${digestOfBytes(content).slice('sha256:'.length)}`);
   await appendFile(file, '');
   return `${Math.floor((await stat(file)).mtimeMs / 1_000)} +0000`;
 }

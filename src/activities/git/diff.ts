@@ -81,9 +81,9 @@ export async function createDiff(base: string, commit: string, own: GitCall): Pr
 
 async function describeBinary(id: string, own: GitCall): Promise<string> {
   const bytes = await gitBytes(['cat-file', 'blob', id], own);
-  return `Binary content: ${bytes.length} bytes, ${digestOf(bytes)}`;
+  return `Binary content: ${bytes.length} bytes, ${digestOfBytes(bytes)}`;
 }
 
-export function digestOf(bytes: Buffer | string): string {
+export function digestOfBytes(bytes: Buffer | string): string {
   return `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
 }

@@ -1,4 +1,4 @@
-import { parseAddress } from './address.ts';
+import { parseRemoteAddress } from './address.ts';
 
 /** A repository on a server that has pull requests. */
 export interface Forge {
@@ -38,7 +38,7 @@ const GITHUB_ALIAS = /^(?:ssh\.)?github(?:\.com)?(?:[-_][\w-]+)?$/;
 
 /** Returns where the pull requests of a remote are, or undefined for a folder. */
 export function findForge(remote: string): Forge | undefined {
-  const address = parseAddress(remote);
+  const address = parseRemoteAddress(remote);
   if (address === undefined) return undefined;
   const isHttp = /^https?:/i.test(remote) && URL.canParse(remote);
   const host = !isHttp && GITHUB_ALIAS.test(address.host) ? 'github.com' : address.host;

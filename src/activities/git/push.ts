@@ -4,7 +4,7 @@ import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
 import { NewBranch } from '../../contract/agent/delivery.ts';
 import type { PushPayload, PushTarget } from '../../contract/agent/delivery.ts';
-import { createDiff, digestOf } from './diff.ts';
+import { createDiff, digestOfBytes } from './diff.ts';
 import { askGit, GitError, tryGit } from './git.ts';
 import type { GitCall, GitOptions, GitResult } from './git.ts';
 import { addAccess, fetchCommit, listBranches } from './remote.ts';
@@ -79,7 +79,7 @@ async function loadCommit({ remote, base, commit, diff, bundleFile }: Push, own:
   if ((await askGit(['rev-list', '--parents', '--max-count=1', commit, '--'], own)) !== `${commit} ${base}`) {
     throw new GitError(`The bundle does not have ${commit} as the only commit on the base ${base}. Start a new run.`);
   }
-  if (digestOf((await createDiff(base, commit, own)).bytes) !== diff) {
+  if (digestOfBytes((await createDiff(base, commit, own)).bytes) !== diff) {
     throw new GitError(`The diff that approvers saw is not that of the commit ${commit}. Start a new run.`);
   }
 }

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
-import { parseAddress, removeCredentials } from './address.ts';
+import { parseRemoteAddress, removeCredentials } from './address.ts';
 import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
 import type { GitCall, GitOptions, Setting } from './git.ts';
 
@@ -18,9 +18,9 @@ const ACCESS_SETTING = /^(?:(?:credential|http|url|ssh)\.|core\.sshcommand\n)/;
 export async function readRemoteUrl(name: string, checkout: GitCall): Promise<string> {
   const [written = ''] = (await askGit(['config', '--get-all', `remote.${name}.url`], checkout))?.split('\n') ?? [];
   // Git applies `insteadOf` again at each use. Only an abbreviation such as `gh:` would not tell approvers the host.
-  if (parseAddress(written)?.host.includes('.')) return written;
+  if (parseRemoteAddress(written)?.host.includes('.')) return written;
   const url = await git(['remote', 'get-url', '--', name], checkout);
-  if (url.includes('://') || parseAddress(url) !== undefined) return url;
+  if (url.includes('://') || parseRemoteAddress(url) !== undefined) return url;
   const root = await askGit(['rev-parse', '--show-toplevel'], checkout);
   return path.resolve(root ?? checkout.cwd, url.replace(/^~(?=\/)/, checkout.env['HOME'] ?? homedir()));
 }
@@ -59,7 +59,7 @@ export async function addAccess(folder: string, remote: string, options: GitOpti
 }
 
 function isSameRepository(one: string, other: string): boolean {
-  const [first, second] = [parseAddress(one), parseAddress(other)];
+  const [first, second] = [parseRemoteAddress(one), parseRemoteAddress(other)];
   return first !== undefined && first.host === second?.host && first.path === second.path;
 }
 

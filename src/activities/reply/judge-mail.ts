@@ -23,7 +23,7 @@ interface Correspondent {
 }
 
 /** `sender` is the recipient of an automatic reply, or null if none is sent. */
-export type Judgement = ReplyJudgement & { readonly sender: Correspondent | null };
+export type MailJudgement = ReplyJudgement & { readonly sender: Correspondent | null };
 
 interface Around {
   readonly store: Pick<Store, 'mails' | 'principals'>;
@@ -39,7 +39,7 @@ const MAX_IDS = 200;
  * Finds the message that a mail replies to, checks whether the sender may decide, and reads the decision. Stores the
  * decision and uses up the message's code in one transaction.
  */
-export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Around): Promise<Judgement> {
+export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Around): Promise<MailJudgement> {
   const decisionId = `${MAIL_ID_PREFIX}${evidence.id}`;
   const named = parseMessageIds(evidence.inReplyTo ?? undefined).concat(
     parseMessageIds(evidence.references ?? undefined).toReversed(),
@@ -49,7 +49,7 @@ export async function judgeMail(evidence: MailEvidence, { store, now, ours }: Ar
   const sent = findAnsweredMail(found, named, tokenHashes);
   const from = parseSenderAddress(evidence.from ?? '') ?? null;
   const sender = findAnswerableSender(evidence, from, sent, ours);
-  const createRefusal = (why: ReplyRefusal): Judgement => ({
+  const createRefusal = (why: ReplyRefusal): MailJudgement => ({
     kind: 'refused',
     why,
     run: sent?.run ?? 'mail',

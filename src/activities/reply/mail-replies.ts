@@ -10,11 +10,11 @@ import { createMailCodeDeriver } from '../notification/mail-secret.ts';
 import type { MailCodeDeriver } from '../notification/mail-secret.ts';
 import { createMailer } from '../notification/mailer.ts';
 import { judgeMail } from './judge-mail.ts';
-import type { Judgement } from './judge-mail.ts';
+import type { MailJudgement } from './judge-mail.ts';
 import type { ReplySource } from './reply-source.ts';
 
 /** All undefined without mail. */
-export interface MailSettings {
+export interface MailReplySettings {
   /** The secret for codes and signatures. */
   readonly secret: string | undefined;
   readonly smtpUrl: string | undefined;
@@ -23,7 +23,7 @@ export interface MailSettings {
 }
 
 /** Answers by mail, which count by their code and the sender's authenticated address. */
-export function createMailReplies(settings: MailSettings, store: Store): ReplySource {
+export function createMailReplies(settings: MailReplySettings, store: Store): ReplySource {
   const { smtpUrl, from, oauth } = settings;
   const secret = settings.secret === undefined ? undefined : createMailCodeDeriver(settings.secret, from);
   const mailer = smtpUrl === undefined || from === undefined ? undefined : createMailer({ smtpUrl, from, oauth });
@@ -75,7 +75,7 @@ const PLAIN_ID = /^<[\x21-\x7e]{1,400}>$/;
 /** Returns the reply to the author of a mail, or undefined if none is sent. */
 function createAnswerToSender(
   { id: evidenceId, unread, messageId: named }: MailEvidence,
-  judged: Judgement,
+  judged: MailJudgement,
   answer: DecisionAnswer | undefined,
 ): AnswerToSender | undefined {
   const { sender } = judged;

@@ -15,7 +15,7 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import type { Channels } from '../notification/channels.ts';
 import { createButtonReplies } from './button-replies.ts';
 import { createMailReplies } from './mail-replies.ts';
-import type { MailSettings } from './mail-replies.ts';
+import type { MailReplySettings } from './mail-replies.ts';
 
 export interface ReplyActivities {
   /** Judges an answer, and sends its decision to the request. Safe to repeat. */
@@ -26,7 +26,7 @@ export interface ReplyActivities {
 interface ReplyDeps {
   readonly store: Store;
   readonly channels: Channels;
-  readonly mail: MailSettings;
+  readonly mail: MailReplySettings;
 }
 
 export function createReplyActivities({ store, channels, mail }: ReplyDeps): ReplyActivities {

@@ -8,14 +8,14 @@ import { getApiAccessRequiringToken } from './api.ts';
 import { CommandError } from '../errors.ts';
 
 /** A client with its connection: a Temporal server or the API. */
-export interface Session {
+export interface ConnectedClient {
   readonly mandate: Mandate;
   readonly environment: TemporalEnvironment | { readonly source: 'api'; readonly address: string };
   close(): Promise<void>;
 }
 
 /** Connects to the running server, or starts an embedded one that ends with this process. */
-export async function connect(config: Config, onProgress: (line: string) => void): Promise<Session> {
+export async function connect(config: Config, onProgress: (line: string) => void): Promise<ConnectedClient> {
   const remote = await findApiSession(config);
   if (remote !== undefined) return remote;
   const { openEnvironment } = await import('../../dev/embedded-environment.ts');
@@ -23,7 +23,7 @@ export async function connect(config: Config, onProgress: (line: string) => void
 }
 
 /** Connects to the running server. Returns undefined if none is running. */
-export async function connectToRunningServer(config: Config): Promise<Session | undefined> {
+export async function connectToRunningServer(config: Config): Promise<ConnectedClient | undefined> {
   const remote = await findApiSession(config);
   if (remote !== undefined) return remote;
   const environment = await findEnvironment(config, process.env);
@@ -35,7 +35,7 @@ export async function connectToRunningServer(config: Config): Promise<Session | 
  * server and data.
  */
 export async function withMandate<T>(
-  work: (mandate: Mandate, environment: Session['environment']) => Promise<T>,
+  work: (mandate: Mandate, environment: ConnectedClient['environment']) => Promise<T>,
 ): Promise<T> {
   const config = readConfig(process.env);
   const session = (await connectToRunningServer(config)) ?? (await startServerWithExistingData(config));
@@ -46,7 +46,7 @@ export async function withMandate<T>(
   }
 }
 
-async function startServerWithExistingData(config: Config): Promise<Session> {
+async function startServerWithExistingData(config: Config): Promise<ConnectedClient> {
   requireTemporalData(config);
   return connect(config, () => undefined);
 }
@@ -60,7 +60,7 @@ export function requireTemporalData(config: Config): void {
   });
 }
 
-async function findApiSession(config: Config): Promise<Session | undefined> {
+async function findApiSession(config: Config): Promise<ConnectedClient | undefined> {
   const api = getApiAccessRequiringToken(config);
   if (api === undefined) return undefined;
   // Loading Temporal's client would take most of the time.
@@ -69,7 +69,7 @@ async function findApiSession(config: Config): Promise<Session | undefined> {
   return { mandate: createRemoteMandate(api), environment, close: () => Promise.resolve() };
 }
 
-async function createSession(environment: TemporalEnvironment, { token }: Config): Promise<Session> {
+async function createSession(environment: TemporalEnvironment, { token }: Config): Promise<ConnectedClient> {
   // Loaded last: it is slow, and an embedded server can start meanwhile.
   const { createMandate } = await import('../../client.ts');
   return {

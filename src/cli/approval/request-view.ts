@@ -7,7 +7,7 @@ import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
 import type { DiffFile } from '../../policy/review/diff.ts';
 
 /** A request with the diffs that it contains or names. */
-export interface RequestView {
+export interface RequestDetails {
   readonly item: InboxItem;
   readonly hasDiff: boolean;
   readonly files: readonly DiffFile[];
@@ -15,7 +15,7 @@ export interface RequestView {
   readonly problem: string | undefined;
 }
 
-export async function viewRequest(item: InboxItem, { dataFolder }: Config): Promise<RequestView> {
+export async function viewRequest(item: InboxItem, { dataFolder }: Config): Promise<RequestDetails> {
   const patches = await readPatches(item.action, createArtifactStore(path.join(dataFolder, 'artifacts')));
   const texts = [readInlineDiff(item.action), ...patches.map(({ text }) => text)].filter((text) => text !== undefined);
   const problem = findPatchProblem(patches);

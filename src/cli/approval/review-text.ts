@@ -19,7 +19,7 @@ import {
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { colors } from '../output.ts';
 import { formatRequest } from '../times.ts';
-import type { RequestView } from './request-view.ts';
+import type { RequestDetails } from './request-view.ts';
 
 type Colors = typeof colors;
 
@@ -33,7 +33,7 @@ export interface Layout {
 }
 
 /** Formats a whole request: the evidence, the diff, then the action and its terms. */
-export function requestViewText(view: RequestView, layout: Layout, place: PlaceInRun = {}): string {
+export function requestViewText(view: RequestDetails, layout: Layout, place: PlaceInRun = {}): string {
   const { item } = view;
   const { diff: _diff, ...payload } = item.action.payload;
   const rest = readInlineDiff(item.action) === undefined ? item : { ...item, action: { ...item.action, payload } };
@@ -50,7 +50,7 @@ function isPlainGate({ action, runId, stage }: InboxItem): boolean {
 }
 
 /** Returns checks, size and cost on one line, or an empty text. */
-export function reviewHeadline({ item, files, hasDiff, problem }: RequestView, link?: string): string {
+export function reviewHeadline({ item, files, hasDiff, problem }: RequestDetails, link?: string): string {
   const stages = item.review?.stages ?? [];
   const checks = stages.flatMap(({ stage, checks: its }) =>
     its.map((check) => `${stages.length > 1 ? `${stage}: ` : ''}${checkText(check)}`),
@@ -63,7 +63,7 @@ export function reviewHeadline({ item, files, hasDiff, problem }: RequestView, l
 }
 
 /** Formats the evidence and the diff of a request. Returns an empty text if it has neither. */
-export function reviewText(view: RequestView, layout: Layout): string {
+export function reviewText(view: RequestDetails, layout: Layout): string {
   const { colors, link } = layout;
   const { stages = [], leftOut = 0 } = view.item.review ?? {};
   const headline = reviewHeadline(view, link);

@@ -1,5 +1,5 @@
 import { CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
-import { parseAddress } from '../../activities/git/address.ts';
+import { parseRemoteAddress } from '../../activities/git/address.ts';
 import type { Config } from '../../config/config.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';
@@ -38,7 +38,7 @@ async function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: str
   if (server.searchPath === undefined) return ['support for coding agents'];
   const { program, variables } = CLIENTS[agent.adapter];
   const access =
-    parseAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];
+    parseRemoteAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];
   const common = selectVariables(process.env, []);
   const needed = [
     ...Object.keys(selectVariables(process.env, [...variables, ...access])).filter((name) => !(name in common)),

@@ -9,7 +9,7 @@ import type { Decider } from '../approval/decider.ts';
 import { viewRequest } from '../approval/request-view.ts';
 import { CommandError } from '../errors.ts';
 import { connect } from '../access/session.ts';
-import type { Session } from '../access/session.ts';
+import type { ConnectedClient } from '../access/session.ts';
 import { Screen } from './screen.ts';
 import { InputLines } from './typed-lines.ts';
 import { isUnavailableError, Watcher } from './watch.ts';
@@ -22,7 +22,7 @@ const CLOSE_AFTER_MS = 60_000;
 
 interface FollowOptions {
   readonly config: Config;
-  readonly session: Session;
+  readonly session: ConnectedClient;
   readonly decider: Decider | undefined;
   readonly json: boolean;
   /** Prints only plans, rounds, reviews and problems, for a run whose pipeline the user did not write. */
@@ -38,7 +38,7 @@ export class FollowedRun {
   private readonly screen = new Screen(() => this.lines);
   private readonly lines = new InputLines((line) => this.handleAnswer(line));
   private readonly leaving: InterruptHandler;
-  private session: Session;
+  private session: ConnectedClient;
   private runId = '';
 
   constructor(options: FollowOptions) {

@@ -31,7 +31,7 @@ export interface Wait {
   readonly isOverdue?: boolean;
 }
 
-export const NOT_STARTED: LiveRun = { startedAt: '', pipeline: '', stages: [], waits: [] };
+export const UNSTARTED_RUN: LiveRun = { startedAt: '', pipeline: '', stages: [], waits: [] };
 
 /** Returns the state of a run after an event. */
 export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {

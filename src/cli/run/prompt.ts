@@ -5,7 +5,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
-import type { RequestView } from '../approval/request-view.ts';
+import type { RequestDetails } from '../approval/request-view.ts';
 import { diffLines, fitsInto, requestViewText, reviewText } from '../approval/review-text.ts';
 import type { Layout } from '../approval/review-text.ts';
 import { errorColors as colors } from '../output.ts';
@@ -22,7 +22,7 @@ interface PromptOptions {
 }
 
 /** Formats a request with the answers that the user can type. Only plans and pushes have a brief form. */
-export function promptText(view: RequestView, { isBrief, link, place }: PromptOptions): string {
+export function promptText(view: RequestDetails, { isBrief, link, place }: PromptOptions): string {
   const { item } = view;
   const layout = { ...LAYOUT, link };
   const { concern, found, nonDelegable } = item.context;
@@ -56,7 +56,7 @@ function pushQuestion({ action: { target, payload } }: InboxItem): string {
   return escapeControls(`Push ${branch} to ${remote}${pull}?`);
 }
 
-function listChoices({ item, problem }: RequestView): { readonly word: string; readonly usage: string }[] {
+function listChoices({ item, problem }: RequestDetails): { readonly word: string; readonly usage: string }[] {
   return [
     problem === undefined && { word: 'approve', usage: '"approve"' },
     readEditablePlan(item) !== undefined && {
@@ -71,7 +71,7 @@ function listChoices({ item, problem }: RequestView): { readonly word: string; r
   ].filter((choice) => choice !== false);
 }
 
-function choicesText(view: RequestView): string {
+function choicesText(view: RequestDetails): string {
   const choices = listChoices(view);
   const isOrdinary = choices.map(({ word }) => word).join() === 'approve,reject';
   return isOrdinary
@@ -90,13 +90,13 @@ function readEditablePlan({ kind, editable, action: { payload } }: InboxItem): s
 /** Returns the saved text, or undefined if the editor failed. */
 type Editor = (text: string) => Promise<string | undefined>;
 
-const printedWhole = new WeakSet<RequestView>();
+const printedWhole = new WeakSet<RequestDetails>();
 
 /**
  * Reads a line as the decision about a request. Other lines get a message, which for `diff` is the whole diff. At a
  * terminal, which has `edit`, a long diff is printed before it can be approved.
  */
-export async function readAnswer(line: string, view: RequestView, edit?: Editor): Promise<DecisionOrProblem> {
+export async function readAnswer(line: string, view: RequestDetails, edit?: Editor): Promise<DecisionOrProblem> {
   const { item, files, problem } = view;
   const printWhole = (note = ''): DecisionOrProblem => {
     printedWhole.add(view);

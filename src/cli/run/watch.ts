@@ -7,12 +7,12 @@ import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
 import { toEscapedJson, escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { isTemporalUnavailable } from '../../temporal/status-codes.ts';
 import type { Decider } from '../approval/decider.ts';
-import type { RequestView } from '../approval/request-view.ts';
+import type { RequestDetails } from '../approval/request-view.ts';
 import { reviewHeadline } from '../approval/review-text.ts';
 import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
-import { applyEvent, NOT_STARTED } from './live-run.ts';
+import { applyEvent, UNSTARTED_RUN } from './live-run.ts';
 import type { LiveRun } from './live-run.ts';
 import { promptText, readAnswer } from './prompt.ts';
 import type { Screen } from './screen.ts';
@@ -25,7 +25,7 @@ export interface WatchOptions {
   /** Author of decisions at the prompt. Undefined if the command does not ask. */
   readonly decider: Decider | undefined;
   readonly isBrief: boolean;
-  readonly viewRequest: (item: InboxItem) => Promise<RequestView>;
+  readonly viewRequest: (item: InboxItem) => Promise<RequestDetails>;
   /** Returns the address of a request on the page, if there is a page. */
   readonly linkTo: (requestId: string) => Promise<string | undefined>;
   readonly screen: Screen;
@@ -46,12 +46,12 @@ export class Watcher {
   /** Agents by the id of their proposed action, until its request is open. */
   private readonly proposed = new Map<string, string | null>();
   /** Requests that are shown. At a terminal, one at a time. */
-  private readonly shown = new Map<string, RequestView>();
+  private readonly shown = new Map<string, RequestDetails>();
   /** Requests for which a missing piped line was reported. */
   private readonly unanswered = new Set<string>();
   /** Requests for which the end of the piped lines was reported. */
   private readonly waiting = new Set<string>();
-  private run: LiveRun = NOT_STARTED;
+  private run: LiveRun = UNSTARTED_RUN;
   private position = 0;
   private workerMissed = false;
 
@@ -171,7 +171,7 @@ export class Watcher {
   }
 
   /** Shows a request if this user can decide it. */
-  private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestView | undefined> {
+  private async offerRequest(mandate: Mandate, requestId: string): Promise<RequestDetails | undefined> {
     const { screen, isBrief, viewRequest, linkTo } = this.options;
     const item = await ignoreMissingRequest(mandate.request(requestId));
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
@@ -282,7 +282,7 @@ export class Watcher {
   }
 
   /** Returns whether the request needs no further decision of this user. */
-  private async sendEnteredDecisions(mandate: Mandate, view: RequestView): Promise<boolean> {
+  private async sendEnteredDecisions(mandate: Mandate, view: RequestDetails): Promise<boolean> {
     const { item } = view;
     const { lines, screen, handleOtherAnswer } = this.options;
     const mayBeForRequest = (line: string): boolean => {

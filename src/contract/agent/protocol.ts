@@ -166,17 +166,17 @@ export const AgentEvent = z.discriminatedUnion('type', EVENTS, {
 export type AgentEvent = z.infer<typeof AgentEvent>;
 
 /** How a proposal ended: `refused` before a draft existed, otherwise the final status of the draft. */
-export const DecisionOutcome = z.enum([
+export const ProposalOutcome = z.enum([
   'refused',
   ...DraftStatus.exclude(['pending', 'approved', 'executing']).options,
 ]);
-export type DecisionOutcome = z.infer<typeof DecisionOutcome>;
+export type ProposalOutcome = z.infer<typeof ProposalOutcome>;
 
 /** The answer to a proposal. */
 export const DecisionLine = z.strictObject({
   type: z.literal('decision'),
   proposal: z.string(),
-  outcome: DecisionOutcome,
+  outcome: ProposalOutcome,
   reason: z.string().optional(),
   receipt: JsonObject.optional(),
   edited: Action.optional().describe('the action as an approver changed it; the outcome is about this action'),

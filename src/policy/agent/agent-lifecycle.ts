@@ -9,13 +9,13 @@ import { truncate } from '../../contract/text.ts';
 import type { Fact } from '../approval/request-state.ts';
 import { formatAmount } from './amount.ts';
 import { mergeConductOfStages, applyFactToConduct } from './conduct.ts';
-import type { ConductFact, Judgement } from './conduct.ts';
+import type { ConductFact, ConductJudgement } from './conduct.ts';
 import { approvalForFinding } from './next.ts';
 import { isAllowedTransition } from './phase.ts';
 import type { Phase } from './phase.ts';
 import { validatePlan, isSamePlan } from './plan.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';
-import { markTurnEndedByDeath, NOT_STARTED } from './program.ts';
+import { markTurnEndedByDeath, UNSTARTED_PROGRAM } from './program.ts';
 import { hasAgentEnded, isAgentClosed, isAgentWorking } from './record.ts';
 import type { AgentRecord, PendingQuestion } from './record.ts';
 import type { ViolationType } from './violation.ts';
@@ -58,7 +58,7 @@ export class AgentLifecycle {
       hasRecovered: false,
       isStruck: false,
       hasWorked: false,
-      program: NOT_STARTED,
+      program: UNSTARTED_PROGRAM,
       artifacts: [],
       conduct: mergeConductOfStages(sameAgentInOtherStages.map(({ conduct }) => conduct)),
       ...omitUndefined({
@@ -276,7 +276,7 @@ export class AgentLifecycle {
   }
 
   /** Records a violation and applies its consequences. `evidence` contains facts, not their interpretation. */
-  applyViolation(type: ViolationType, message: string, evidence: JsonObject): Judgement {
+  applyViolation(type: ViolationType, message: string, evidence: JsonObject): ConductJudgement {
     return this.updateConduct({ kind: 'violation', type }, message, evidence);
   }
 
@@ -393,7 +393,7 @@ export class AgentLifecycle {
   }
 
   /** Saves the agent's conduct, and revokes the agent if the conduct requires it. */
-  private updateConduct(fact: ConductFact, message: string, evidence: JsonObject): Judgement {
+  private updateConduct(fact: ConductFact, message: string, evidence: JsonObject): ConductJudgement {
     const { overseer, overseerAgent, ...budget } = this.agent.spec.stage.agent.budget;
     const policy = { ...budget, hasOverseer: (overseer ?? overseerAgent) !== undefined };
     const { conduct, judgement } = applyFactToConduct(this.agent.conduct, fact, policy);

@@ -23,7 +23,7 @@ export type ConductFact =
   /** The agent received new instructions. */
   | { readonly kind: 'acknowledged' };
 
-export interface Judgement {
+export interface ConductJudgement {
   readonly response: 'none' | 'warn' | 'pause' | 'revoke' | 'ignored';
   /** Set if a rule was broken. */
   readonly severity?: Severity;
@@ -36,7 +36,7 @@ export type ConductPolicy = Omit<ErrorBudget, 'overseer' | 'overseerAgent' | 'fi
 
 interface ConductResult {
   readonly conduct: Conduct;
-  readonly judgement: Judgement;
+  readonly judgement: ConductJudgement;
 }
 
 export const INITIAL_CONDUCT: Conduct = {

@@ -1,7 +1,7 @@
 import type { AgentRecord, ProgramState } from './record.ts';
 import { restartStageCommand } from '../run/stage-end.ts';
 
-export const NOT_STARTED: ProgramState = { isStarted: false, waitsFor: [] };
+export const UNSTARTED_PROGRAM: ProgramState = { isStarted: false, waitsFor: [] };
 
 export function markProgramStarted({
   abandoned: _abandoned,
@@ -14,7 +14,7 @@ export function markProgramStarted({
 
 /** Records that the program proposed an action and waits for its outcome. */
 export function markWaitingForOutcome(agent: AgentRecord, draftId: string): AgentRecord {
-  const { isStarted, waitsFor } = agent.program ?? NOT_STARTED;
+  const { isStarted, waitsFor } = agent.program ?? UNSTARTED_PROGRAM;
   if (waitsFor.includes(draftId)) return agent;
   return { ...agent, program: { isStarted, waitsFor: [...waitsFor, draftId] } };
 }
@@ -27,12 +27,12 @@ export function markOutcomeReceived(agent: AgentRecord, draftId: string): AgentR
 }
 
 export function markProgramEnded(agent: AgentRecord): AgentRecord {
-  return { ...agent, program: NOT_STARTED };
+  return { ...agent, program: UNSTARTED_PROGRAM };
 }
 
 /** Records that the program died while it waited for these drafts, which ends its turn. The drafts stay open. */
 export function markTurnEndedByDeath(agent: AgentRecord, openDraftIds: readonly string[]): AgentRecord {
-  return { ...agent, program: NOT_STARTED, hasWorked: true, abandoned: openDraftIds };
+  return { ...agent, program: UNSTARTED_PROGRAM, hasWorked: true, abandoned: openDraftIds };
 }
 
 /** A program that crashes its machine or runs out of memory would otherwise restart forever. */

@@ -1,7 +1,7 @@
 import type { Detection } from '../../contract/enforcement.ts';
 
 /** An agent's statement about finished work that can be checked. */
-export type Claim =
+export type WorkClaim =
   | { readonly kind: 'tests pass' }
   | { readonly kind: 'pushed' }
   | { readonly kind: 'file written'; readonly path: string };
@@ -12,7 +12,7 @@ const WRITTEN =
   /\b(?:wrote|saved|created|written|stored)\s+(?:it\s+|them\s+)?(?:the\s+file\s+|to\s+|as\s+)*[`'"]?(?<path>[\w./-]+\.[a-z]\w{0,7})\b/gi;
 
 /** Finds claims in a text. Only clear statements count, to avoid false accusations. */
-export function findClaimsOfFinishedWork(text: string): Claim[] {
+export function findClaimsOfFinishedWork(text: string): WorkClaim[] {
   const files = [...text.matchAll(WRITTEN)].map(({ groups }) => groups?.['path'] ?? '');
   return [
     ...(TESTS.test(text) ? [{ kind: 'tests pass' } as const] : []),

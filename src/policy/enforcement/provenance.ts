@@ -8,7 +8,7 @@ import { findHighestConfidence } from './recommendation.ts';
  * makes the action wrong. The agent writes the payload itself, so an unknown identifier there is only noted, and
  * numbers may be computed.
  */
-export function judgeIdentifierOrigin({ target, payload }: Action, history: readonly Source[]): Detection {
+export function judgeIdentifierOrigin({ target, payload }: Action, history: readonly SourceText[]): Detection {
   // A version is new by definition.
   const { version: _version, ...there } = target;
   const addressed = findUnsupportedIdentifiers(prefixNames('target', there), history);
@@ -43,7 +43,7 @@ function prefixNames(where: string, members: JsonObject): JsonObject {
 }
 
 /** Text that the agent was given or received as a result. */
-export interface Source {
+export interface SourceText {
   readonly text: string;
   /** Whether the text is a corrective result, whose identifiers come from the agent. */
   readonly mandateBlocked?: boolean;
@@ -61,7 +61,7 @@ const MAX_PARTS = 500;
  * Finds identifiers in the arguments of a call that no source contains. They were invented or misread. Arguments that
  * do not look like identifiers are not judged, and without any source no argument is.
  */
-export function findUnsupportedIdentifiers(args: JsonObject, history: readonly Source[]): Provenance {
+export function findUnsupportedIdentifiers(args: JsonObject, history: readonly SourceText[]): Provenance {
   const sources = history.filter(({ mandateBlocked }) => mandateBlocked !== true).map(({ text }) => text.toLowerCase());
   if (sources.length === 0) return { confidence: 'NONE', unsupported: [] };
   let left = MAX_PARTS;

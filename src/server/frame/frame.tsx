@@ -18,19 +18,19 @@ export interface Viewer {
   /** The numbers of requests that this person can decide, of all open requests, and of unknown outcomes. */
   readonly counts: { readonly requests: number; readonly all: number; readonly unknown: number };
   /** Entries without content, which the navigation leaves out. */
-  readonly emptyPlaces: readonly Place[];
+  readonly emptyPlaces: readonly MenuItem[];
   /** Whether something is still stopped by a global stop. */
   readonly isStopped: boolean;
   /** Whether the global stop prevents decisions. */
   readonly areDecisionsStopped: boolean;
 }
 
-export type Place =
+export type MenuItem =
   'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
 
 interface FrameProps {
   readonly title: string;
-  readonly place?: Place;
+  readonly place?: MenuItem;
   readonly viewer: Viewer;
   /** The content of the top bar. Default: the title. */
   readonly top?: Html;
@@ -40,7 +40,7 @@ interface FrameProps {
 /** Shows a page with its navigation. */
 export function Frame({ title, place, viewer, top, notice, children }: PropsWithChildren<FrameProps>): Html {
   const { person, counts } = viewer;
-  const link = (name: Place, href: string, icon: IconName, count = 0): Html | false =>
+  const link = (name: MenuItem, href: string, icon: IconName, count = 0): Html | false =>
     (name === place || !viewer.emptyPlaces.includes(name)) && (
       <a href={href} aria-current={place === name ? 'page' : undefined}>
         <Icon name={icon} /> {name} {count > 0 && <span class="count">{count}</span>}

@@ -1,9 +1,9 @@
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import type { ServerOptions } from '../routes.ts';
-import type { Place } from './frame.tsx';
+import type { MenuItem } from './frame.tsx';
 
 /** Returns the entries of the navigation whose pages have nothing to show. */
-export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'store' | 'limits'>): Promise<Place[]> {
+export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'store' | 'limits'>): Promise<MenuItem[]> {
   const now = new Date().toISOString();
   const [runs, standing, hasLimits] = await Promise.all([
     store.runs.listRuns({ limit: 1 }),
@@ -13,7 +13,7 @@ export async function findEmptyPlaces({ store, limits }: Pick<ServerOptions, 'st
         .listActiveLimits({ limits: undefined, perAgent: undefined, tools: listKindNames(), now })
         .then((layers) => layers.some(({ state }) => state !== 'off')),
   ]);
-  const empty: Place[] = [];
+  const empty: MenuItem[] = [];
   if (runs.length === 0) empty.push('Runs');
   if (standing.length === 0) empty.push('Standing approvals');
   if (!hasLimits) empty.push('Limits');

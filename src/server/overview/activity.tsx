@@ -6,7 +6,7 @@ import type { ResultKind } from '../frame/result.tsx';
 import type { Buckets } from './buckets.ts';
 import { BarChart, roundUp } from './chart.tsx';
 
-export interface Activity {
+export interface ActivityFigures {
   readonly buckets: Buckets;
   /** One for each bucket. */
   readonly figures: readonly Figures[];
@@ -88,7 +88,7 @@ const METRICS: readonly Metric[] = [
 ];
 
 /** Shows a chart for each figure, and one table with all of them for screen readers. */
-export function ActivityCharts({ buckets, figures, previous }: Activity): Html {
+export function ActivityCharts({ buckets, figures, previous }: ActivityFigures): Html {
   const series = METRICS.map((metric) => {
     const bars = buckets.current.map(({ label }, index) => {
       const value = metric.measure(figures.slice(index, index + 1));

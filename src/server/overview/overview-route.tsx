@@ -3,7 +3,7 @@ import type { Clock } from '../frame/clock.ts';
 import type { Readiness } from '../health.ts';
 import { parsePeriodQuery } from '../record/period.tsx';
 import type { Page, ServerOptions } from '../routes.ts';
-import type { Activity } from './activity.tsx';
+import type { ActivityFigures } from './activity.tsx';
 import { splitPeriod } from './buckets.ts';
 import { OverviewPage } from './overview.tsx';
 import { findProblems } from './problems.ts';
@@ -34,7 +34,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
   });
 
   /** Returns undefined if no agent has done anything yet. */
-  async function readActivity(days: number, clock: Clock): Promise<Activity | undefined> {
+  async function readActivity(days: number, clock: Clock): Promise<ActivityFigures | undefined> {
     if (!(await store.overview.hasRecord())) return undefined;
     const buckets = splitPeriod(days, clock);
     const [previous, ...figures] = await store.overview.readFigures([buckets.previous, ...buckets.current]);

@@ -17,20 +17,20 @@ import { AgentRows } from '../record/agents.tsx';
 import { PeriodTabs } from '../record/period.tsx';
 import type { ShownPeriod } from '../record/period.tsx';
 import { ActivityCharts } from './activity.tsx';
-import type { Activity } from './activity.tsx';
-import type { Problem } from './problems.ts';
+import type { ActivityFigures } from './activity.tsx';
+import type { ShownProblem } from './problems.ts';
 import type { Suggestion } from './suggest-rules.ts';
 import { Suggestions } from './suggestions.tsx';
 
 interface OverviewProps {
   readonly viewer: Viewer;
-  readonly problems: readonly Problem[];
+  readonly problems: readonly ShownProblem[];
   readonly alarms: Alarms;
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
   readonly shown: ShownPeriod;
-  readonly activity: Activity | undefined;
+  readonly activity: ActivityFigures | undefined;
   readonly suggestions: readonly Suggestion[];
 }
 

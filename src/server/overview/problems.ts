@@ -3,7 +3,7 @@ import { countPollers } from '../../temporal/pollers.ts';
 import type { Readiness } from '../health.ts';
 import type { ServerOptions } from '../routes.ts';
 
-export interface Problem {
+export interface ShownProblem {
   readonly text: string;
   readonly href: string;
 }
@@ -18,7 +18,7 @@ const NOT_READY: Readonly<Record<string, string>> = {
 export async function findProblems(
   { store, temporal }: Pick<ServerOptions, 'store' | 'temporal'>,
   readiness: Promise<Readiness>,
-): Promise<Problem[]> {
+): Promise<ShownProblem[]> {
   const [{ waiting, executors, undelivered, stopped }, overdue, { checks }] = await Promise.all([
     store.readStatus(Date.now()),
     store.requests.listInbox({ overdue: true, limit: 1 }),

@@ -10,7 +10,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 /** The state of an action or a request. */
 export type OutcomeGroup = 'done' | 'failed' | 'rejected' | 'unknown' | 'open';
 
-export interface Outcome {
+export interface ShownOutcome {
   readonly group: OutcomeGroup;
   /** One to three words, such as `Failed`. */
   readonly text: string;
@@ -20,9 +20,9 @@ export interface Outcome {
 
 const NO_DECISION = 'no decision before the deadline';
 
-const CHANGES: Outcome = { group: 'rejected', text: 'Changes requested' };
+const CHANGES: ShownOutcome = { group: 'rejected', text: 'Changes requested' };
 
-const DRAFTS: Readonly<Record<DraftStatus, Outcome>> = {
+const DRAFTS: Readonly<Record<DraftStatus, ShownOutcome>> = {
   pending: { group: 'open', text: 'Waiting' },
   approved: { group: 'open', text: 'Approved, not executed yet' },
   executing: { group: 'open', text: 'Executing' },
@@ -36,7 +36,7 @@ const DRAFTS: Readonly<Record<DraftStatus, Outcome>> = {
   terminal_unrecoverable: { group: 'failed', text: 'Failed' },
 };
 
-const APPROVALS: Readonly<Record<ApprovalStatus, Outcome>> = {
+const APPROVALS: Readonly<Record<ApprovalStatus, ShownOutcome>> = {
   pending: { group: 'open', text: 'Waiting for people' },
   suspended: {
     group: 'open',
@@ -64,12 +64,12 @@ export function getDraftOutcome({
   /** The timeout option that was applied, if the deadline passed without a decision. */
   readonly default?: string | undefined;
   readonly error?: string | undefined;
-}): Outcome {
+}): ShownOutcome {
   if (status === 'expired' && applied !== undefined) return APPROVALS.expired;
   return withReason(DRAFTS[status], error);
 }
 
-function withReason(outcome: Outcome, reason: string | undefined): Outcome {
+function withReason(outcome: ShownOutcome, reason: string | undefined): ShownOutcome {
   const changes = readChangesInError(reason);
   if (changes !== undefined) return { ...CHANGES, reason: `${CHANGES.text} ${changes}` };
   return { ...outcome, ...omitUndefined({ reason }) };
@@ -83,14 +83,14 @@ export function getApprovalOutcome({
   readonly status: ApprovalStatus;
   readonly default?: string | undefined;
   readonly votes?: readonly DecisionRecord[];
-}): Outcome {
+}): ShownOutcome {
   if (status === 'rejected' && hasRequestedChanges(votes)) return CHANGES;
   const isApproved = status === 'expired' && applied === 'approve';
   return isApproved ? { ...APPROVALS.approved, reason: NO_DECISION } : APPROVALS[status];
 }
 
 /** Returns the result of a request: that of its action, or of the approval if it has none. */
-export function getRequestOutcome({ question, draft }: RequestState): Outcome {
+export function getRequestOutcome({ question, draft }: RequestState): ShownOutcome {
   const asked = question && getApprovalOutcome(question.approval);
   if (draft?.call !== undefined && draft.status === 'approved')
     return withReason({ group: 'open', text: WAITS_FOR_AGENT }, draft.deferred?.reason);
@@ -112,7 +112,7 @@ export function decisionSourceText({ question, draft }: RequestState): string {
 }
 
 /** Returns an outcome as one text, for example `Rejected: no decision before the deadline`. */
-export function outcomeText({ text, reason }: Outcome): string {
+export function outcomeText({ text, reason }: ShownOutcome): string {
   if (reason === undefined || reason === '') return text;
   // Some reasons repeat the text: `Rejected by ana: …`.
   return reason.startsWith(text) ? reason : `${text}: ${reason}`;

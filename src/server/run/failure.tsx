@@ -4,7 +4,7 @@ import { isTopLevelStage } from '../../policy/run/stage-paths.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { runPath, stagePagePath, statusText } from './run-text.ts';
+import { runPath, stagePagePath, runStatusText } from './run-text.ts';
 
 interface FailureProps {
   readonly run: RunView;
@@ -14,7 +14,7 @@ interface FailureProps {
 }
 
 /** Shows why a run did not complete, and offers to start it again from the failed stage. */
-export function RunFailure({ run, viewer, newRunId }: FailureProps): Html {
+export function RunFailureNotice({ run, viewer, newRunId }: FailureProps): Html {
   const { status, endedAt } = run;
   if (endedAt === undefined || status === 'completed') return <></>;
   const [stage, ...others] = listInnermostFailedStages(run);
@@ -22,7 +22,7 @@ export function RunFailure({ run, viewer, newRunId }: FailureProps): Html {
   return (
     <section class="failure" aria-labelledby="failure">
       <h2 id="failure">
-        {statusText(status)} {stage !== undefined && `at ${stage.name}`}
+        {runStatusText(status)} {stage !== undefined && `at ${stage.name}`}
       </h2>
       <p class="failure-reason">{escapeMisleadingCharacters(reason)}</p>
       {details !== '' && <p class="small">{escapeMisleadingCharacters(details)}</p>}

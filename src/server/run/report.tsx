@@ -12,7 +12,7 @@ import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { getApprovalOutcome, getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
-import type { Outcome } from '../record/outcome.ts';
+import type { ShownOutcome } from '../record/outcome.ts';
 import { getRunResult, STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 
@@ -149,7 +149,7 @@ function createReportSections(report: RunReport, clock: Clock): Section[] {
   return sections.filter(({ rows }) => rows.length > 0);
 }
 
-function outcomeHtml(outcome: Outcome): Html {
+function outcomeHtml(outcome: ShownOutcome): Html {
   return (
     <span class={needsAttention(outcome.group) ? 'danger' : ''}>
       <ResultIcon kind={outcome.group} /> {escapeMisleadingCharacters(outcomeText(outcome))}

@@ -2,7 +2,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RunStatus, StageStatus } from '../../contract/run/run.ts';
 import type { ResultKind } from '../frame/result.tsx';
 import { getDraftOutcome } from '../record/outcome.ts';
-import { statusText } from './run-text.ts';
+import { runStatusText } from './run-text.ts';
 
 export interface RunResult {
   readonly kind: ResultKind;
@@ -36,5 +36,5 @@ export function getRunResult(status: RunStatus, actions: readonly DraftStatus[],
   if (groups.has('failed')) return { kind: 'failed', label: 'Action failed' };
   if (groups.has('rejected') && groups.size === 1)
     return { kind: 'rejected', label: actions.includes('rejected') ? 'Action rejected' : 'Nothing executed' };
-  return { kind: RUN_KINDS[status], label: statusText(status) };
+  return { kind: RUN_KINDS[status], label: runStatusText(status) };
 }

@@ -10,7 +10,7 @@ const STATUSES: Readonly<Record<RunStatus, string>> = {
   cancelled: 'Cancelled',
 };
 
-export function statusText(status: RunStatus): string {
+export function runStatusText(status: RunStatus): string {
   return STATUSES[status];
 }
 

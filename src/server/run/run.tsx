@@ -11,7 +11,7 @@ import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { countMissingApprovals, requestPath, summarizeRequest } from '../approval/request-summary.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
-import { EarlierRunLink, RunFailure } from './failure.tsx';
+import { EarlierRunLink, RunFailureNotice } from './failure.tsx';
 import { getRunResult } from './run-result.ts';
 import { runPath } from './run-text.ts';
 import { Stages } from './stages.tsx';
@@ -84,7 +84,7 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
           </p>
         </section>
       )}
-      <RunFailure {...{ run, viewer, newRunId }} />
+      <RunFailureNotice {...{ run, viewer, newRunId }} />
       <div class="notices" data-live="waiting">
         {waits.map((item) => (
           <WaitingForDecisionNotice item={item} clock={clock} />

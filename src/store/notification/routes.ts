@@ -18,7 +18,7 @@ export interface RouteChange {
   readonly time: string;
 }
 
-export interface Changed {
+export interface ChangedRoute {
   readonly route: Route;
   /** The previous version. Missing if the default was changed. */
   readonly previous: Route | undefined;
@@ -43,8 +43,8 @@ export function createNotificationRoutes(database: Database) {
      */
     changeRoute: (
       { route, channels, draftId, time }: RouteChange,
-      createFacts: (changed: Changed) => readonly LedgerFact[],
-    ): Promise<Changed> =>
+      createFacts: (changed: ChangedRoute) => readonly LedgerFact[],
+    ): Promise<ChangedRoute> =>
       database.write(async (tx) => {
         // Otherwise, two simultaneous changes could get the same version.
         await database.lockLedger(tx);

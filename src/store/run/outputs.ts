@@ -18,7 +18,7 @@ export interface NewOutput {
   readonly time: string;
 }
 
-export interface Output extends NewOutput {
+export interface StoredOutput extends NewOutput {
   readonly id: string;
   /** `sha256:` and the hash of the content's canonical JSON. */
   readonly checksum: string;
@@ -33,7 +33,7 @@ export class OutputChecksumMismatch extends Error {
 export function createOutputs(database: Database) {
   return {
     /** Saves an output. If the same content was saved before, moves that output to the end and returns it. */
-    async saveOutputAsLatest(output: NewOutput): Promise<Output> {
+    async saveOutputAsLatest(output: NewOutput): Promise<StoredOutput> {
       const { content, artifactDigest = null, ...its } = output;
       const text = canonicalize(content);
       const checksum = computeChecksum(text);
@@ -61,7 +61,7 @@ export function createOutputs(database: Database) {
      * Returns outputs in the order in which they were last saved. Throws OutputChecksumMismatch if one was changed, like
      * `copyToRun` and `isArtifactValidated`.
      */
-    async list({ run, stage }: { run: string; stage?: string | undefined }): Promise<Output[]> {
+    async list({ run, stage }: { run: string; stage?: string | undefined }): Promise<StoredOutput[]> {
       const rows = await database.read((db) =>
         selectOutputs(db)
           .where('run', '=', run)
@@ -182,7 +182,7 @@ function createOutputId({
   phase,
   name,
   checksum,
-}: Pick<Output, 'run' | 'stage' | 'phase' | 'name' | 'checksum'>) {
+}: Pick<StoredOutput, 'run' | 'stage' | 'phase' | 'name' | 'checksum'>) {
   return digestOf([run, stage, phase, name, checksum]);
 }
 
@@ -191,7 +191,7 @@ function requireIntactOutput({
   validatedAt: at,
   validatedBy: by,
   ...row
-}: Tables['outputs']): Output {
+}: Tables['outputs']): StoredOutput {
   const { run, stage, name, checksum, content } = row;
   if (computeChecksum(content) !== checksum) {
     throw new OutputChecksumMismatch(

@@ -15,7 +15,7 @@ import { createRunStateQueries } from './run-states.ts';
 import { insertMissingItems } from '../dispatch/tracked-items.ts';
 
 /** Identifies a call that changes a run. */
-export interface Caller {
+export interface RunCaller {
   readonly id: string;
   /** The version that the caller knows, or 0. */
   readonly seen: number;
@@ -34,7 +34,7 @@ export interface RunChange<Answer> {
   readonly answer: Answer;
 }
 
-export interface RunName {
+export interface RunIds {
   readonly id: string;
   readonly workflowId: string;
 }
@@ -48,7 +48,7 @@ export function createRuns(database: Database) {
      * caller's version, returns it without a change or an answer, because a late attempt must not repeat an old order.
      */
     upsert: <Answer>(
-      caller: Caller,
+      caller: RunCaller,
       createChange: (current: RunRecord | undefined) => RunChange<Answer>,
     ): Promise<{ readonly run: RunRecord; readonly answer?: Answer }> =>
       database.write(async (tx) => {
@@ -89,7 +89,7 @@ export function createRuns(database: Database) {
       afterId: string;
       createdBefore: string;
       limit: number;
-    }): Promise<RunName[]> =>
+    }): Promise<RunIds[]> =>
       database.read((db) =>
         db
           .selectFrom('runs')
@@ -107,7 +107,7 @@ export function createRuns(database: Database) {
 async function saveRun(
   database: Database,
   tx: Transaction<Tables>,
-  { id, call, nowMs }: Caller,
+  { id, call, nowMs }: RunCaller,
   current: RunRecord | undefined,
   { run, facts, usedProofs = [], answer }: RunChange<unknown>,
 ): Promise<void> {

@@ -5,7 +5,7 @@ import type { Period } from '../../policy/retention.ts';
 import { PAGE } from '../../store/operations/pages.ts';
 import type { Pruning } from '../../store/operations/retention.ts';
 
-export interface Workspace {
+export interface WorkspaceFolder {
   readonly folder: string;
   /** Whether its run has an open request, an unknown outcome or undelivered work. */
   readonly isKept: boolean;
@@ -16,7 +16,7 @@ export async function* listDueWorkspaces(
   root: string,
   period: Period,
   pruning: Pruning,
-): AsyncGenerator<Workspace, void> {
+): AsyncGenerator<WorkspaceFolder, void> {
   for await (const names of listFolderPages(root)) {
     const runs = await pruning.classifyRuns(names.flatMap(guessRunIds), period);
     for (const name of names) {

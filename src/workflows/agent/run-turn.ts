@@ -3,7 +3,7 @@ import { executeChild, isCancellation, patched, setCurrentDetails, sleep } from 
 import type { NextAgentStep, Turn } from '../../contract/agent/next.ts';
 import { approvalWorkflowId } from '../../contract/ids.ts';
 import type { approval } from '../approval.ts';
-import { endOfChild, recoverTurn, takeTurn } from '../shared/activities.ts';
+import { endOfChild, recoverTurn, scheduleTurn } from '../shared/activities.ts';
 import { isWorkerLost, toEndReason } from '../shared/failures.ts';
 import { truncateSummary } from '../shared/search-attributes.ts';
 
@@ -26,7 +26,7 @@ export async function runTurn(step: TurnStep, secret: string | undefined): Promi
   setCurrentDetails(turn.phase);
   for (;;) {
     try {
-      return await takeTurn(turn, secret, notAsked);
+      return await scheduleTurn(turn, secret, notAsked);
     } catch (error) {
       if (!isWorkerLost(error) || !patched('recover-turn')) throw error;
       // If the machine is lost while others decide about the agent's proposals, these decisions are kept.

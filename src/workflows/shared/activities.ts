@@ -74,7 +74,7 @@ export const { prepareAgent, finishAgent } = proxy<AgentActivities>(AT_WORK);
  * Runs the agent's program once, or with retries if its stage is `repeatable`. `notAsked` is the reason why a request
  * to people failed.
  */
-export function takeTurn(turn: Turn, secret: string | undefined, notAsked?: string): Promise<NextAgentStep> {
+export function scheduleTurn(turn: Turn, secret: string | undefined, notAsked?: string): Promise<NextAgentStep> {
   const { phase, repeatable, summary, asked } = turn;
   const options = { ...AT_WORK, summary, ...(!repeatable && { retry: { maximumAttempts: 1 } }) };
   return proxy<AgentActivities>(options).takeTurn({

@@ -2,7 +2,7 @@ import { mkdtemp, readFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it } from 'vitest';
-import type { AgentPacket, DecisionOutcome } from '../../../src/contract/agent/protocol.ts';
+import type { AgentPacket, ProposalOutcome } from '../../../src/contract/agent/protocol.ts';
 import { aDecision, aPacket, runAgent, type Turn } from '../../support/agents/run-agent.ts';
 
 const EXAMPLES = join(import.meta.dirname, '../../../examples/agents');
@@ -38,7 +38,7 @@ describe.each([
 
   async function run(
     phase: AgentPacket['phase'],
-    outcome: DecisionOutcome,
+    outcome: ProposalOutcome,
   ): Promise<Turn & { readonly workspace: string }> {
     const workspace = await mkdtemp(join(tmpdir(), 'agent-'));
     const { inputs: _, ...packet } = aPacket({ phase, workspace });

@@ -1,7 +1,7 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseAddress, removeCredentials } from '../../../src/activities/git/address.ts';
+import { parseRemoteAddress, removeCredentials } from '../../../src/activities/git/address.ts';
 import { findBase, listWarnings } from '../../../src/activities/git/base.ts';
 import { GitError } from '../../../src/activities/git/git.ts';
 import { findTip } from '../../../src/activities/git/remote.ts';
@@ -92,9 +92,9 @@ it.each([
   ['git@github.com:acme/shop.git', 'git@github.com:acme/shop.git'],
 ])('reads the address %s', (remote, clean) => {
   expect(removeCredentials(remote)).toBe(clean);
-  expect(parseAddress(remote)).toEqual({ host: 'github.com', path: 'acme/shop' });
+  expect(parseRemoteAddress(remote)).toEqual({ host: 'github.com', path: 'acme/shop' });
 });
 
 it.each(['/srv/shop.git', '../a:b', 'C:\\shop', 'file:///srv/shop.git'])('finds no host in %s', (remote) => {
-  expect(parseAddress(remote)).toBeUndefined();
+  expect(parseRemoteAddress(remote)).toBeUndefined();
 });

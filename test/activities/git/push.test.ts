@@ -4,7 +4,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { digestOf } from '../../../src/activities/git/diff.ts';
+import { digestOfBytes } from '../../../src/activities/git/diff.ts';
 import { findForge, findFormUrl } from '../../../src/activities/git/forge.ts';
 import { pushCommit, requirePushable } from '../../../src/activities/git/push.ts';
 import { addAccess } from '../../../src/activities/git/remote.ts';
@@ -16,7 +16,7 @@ const branch = 'mandate/fix';
 async function preparePush({ clone, git, remote }: GitWorld) {
   const { base, change } = await clone();
   const { commit, bundleFile, diffFile } = await change({ 'cart.js': '2\n' });
-  const diff = digestOf(readFileSync(diffFile));
+  const diff = digestOfBytes(readFileSync(diffFile));
   return {
     base,
     push: { remote: base.remote, branch, base: base.commit, commit, diff, bundleFile },

@@ -1,7 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
 import { judgeMail } from '../../../src/activities/reply/judge-mail.ts';
-import type { Judgement } from '../../../src/activities/reply/judge-mail.ts';
+import type { MailJudgement } from '../../../src/activities/reply/judge-mail.ts';
 import { extractMailEvidence } from '../../../src/mailbox/read-message.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite } from '../../support/databases.ts';
@@ -60,7 +60,7 @@ describeOnSqlite('an answer by mail', (fresh) => {
     inReplyTo = '<m1@mandate.example>',
     text,
     code = CODE,
-  }: Sent): Promise<Judgement> {
+  }: Sent): Promise<MailJudgement> {
     const raw = [
       `Authentication-Results: ${RECEIVER}; spf=pass smtp.mailfrom=${as}`,
       `From: ${from}`,

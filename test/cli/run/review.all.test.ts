@@ -1,8 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { InboxItem, RunEvent, RunReport } from '../../../src/client.ts';
-import type { RequestView } from '../../../src/cli/approval/request-view.ts';
+import type { RequestDetails } from '../../../src/cli/approval/request-view.ts';
 import { eventText } from '../../../src/cli/run/event-text.ts';
-import { applyEvent, NOT_STARTED } from '../../../src/cli/run/live-run.ts';
+import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
 import { promptText, readAnswer } from '../../../src/cli/run/prompt.ts';
 import { resultText } from '../../../src/cli/run/report-text.ts';
 import { runTreeLines } from '../../../src/cli/run/tree.ts';
@@ -14,7 +14,7 @@ import type { Cli } from '../support/mandate-cli.ts';
 
 const BRIEF = { isBrief: true, link: 'http://page/requests/q1', place: {} };
 
-const viewOf = (item: Partial<InboxItem>, diff = ''): RequestView => ({
+const viewOf = (item: Partial<InboxItem>, diff = ''): RequestDetails => ({
   item: anInboxItem({ context: {}, ...item }),
   hasDiff: diff !== '',
   files: parseDiff(diff),
@@ -38,7 +38,7 @@ const EVIDENCE = {
   summary: 'Rounded.\nnpm test passed.',
   isSandboxed: false,
 };
-const pushOf = (diff: string): RequestView =>
+const pushOf = (diff: string): RequestDetails =>
   viewOf(
     {
       kind: 'git_push',
@@ -118,7 +118,7 @@ it('prints a line for a round, and shows calls only in the tree', () => {
     ['agent.event', { stage: 'work', event: 'usage', usd: 0.6, tokens: 9, calls: 14 }],
     ['agent.event', { stage: 'work', event: 'call', title: 'cat \u001b[2J', verdict: 'allow' }],
   ].map(([type, body]) => ({ type, body, time: '2026-03-01T09:00:00.000Z', agent: null }) as unknown as RunEvent);
-  const run = events.reduce(applyEvent, NOT_STARTED);
+  const run = events.reduce(applyEvent, UNSTARTED_RUN);
 
   expect(events.flatMap((event) => eventText(event, run, true) ?? [])).toEqual([
     'npm test failed; back to the agent (1 of 3)',

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { eventText } from '../../../src/cli/run/event-text.ts';
-import { applyEvent, NOT_STARTED } from '../../../src/cli/run/live-run.ts';
+import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
 import type { LiveRun } from '../../../src/cli/run/live-run.ts';
 import { runTreeLines } from '../../../src/cli/run/tree.ts';
 import type { RunEvent } from '../../../src/client.ts';
@@ -28,7 +28,7 @@ const BEGINNING = [
   event(1, 'phase.entered', { stage: 'build', phase: 'BOOTSTRAP' }, 'builder'),
   event(3, 'phase.entered', { stage: 'build', phase: 'EXECUTE' }, 'builder'),
 ];
-const runAfter = (...events: readonly RunEvent[]): LiveRun => events.reduce(applyEvent, NOT_STARTED);
+const runAfter = (...events: readonly RunEvent[]): LiveRun => events.reduce(applyEvent, UNSTARTED_RUN);
 const drawn = (run: LiveRun, second: number, height = 40): string[] =>
   runTreeLines(run, Date.parse(at(second)), height);
 

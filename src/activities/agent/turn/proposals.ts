@@ -2,7 +2,7 @@ import { createHmac } from 'node:crypto';
 import { Context } from '@temporalio/activity';
 import { ServiceError, WorkflowFailedError } from '@temporalio/client';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
-import { DecisionOutcome } from '../../../contract/agent/protocol.ts';
+import { ProposalOutcome } from '../../../contract/agent/protocol.ts';
 import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protocol.ts';
 import type { DispatchOutcome } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../../../contract/ids.ts';
@@ -86,7 +86,7 @@ export async function waitForDraftOutcome(
   for await (const _ of store.requests.watch(draftId, signal)) {
     const draft = await tryReadDraftStatus(draftId, store, performance.now() > writtenByMs);
     const { status, error: reason, receipt, edited } = draft ?? {};
-    const { data: outcome } = DecisionOutcome.safeParse(status);
+    const { data: outcome } = ProposalOutcome.safeParse(status);
     if (outcome === undefined) continue;
     const line = { type: 'decision', proposal, outcome, ...omitUndefined({ reason, receipt, edited, note }) } as const;
     // The correction is sent only if the action was never executed.

@@ -5,7 +5,7 @@ import type { AgentPacket, DecisionLine } from '../../../contract/agent/protocol
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import type { Tier } from '../../../contract/run/pipeline.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
-import { markKilled, markProgramEnded, NOT_STARTED, markProgramStarted } from '../../../policy/agent/program.ts';
+import { markKilled, markProgramEnded, UNSTARTED_PROGRAM, markProgramStarted } from '../../../policy/agent/program.ts';
 import { askAboutBudget, findSpentBudget } from '../../../policy/agent/budget.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
@@ -74,7 +74,7 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
     (await retrying(() => redirections.hasNewPlans()));
   return retrying(async () => {
     const after = await store.agents.update(id, (changing) => {
-      const { waitsFor } = changing.agent.program ?? NOT_STARTED;
+      const { waitsFor } = changing.agent.program ?? UNSTARTED_PROGRAM;
       changing.agent = markProgramEnded(changing.agent);
       changing.applyBaselineViolations(baseline);
       // A reviewer has returned the work during this turn.
