@@ -6,6 +6,7 @@ import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
 import { selectAgentEnvironment, getWorkspacePath } from '../agent/agent-user.ts';
+import { askGit } from '../git/git.ts';
 
 /** Dependencies for checking an agent's claims with the permissions of the agents' user. */
 export interface EvidenceDeps {
@@ -75,7 +76,7 @@ async function mayHavePushedLastCommit(spec: AgentRunInput, deps: EvidenceDeps):
         runGit(folder, ['rev-parse', 'HEAD'], deps),
         runGit(folder, ['ls-remote'], deps),
       ]);
-      return commit === undefined || refs === undefined ? undefined : refs.includes(commit.trim());
+      return commit === undefined || refs === undefined ? undefined : refs.includes(commit);
     }),
   );
   const known = answers.filter((each) => each !== undefined);
@@ -86,20 +87,10 @@ async function mayHavePushedLastCommit(spec: AgentRunInput, deps: EvidenceDeps):
 const GIT_MS = 5_000;
 
 /** Runs git as the agent's user. Returns undefined if it fails. */
-async function runGit(
-  cwd: string,
-  args: readonly string[],
-  { user, hostEnv }: EvidenceDeps,
-): Promise<string | undefined> {
-  // Prevents git from asking for a password.
-  const env = {
-    ...selectAgentEnvironment(hostEnv, []),
-    GIT_TERMINAL_PROMPT: '0',
-    GIT_SSH_COMMAND: 'ssh -oBatchMode=yes',
-  };
-  const options = { ...user, cwd, env, extendEnv: false, stdin: 'ignore', timeout: GIT_MS, reject: false } as const;
-  // Loaded on demand, since it would slow down the start of every worker.
-  const { execa } = await import('execa');
-  const { failed, stdout } = await execa('git', args, options);
-  return failed ? undefined : stdout;
+function runGit(cwd: string, args: readonly string[], { user, hostEnv }: EvidenceDeps): Promise<string | undefined> {
+  const env = selectAgentEnvironment(hostEnv, []);
+  // Overrides a command that the agent has put into the repository's settings.
+  const variables = { GIT_SSH_COMMAND: 'ssh -oBatchMode=yes' };
+  const signal = AbortSignal.timeout(GIT_MS);
+  return askGit(args, { cwd, env, user, asUser: true, variables, signal }).catch(() => undefined);
 }

@@ -2,6 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
 import { redactSecrets } from '../../policy/secrets.ts';
+import type { AgentUser } from '../agent/agent-user.ts';
 
 export interface GitOptions {
   /** The user's environment, in which git finds credentials. */
@@ -21,6 +22,8 @@ export interface GitCall extends GitOptions {
   readonly cwd: string;
   /** Whether the user's configuration applies. Without it, no filter or diff driver exists, and results are the same everywhere. */
   readonly asUser?: boolean;
+  /** The account that runs git. Default: that of this process. */
+  readonly user?: AgentUser | undefined;
   readonly variables?: Readonly<Record<string, string>>;
   readonly input?: string | Buffer;
   /** Ends git when its output is longer. */
@@ -75,11 +78,11 @@ export async function askGit(args: readonly string[], call: GitCall): Promise<st
 
 /** Runs git. Throws only if git cannot start or the signal aborts. */
 export function tryGit(args: readonly string[], call: GitCall): Promise<GitResult> {
-  const { cwd, signal, input, maxBytes = Infinity } = call;
+  const { cwd, user, signal, input, maxBytes = Infinity } = call;
   return new Promise((resolve, reject) => {
     signal?.throwIfAborted();
     // A new session has no terminal on which ssh could ask for a password.
-    const child = spawn('git', args, { cwd, env: createEnvironment(call), detached: true, windowsHide: true });
+    const child = spawn('git', args, { ...user, cwd, env: createEnvironment(call), detached: true, windowsHide: true });
     const chunks: Buffer[] = [];
     let size = 0;
     let stderr = '';
