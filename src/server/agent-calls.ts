@@ -1,8 +1,10 @@
 import { randomUUID } from 'node:crypto';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
+import { withdrawDeniedCall } from '../activities/agent/calls/ask-people.ts';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
 import { explainStop } from '../activities/agent/calls/explain.ts';
+import type { HookDecision } from '../calls/entrances/hook.ts';
 import { MandateError } from '../client/error.ts';
 import { loadCodingAgentRules } from '../config/agent-rules.ts';
 import { keepSessionProject } from '../config/session-project.ts';
@@ -14,6 +16,7 @@ import { explainDenial } from '../judge/hook/decide.ts';
 import { canModelReceiveContext, NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
+import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { Store } from '../store/open.ts';
 import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
 import { answerAskingCall } from './agent-calls/asking-call.ts';
@@ -24,7 +27,7 @@ import { readHook } from './agent-calls/hook.ts';
 import type { Hook } from './agent-calls/hook.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createStatusReader } from './agent-calls/session-status.ts';
-import { adoptDecision, readTeamSession } from './agent-calls/team-call.ts';
+import { judgeTeamCall, readTeamSession } from './agent-calls/team-call.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { AgentCallSettings, ServerOptions } from './routes.ts';
 
@@ -50,14 +53,17 @@ const MUST_WAIT = 202;
 /** The text that a hook prints, or a status. */
 type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
 
-interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page' | 'loadRules'> {
+interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
   readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
+
+/** The request of an agent with a key. */
+export type KeyConnection = Required<Pick<Hook, 'signal' | 'checkKey'>>;
 
 export interface AgentCallHandler {
   answerHookRequest(context: Context): Promise<Response>;
   /** Answers the hook of another machine, which has judged its call by itself. */
-  answerTeamHook(agent: string, message: HookMessage, signal: AbortSignal): Promise<HookAnswer>;
+  answerTeamHook(agent: string, message: HookMessage, connection: KeyConnection): Promise<HookAnswer>;
   /** Judges some calls in advance, because the first ones in a process take much longer. */
   warmUp(): Promise<void>;
   /** Waits for the answers in progress, and saves the counts of allowed calls. */
@@ -85,9 +91,9 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     const status = await readSessionStatus(toSessionId(call));
     if (status === undefined) return UNAVAILABLE;
     if (adopted === undefined) options.onCall?.(call);
-    const deny = async (rule: string, because: string, answer: string): Promise<string> => {
+    const deny = async (decision: Omit<HookDecision, 'verdict'>, answer: string): Promise<string> => {
       await store.agentSessions.recordCall({
-        ...toRecordedCall(call, { rule, because }),
+        ...toRecordedCall(call, decision),
         result: 'denied',
         id: randomUUID(),
       });
@@ -95,8 +101,9 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     };
     // Revoking a client also stops its sessions on other machines.
     const stop = status.stop ?? (adopted && (await readSessionStatus(`${call.client}/`))?.stop);
-    if (stop !== undefined) return deny('stopped', stop.reason, explainStop(stop));
-    const { decision, rules, faults } = adopted ?? (await judgeCallInProject(call));
+    if (stop !== undefined) return deny({ rule: 'stopped', because: stop.reason }, explainStop(stop));
+    const judged = adopted ?? (await judgeCallInProject(call));
+    const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
     switch (decision.verdict) {
@@ -109,11 +116,12 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
           canModelReceiveContext(call.client) ? takeNewFaults(toSessionId(call), faults) : undefined,
         );
       case 'deny':
-        return deny(decision.rule, decision.because, explainDenial(decision, call));
+        if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
+        return deny(decision, explainDenial(decision, call));
       case 'ask':
         // The gateways of this machine do not serve other machines.
         if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
-        return hook.mayWait ? answerAskingCall(call, decision, rules, options, hook) : MUST_WAIT;
+        return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
     }
   };
 
@@ -170,7 +178,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       });
     },
 
-    async answerTeamHook(agent, message, signal) {
+    async answerTeamHook(agent, message, connection) {
       const { call, event, isAttended } = message;
       const result: HookAnswer = { agent, output: NO_OBJECTION, isWaiting: false };
       const about = call ?? event;
@@ -182,7 +190,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
         isAttended,
         mayWait: call !== undefined,
         totalWaitSeconds: call?.totalWaitSeconds,
-        signal,
+        ...connection,
         pageUrl: options.page?.url ?? message.url,
         notify: (notice) => (result.notice = notice),
         onStillWaiting: () => (result.isWaiting = true),
@@ -193,7 +201,10 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
           : answerCall(
               { ...session, tool: about.tool, input: about.input, folder: about.folder, repository: about.repository },
               hook,
-              adoptDecision(about, options.loadRules?.()),
+              await judgeTeamCall(
+                about,
+                async () => (await options.calls?.loadRules(agent)) ?? { rules: DEFAULT_RULES },
+              ),
             );
       const answer = await answering;
       if (answer === UNAVAILABLE)

@@ -1,6 +1,6 @@
 import type { Hono } from 'hono';
 import type { ArtifactStore } from '../activities/artifact-store.ts';
-import type { Calls } from '../activities/call/calls.ts';
+import type { Calls } from '../calls/gate.ts';
 import type { Mandate } from '../client.ts';
 import type { StandingRequestStatus } from '../contract/standing-approval.ts';
 import type { PageSettings } from '../config/page.ts';

@@ -1,5 +1,5 @@
-import { createCalls } from '../../src/activities/call/calls.ts';
-import type { Calls } from '../../src/activities/call/calls.ts';
+import { createCalls } from '../../src/calls/gate.ts';
+import type { Calls } from '../../src/calls/gate.ts';
 import { loadToolRules } from '../../src/config/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 
@@ -13,6 +13,6 @@ export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'stor
     user: 'ana',
     trustNamespace: config.trustNamespace ?? false,
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
-    loadRules: rulesFile === undefined ? undefined : () => loadToolRules({ ...config, rulesFile }),
+    loadRules: rulesFile === undefined ? undefined : async () => loadToolRules({ ...config, rulesFile }),
   });
 }

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { Calls } from '../../src/activities/call/calls.ts';
+import type { Calls } from '../../src/calls/gate.ts';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
 import { loadToolRules } from '../../src/config/agent-rules.ts';

@@ -21,7 +21,7 @@ import type { AdmittedAction } from '../dispatch/admission.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import { findStandingApproval } from '../standing-approval.ts';
 import { isCall } from '../../policy/call/call-request.ts';
-import { findCallPath } from '../call/call-path.ts';
+import { findCallPath } from './call-path.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
 import { askOperators } from './ask-operators.ts';
 import { findRejection } from './earlier-rejections.ts';

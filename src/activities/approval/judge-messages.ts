@@ -19,7 +19,7 @@ import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
-import { refuseCallEdit } from '../call/call-path.ts';
+import { refuseCallEdit } from './call-path.ts';
 import { requireOwnWorkflow } from './activity-call.ts';
 import type { ActivityCall } from './activity-call.ts';
 import { findEntitled } from './current-rights.ts';

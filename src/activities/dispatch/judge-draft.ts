@@ -2,16 +2,16 @@ import type { Action } from '../../contract/action.ts';
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import type { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
-import { pickLowerTier, findScopeViolation } from '../../policy/agent/tier.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
-import { explainApprovalRuleViolation } from '../approval/approval-rules.ts';
+import { findObstacle } from '../../policy/dispatch/obstacle.ts';
+import type { ClaimFacts, Obstacle } from '../../policy/dispatch/obstacle.ts';
 import { findRejection } from '../approval/earlier-rejections.ts';
 import { mergeNonDelegableClasses } from '../kinds/non-delegable.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 import type { ReadyAction } from '../kinds/table.ts';
-import { checkDraftCoverage } from '../standing-approval.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
+import { readClaimFacts } from './claim-facts.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 
 export interface DraftToJudge extends SignedDraft {
@@ -57,14 +57,14 @@ export async function judgeDraft(
   if (!action.ok) return createRefusal('verify_failed', action.reason);
   const lifted = await checkNonDelegableClasses(action, input, deps);
   if (!lifted.ok) return lifted;
-  const outside = await findDraftViolation(draft, deps);
-  if (outside !== undefined) return createRefusal('verify_failed', outside);
-  const obstacle = await action.check({ ...deps, draft, signal });
-  if (obstacle !== undefined) return createRefusal('verify_failed', obstacle);
+  const obstacle = findObstacle(await readFacts(action, input, deps), Date.now());
+  if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return refuseObstacle(obstacle, draft, deps);
+  const impossible = await action.check({ ...deps, draft, signal });
+  if (impossible !== undefined) return createRefusal('verify_failed', impossible);
   const rejected = await findRejection(draft.run, draft.digest, deps.store);
   if (rejected !== undefined) return createRefusal('rejected', earlierRejectionText(rejected));
-  const notLet = await checkApprovalStillApplies(action, input, deps);
-  return notLet ?? { ok: true, action, attestations: lifted.attestations };
+  if (obstacle !== undefined) return refuseObstacle(obstacle, draft, deps);
+  return { ok: true, action, attestations: lifted.attestations };
 }
 
 export function explainRevocation({ agent, run }: Pick<Draft, 'agent' | 'run'>): string {
@@ -98,42 +98,19 @@ async function checkNonDelegableClasses(
   return createRefusal('refused_non_delegable', found.why);
 }
 
-/** Checked again, because a promotion may have expired and people may have edited the action. */
-async function findDraftViolation(draft: Draft, { store, tierRules }: ExecutorDeps): Promise<string | undefined> {
-  const [trust, proposer] = await Promise.all([
-    store.trust.get(draft.agent),
-    store.agents.findProposingAgent(draft.id),
-  ]);
-  const { agent, scope } = proposer?.spec.stage ?? {};
-  return findScopeViolation(tierRules, pickLowerTier(trust.tier, agent?.tier), scope, getAction(draft))?.[1];
+async function readFacts(ready: ReadyAction, input: DraftToJudge, deps: ExecutorDeps): Promise<ClaimFacts> {
+  const { draft, declared, asked, mandate } = input;
+  const { id: draftId, agent, run } = draft;
+  const stage = (await deps.store.agents.findProposingAgent(draftId))?.spec.stage;
+  const approved = { draftId, agent, run, action: getAction(draft), declared, ready, asked, mandate, stage };
+  return readClaimFacts({ ...approved, expiresAtMs: Date.parse(draft.expiresAt) }, deps);
 }
 
-/** The current rules also apply to earlier approvals. */
-async function checkApprovalStillApplies(
-  ready: ReadyAction,
-  { draft, declared, asked, mandate }: DraftToJudge,
-  deps: ExecutorDeps,
-): Promise<Refused | undefined> {
-  const action = getAction(draft);
-  if (mandate === undefined) {
-    const ruleFault = await explainApprovalRuleViolation(action, asked, deps);
-    return ruleFault === undefined ? undefined : createRefusal('verify_failed', ruleFault);
-  }
-  const { id: draftId, agent, run } = draft;
-  const covered = await checkDraftCoverage(deps.store, mandate, {
-    draftId,
-    agent,
-    run,
-    declared,
-    action,
-    ready,
-  });
-  if (covered.ok) return undefined;
+async function refuseObstacle({ why, reason }: Obstacle, draft: Draft, { store }: ExecutorDeps): Promise<Refused> {
+  if (why !== 'not_covered') return createRefusal(why === 'expired' ? why : 'verify_failed', reason);
   // People are not asked about a draft that would be refused anyway.
-  const stop = await deps.store.claims.findStopOfEffects(draft);
-  return stop?.kind === 'revoked'
-    ? createRefusal('revoked', explainRevocation(draft))
-    : createRefusal('not_covered', covered.reason);
+  const stop = await store.claims.findStopOfEffects(draft);
+  return stop?.kind === 'revoked' ? createRefusal('revoked', explainRevocation(draft)) : createRefusal(why, reason);
 }
 
 function createRefusal(result: Refusal['result'], error: string): Refused {

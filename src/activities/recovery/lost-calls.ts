@@ -8,11 +8,10 @@ import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
-import { wakeWorkflow } from '../call/call-workflow.ts';
-import { buildCallUpdate, createCaller } from '../call/change-call.ts';
-import { toClaim } from '../call/claim-call.ts';
-import { readCopy } from '../call/claim-copy.ts';
-import { NOT_STARTED } from '../call/grant-claim.ts';
+import { buildCallUpdate, createCaller } from '../../calls/change.ts';
+import { NOT_STARTED, toClaim } from '../../calls/claim.ts';
+import { readCopy } from '../../calls/copy.ts';
+import { wakeWorkflow } from '../../calls/workflow.ts';
 
 const PAGE = 500;
 

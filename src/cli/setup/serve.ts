@@ -115,7 +115,7 @@ export async function startApproverPage(
       config.metrics &&
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
     cleanUps.push(() => metrics?.stop());
-    const { createCalls } = await import('../../activities/call/calls.ts');
+    const { createCalls } = await import('../../calls/gate.ts');
     const { guardAgainstLoss } = await import('../../activities/recovery/compare.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const loadRules = (): LoadedRules => loadToolRules(config);
@@ -123,7 +123,7 @@ export async function startApproverPage(
       ...config,
       client,
       store,
-      loadRules,
+      loadRules: async () => loadRules(),
       user,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },

@@ -15,6 +15,16 @@ export function isCall(state: RequestState): state is CallRequest {
   return state.draft?.call !== undefined;
 }
 
+/** Returns whether an action is open, and no caller has claimed it. */
+export function isUnclaimed({ draft: { status } }: CallRequest): boolean {
+  return status === 'pending' || status === 'approved';
+}
+
+/** Returns whether neither people nor a standing approval have approved an approved action. */
+export function isAllowedByLine({ question, draft }: CallRequest): boolean {
+  return question === undefined && draft.mandate === undefined;
+}
+
 /** Returns the digest that equal calls share. */
 export function identifyCall(agent: string, { session, tool, input, key }: ToolCall): string {
   return digestOf({ agent, tool, subject: key ?? [session, input] });

@@ -18,16 +18,22 @@ export interface CallState {
   /** Whether the result is stored. */
   readonly store: boolean;
   readonly rule: string;
+  /** The number of the line that decided. Built-in rules and defaults have none. */
+  readonly line?: number | undefined;
+  /** The digest of the rules file that decided. */
+  readonly rulesVersion?: string | undefined;
   readonly because: string;
   readonly question: CallQuestion;
   /** Why people decide even if a standing approval covers the call. */
-  readonly concern?: string;
+  readonly concern?: string | undefined;
   /** The rules by which edits are judged, as JSON. */
-  readonly rules?: string;
+  readonly rules?: string | undefined;
   /** Set with `rules` for the tool of an MCP server. */
-  readonly serverTool?: ServerTool;
+  readonly serverTool?: ServerTool | undefined;
   /** The digest of the attempt that has claimed the call. */
-  readonly holder?: string;
+  readonly holder?: string | undefined;
   /** Set once the holder has asked for its claim a second time. */
   readonly isRepeated?: true;
+  /** Set if a change of the rules has ended the action. It answers no call, so that an equal one is judged anew. */
+  readonly isWithdrawn?: true;
 }

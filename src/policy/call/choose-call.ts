@@ -38,7 +38,8 @@ function isOwn({ draft }: CallRequest, { callId }: Seeker): boolean {
 }
 
 function answers(request: CallRequest, seeker: Seeker): boolean {
-  const { status } = request.draft;
+  const { status, call } = request.draft;
+  if (call.isWithdrawn) return false;
   if (status === 'pending' || status === 'needs_reconciliation') return true;
   if (status === 'approved' || isRejectedByPeople(request)) return seeker.isDecidedFor(request);
   if (status === 'executing' || status === 'completed') return !seeker.repeatable || isOwn(request, seeker);

@@ -2,15 +2,14 @@ import { basename } from 'node:path';
 import { askAboutCall } from '../../activities/agent/calls/ask-people.ts';
 import type { AskingDeps } from '../../activities/agent/calls/ask-people.ts';
 import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
 import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { Hook } from './hook.ts';
+import type { JudgedCall } from './judge-call.ts';
 
 export interface AskingOptions {
   readonly calls?: AskingDeps['calls'] | undefined;
@@ -25,14 +24,13 @@ const LONGEST_WAIT_SECONDS = 14 * 60;
 /** Asks the approvers of the rules file about a call, and returns the answer for its hook. */
 export async function answerAskingCall(
   call: HookCall,
-  decision: Decision,
-  rules: RuleSet,
+  { decision, rules, judgeAgain }: JudgedCall,
   { calls, store, user }: AskingOptions,
   hook: Hook,
 ): Promise<string> {
   if (calls === undefined) throw new Error('This server does not govern the calls of tools.');
-  const approvers = decision.terms?.approvers ?? (user === undefined ? [] : [{ id: user }]);
-  if (approvers.length === 0 && decision.budget === undefined) {
+  const approvers = user === undefined ? [] : [{ id: user }];
+  if ((decision.terms?.approvers ?? approvers).length === 0 && decision.budget === undefined) {
     return formatRefusalAnswer(
       hook.client,
       `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,
@@ -48,7 +46,14 @@ export async function answerAskingCall(
     });
   };
   const waitSeconds = Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS);
-  const terms = { approvers, waitSeconds, totalWaitSeconds: hook.totalWaitSeconds, onWaiting };
+  const terms = {
+    approvers,
+    waitSeconds,
+    totalWaitSeconds: hook.totalWaitSeconds,
+    onWaiting,
+    judgeAgain,
+    checkKey: hook.checkKey,
+  };
   const answer = await askAboutCall(call, decision, terms, { calls, store }, hook.signal);
   if (answer.verdict === 'allow') return NO_OBJECTION;
   if (answer.verdict === 'waiting') hook.onStillWaiting?.();

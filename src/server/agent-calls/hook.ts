@@ -18,6 +18,8 @@ export interface Hook {
   /** The address of the page for links. */
   readonly pageUrl: string;
   readonly signal: AbortSignal;
+  /** Rejects if the agent key of a hook on another machine is no longer valid. */
+  readonly checkKey?: () => Promise<void>;
   /** Tells the hook that its call waits for a person. */
   readonly notify: (notice: WaitingNotice) => void;
   /** Called if the wait ends before a decision. */

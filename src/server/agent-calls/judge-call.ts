@@ -1,29 +1,55 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
+import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { loadCodingAgentRules } from '../../config/agent-rules.ts';
-import type { AskGit } from '../../judge/context.ts';
+import type { AskGit, Context } from '../../judge/context.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { createLocalContext, MAX_GIT_MS, QUIET_GIT } from '../../judge/local-context.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 
 const run = promisify(execFile);
 
 export interface JudgedCall {
-  readonly decision: Decision;
+  readonly decision: HookDecision;
   readonly rules: RuleSet;
   /** The mistakes in the rules file. The built-in rules apply until they are corrected. */
   readonly faults?: string | undefined;
+  /** Returns the decision by the rules as they are then, for a call that waits. */
+  readonly judgeAgain: () => Promise<HookDecision>;
 }
 
-/**
- * Judges a call by the rules of its project. Other sessions must not wait for git, so the judge's questions to it are
- * answered in the background, and the call is then judged again.
- */
-export async function judgeCallInProject(call: HookCall): Promise<JudgedCall> {
+/** Judges a call by the current rules, and later again if they have changed. */
+export async function followRules(
+  load: () => LoadedRules | Promise<LoadedRules>,
+  judge: (loaded: LoadedRules) => HookDecision | Promise<HookDecision>,
+): Promise<JudgedCall> {
+  let loaded = await load();
+  const decide = async (): Promise<HookDecision> => ({
+    ...(await judge(loaded)),
+    isFaulty: loaded.faults !== undefined,
+  });
+  let decision = await decide();
+  const judgeAgain = async (): Promise<HookDecision> => {
+    const before = loaded;
+    loaded = await load();
+    if (loaded.version !== before.version || loaded.faults !== before.faults) decision = await decide();
+    return decision;
+  };
+  return { decision, rules: loaded.rules, faults: loaded.faults, judgeAgain };
+}
+
+/** Judges a call by the rules of its project. */
+export function judgeCallInProject(call: HookCall): Promise<JudgedCall> {
   const context = createLocalContext(call.folder, true);
-  const { rules, faults } = loadCodingAgentRules(context.project);
+  return followRules(
+    () => loadCodingAgentRules(context.project),
+    async ({ rules, version }) => ({ ...(await decideWithGit(call, context, rules)), rulesVersion: version }),
+  );
+}
+
+/** Other sessions must not wait for git, so it answers in the background, and the call is then judged again. */
+async function decideWithGit(call: HookCall, context: Context, rules: RuleSet): Promise<HookDecision> {
   const answers = new Map<string, string | undefined>();
   const open = new Map<string, Parameters<AskGit>>();
   const askGit: AskGit = (folder, args) => {
@@ -34,7 +60,7 @@ export async function judgeCallInProject(call: HookCall): Promise<JudgedCall> {
   const deadline = Date.now() + MAX_GIT_MS;
   for (;;) {
     const decision = decideCall(call, { ...context, askGit }, rules);
-    if (open.size === 0 || Date.now() >= deadline) return { decision, rules, faults };
+    if (open.size === 0 || Date.now() >= deadline) return decision;
     for (const [key, [folder, args]] of open) answers.set(key, await runGit(folder, args, deadline - Date.now()));
     open.clear();
   }

@@ -1,3 +1,4 @@
+import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
@@ -5,9 +6,9 @@ import type { Decision } from '../../judge/hook/decide.ts';
 import { CLIENTS } from '../../judge/hook/message.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
 import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
+import { followRules } from './judge-call.ts';
 import type { JudgedCall } from './judge-call.ts';
 
 type TeamCall = NonNullable<HookMessage['call']>;
@@ -21,27 +22,32 @@ export function readTeamSession(agent: string, { client: name, session }: HookMe
   );
 }
 
+/** Judges the call of a hook on another machine, by its decision and by the rules of its agent. */
+export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<LoadedRules>): Promise<JudgedCall> {
+  const { decision, rules, judgeAgain } = await followRules(loadRules, (loaded) => adoptDecision(call, loaded));
+  return { decision, rules: { ...rules, waitSeconds: call.waitSeconds }, judgeAgain };
+}
+
 /**
  * Takes over the decision of a hook on another machine, which alone can see the files of the call. Who is asked comes
  * from the first that names approvers: a line of the server's rules, the hook's line, the server's file, the hook's file.
  */
-export function adoptDecision(call: TeamCall, loaded: LoadedRules = { rules: DEFAULT_RULES }): JudgedCall {
-  const rules = { ...loaded.rules, waitSeconds: call.waitSeconds };
-  if (call.decision.verdict !== 'ask') return { decision: call.decision, rules };
+export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
+  const { rules, version } = loaded;
+  if (call.decision.verdict !== 'ask') return call.decision;
   if (loaded.faults !== undefined) {
     const { rule, because } = judgeTool(call, loaded);
-    return { decision: { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true }, rules };
+    return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
   }
   const { tool, input } = call;
   const hasTerms = rules.lines.some(({ terms }) => terms !== undefined);
   const [own] = hasTerms ? judgeExampleCalls([{ tool, input }], rules) : [];
-  if (own?.isFinal === true) return { decision: own, rules };
+  if (own?.isFinal === true) return { ...own, rulesVersion: version };
   const { budget, terms, ...asked }: Decision = call.decision;
-  const decision = {
+  return {
     ...asked,
     // The hook's budget would let the call pass the approvers of the server's line.
     ...(own?.terms === undefined && budget !== undefined && { budget }),
     terms: completeTerms(mergeTerms(own?.terms, terms), rules.approvers ?? call.approvers),
   };
-  return { decision, rules };
 }

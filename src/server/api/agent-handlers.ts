@@ -1,9 +1,9 @@
 import type { z } from 'zod';
-import type { Calls } from '../../activities/call/calls.ts';
+import type { Calls } from '../../calls/gate.ts';
 import { MandateError } from '../../client/error.ts';
 import { OPERATIONS } from '../../contract/api.ts';
 import type { AgentOperationName, AnswerOf, Operation, PathOf } from '../../contract/api.ts';
-import type { AgentCallHandler } from '../agent-calls.ts';
+import type { AgentCallHandler, KeyConnection } from '../agent-calls.ts';
 import type { ServerOptions } from '../routes.ts';
 
 /** A request of an agent with a key. */
@@ -11,8 +11,7 @@ export interface AgentRequest<Name extends AgentOperationName> {
   readonly agent: string;
   readonly path: PathOf<Name>;
   readonly input: z.output<(typeof OPERATIONS)[Name]['input']>;
-  /** Aborts when the agent closes the connection. */
-  readonly signal: AbortSignal;
+  readonly connection: KeyConnection;
 }
 
 type AgentHandlers = {
@@ -25,11 +24,11 @@ export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallH
     return calls;
   };
   return {
-    call: ({ agent, input, signal }) => requireCalls().govern(agent, input, { signal }),
-    reportCall: ({ agent, path, input }) => requireCalls().report(agent, path.actionId, input),
-    hook({ agent, input, signal }) {
+    call: ({ agent, input, connection }) => requireCalls().govern(agent, input, connection),
+    reportCall: ({ agent, path, input, connection }) => requireCalls().report(agent, path.actionId, input, connection),
+    hook({ agent, input, connection }) {
       if (hooks === undefined) throw new MandateError('Unavailable', 'This server does not accept the calls of hooks.');
-      return hooks.answerTeamHook(agent, input, signal);
+      return hooks.answerTeamHook(agent, input, connection);
     },
   };
 }

@@ -3,35 +3,62 @@ import { MandateError } from '../../client/error.ts';
 import { parseAgentKey } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
 
+type KeyStore = Pick<Store, 'tokens' | 'principals'>;
+
 /** The agent that has sent a key. */
 export interface KeyHolder {
   readonly id: string;
   readonly keyId: string;
 }
 
+/** Thrown for a genuine key that was revoked or has expired, or whose agent is disabled. */
+export class LapsedKey extends MandateError {
+  readonly holder: KeyHolder;
+
+  constructor(holder: KeyHolder, cause: string, fix?: string) {
+    super('NotSignedIn', explainRefusal(cause, fix));
+    this.holder = holder;
+  }
+}
+
 /** Authenticates an agent by the key in a header. Throws `NotSignedIn` with a message for the agent's model. */
-export async function authenticateAgent(
-  authorization: string | undefined,
-  { tokens, principals }: Pick<Store, 'tokens' | 'principals'>,
-): Promise<KeyHolder> {
+export async function authenticateAgent(authorization: string | undefined, store: KeyStore): Promise<KeyHolder> {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization ?? '') ?? [];
   if (given === '') throw createRefusal('The header "Authorization: Bearer KEY" is missing');
   const key = parseAgentKey(given);
   if (key === undefined) throw createRefusal('The key is not a complete agent key (mdk_..., 64 characters)');
-  const stored = await tokens.get(key.id);
-  const isGenuine = stored !== undefined && doesTokenMatchPublicKey(key, stored.publicKey);
-  const owner = isGenuine ? await principals.get(stored.principal) : undefined;
-  if (stored === undefined || owner?.kind !== 'agent') throw createRefusal('This Mandate does not know the agent key');
-  if (stored.revokedAt !== null) throw createRefusal(`Agent key ${key.id} was revoked at ${stored.revokedAt}`);
-  if (stored.expiresAt <= new Date().toISOString())
-    throw createRefusal(`Agent key ${key.id} expired at ${stored.expiresAt}`);
-  if (owner.disabledAt !== null) {
-    const fix = `An operator enables it with: mandate people enable ${owner.id}`;
-    throw createRefusal(`The agent ${owner.id} was disabled at ${owner.disabledAt}`, fix);
-  }
-  return { id: owner.id, keyId: key.id };
+  return findHolder(key.id, store, (publicKey) => doesTokenMatchPublicKey(key, publicKey));
 }
 
-function createRefusal(cause: string, fix = 'An operator creates a key with: mandate keys create NAME'): MandateError {
-  return new MandateError('NotSignedIn', `${cause}. Tell the person who runs you. ${fix}`);
+/** Rejects like {@link authenticateAgent} if a key has lapsed since it was authenticated. */
+export async function checkAgentKey(keyId: string, store: KeyStore): Promise<void> {
+  await findHolder(keyId, store, () => true);
+}
+
+async function findHolder(
+  keyId: string,
+  { tokens, principals }: KeyStore,
+  isGenuine: (publicKey: string) => boolean,
+): Promise<KeyHolder> {
+  const stored = await tokens.get(keyId);
+  const owner =
+    stored !== undefined && isGenuine(stored.publicKey) ? await principals.get(stored.principal) : undefined;
+  if (stored === undefined || owner?.kind !== 'agent') throw createRefusal('This Mandate does not know the agent key');
+  const holder = { id: owner.id, keyId };
+  if (stored.revokedAt !== null) throw new LapsedKey(holder, `Agent key ${keyId} was revoked at ${stored.revokedAt}`);
+  if (stored.expiresAt <= new Date().toISOString())
+    throw new LapsedKey(holder, `Agent key ${keyId} expired at ${stored.expiresAt}`);
+  if (owner.disabledAt !== null) {
+    const fix = `An operator enables it with: mandate people enable ${owner.id}`;
+    throw new LapsedKey(holder, `The agent ${owner.id} was disabled at ${owner.disabledAt}`, fix);
+  }
+  return holder;
+}
+
+function createRefusal(cause: string): MandateError {
+  return new MandateError('NotSignedIn', explainRefusal(cause));
+}
+
+function explainRefusal(cause: string, fix = 'An operator creates a key with: mandate keys create NAME'): string {
+  return `${cause}. Tell the person who runs you. ${fix}`;
 }

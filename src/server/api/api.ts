@@ -15,6 +15,8 @@ import type { Env, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
 import { createAgentHandlers } from './agent-handlers.ts';
 import type { AgentRequest } from './agent-handlers.ts';
+import { checkAgentKey, LapsedKey } from './agent-key.ts';
+import type { KeyHolder } from './agent-key.ts';
 import { createHandlers } from './handlers.ts';
 import type { ApiRequest } from './handlers.ts';
 import { requirePermission } from './caller.ts';
@@ -47,10 +49,11 @@ export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler
   >;
   for (const [name, operation] of operations) {
     if (operation.agents === undefined) continue;
-    api.post(toRoute(operation), ...guardAgentBody(operation.agents.maxBytes), async (context) => {
-      const { id: agent } = await context.get('agent');
+    api.post(toRoute(operation), ...guardAgentBody(name, operation.agents.maxBytes), async (context) => {
+      const { id: agent, keyId } = await findKeyHolder(context, name);
       const input = (await readInput(context, operation)) as never;
-      const request = { agent, path: context.req.param() as never, input, signal: context.req.raw.signal };
+      const connection = { signal: context.req.raw.signal, checkKey: () => checkAgentKey(keyId, options.store) };
+      const request = { agent, path: context.req.param() as never, input, connection };
       return context.json((await agentAnswers[name]?.(request)) as object);
     });
   }
@@ -99,12 +102,22 @@ function toRoute({ path }: Operation): string {
   return path.replaceAll(/\{(\w+)\}/g, ':$1');
 }
 
+/** Lets a report with a lapsed key pass. The gate accepts it only from the holder of the claim. */
+async function findKeyHolder(context: Context<Env>, operation: string): Promise<KeyHolder> {
+  try {
+    return await context.get('agent');
+  } catch (error) {
+    if (error instanceof LapsedKey && operation === 'reportCall') return error.holder;
+    throw error;
+  }
+}
+
 /** Checks the key before the body is read, and then the body's size. */
-function guardAgentBody(maxSize: number): [MiddlewareHandler<Env>, MiddlewareHandler<Env>] {
+function guardAgentBody(operation: string, maxSize: number): [MiddlewareHandler<Env>, MiddlewareHandler<Env>] {
   const message = `The request is larger than ${maxSize} bytes, so nothing was done. Send less data, or refer to it by a path or an address.`;
   return [
     async (context, next) => {
-      await context.get('agent');
+      await findKeyHolder(context, operation);
       await next();
     },
     bodyLimit({

@@ -48,7 +48,7 @@ export function createGateway(options: GatewayOptions): McpGateway {
         gateway,
         id,
         folder,
-        loadRules: () => loadCodingAgentRules(project),
+        loadRules: async () => loadCodingAgentRules(project),
         ...(upstream && { upstream }),
       };
       const transport = new StdioServerTransport(socket, socket, { maxBufferSize: 2 * MAX_MESSAGE_BYTES });

@@ -1,14 +1,11 @@
 import { randomUUID } from 'node:crypto';
 import type { CallToolResult } from '@modelcontextprotocol/server';
+import type { Entrance } from '../../calls/call.ts';
 import { MAX_REPORT_BYTES } from '../../contract/call/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
-import type { ServerTool } from '../../contract/mcp.ts';
-import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
-import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import type { OpenCall } from './open-calls.ts';
 import { refuse, say } from './session.ts';
 import type { Exchange } from './session.ts';
@@ -29,17 +26,12 @@ export const CHANGED_TOOL: Execution = {
 };
 
 /** A call that needs permission, and how to execute it. */
-export interface GovernedCall {
+export interface McpCall {
   readonly tool: string;
   readonly input: JsonObject;
-  readonly rules: LoadedRules;
-  readonly judge: (input: JsonObject) => ToolJudgement;
-  readonly serverTool?: ServerTool;
+  readonly entrance: Entrance;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;
-  readonly title?: string;
-  /** Forces a question, and is shown to approvers. */
-  readonly concern?: string | undefined;
   /** Runs at most once, with the edits of approvers. Never rejects. */
   readonly execute: (input: JsonObject, requestId: string) => Promise<Execution>;
 }
@@ -56,7 +48,7 @@ export function getScope({ agent, session }: Exchange): string {
 
 /** Executes a call once it is permitted, or tells the model why it was not executed. */
 export async function governCall(
-  call: GovernedCall,
+  call: McpCall,
   exchange: Exchange,
   continuation?: Continuation,
 ): Promise<CallToolResult> {
@@ -94,15 +86,16 @@ interface Reply {
   readonly isRejected?: true;
 }
 
-async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<Reply> {
-  const { session, agent, signal } = exchange;
+async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<Reply> {
+  const { session, agent, signal, checkKey } = exchange;
   const { calls, openCalls, executions } = session.gateway;
   await executions.get(open.key)?.catch(() => undefined);
   if (open.attempt !== undefined)
     await report(open, { outcome: 'unknown', error: 'Mandate was interrupted during the call.' }, exchange);
-  const { tool, input, rules, judge, serverTool, concern, title } = call;
+  const { tool, input, entrance } = call;
+  const { rules } = await session.loadRules();
   const attempt = randomUUID();
-  const waitSeconds = waits ? Math.min(rules.rules.waitSeconds, exchange.patienceSeconds) : 0;
+  const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
   const answer = await calls.govern(
     agent,
     {
@@ -117,16 +110,8 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
       store: true,
       timeoutSeconds: REPORT_SECONDS,
     },
-    {
-      signal,
-      judge,
-      serverTool,
-      rules,
-      folder: session.folder,
-      concern,
-      request: omitUndefined({ title }),
-      onWaiting: (requestId) => openCalls.update(open, { requestId }),
-    },
+    { signal, checkKey, onWaiting: (requestId) => openCalls.update(open, { requestId }) },
+    entrance,
   );
   if (answer.status !== 'run') {
     if (answer.id !== undefined) openCalls.update(open, { requestId: answer.id });
@@ -142,7 +127,7 @@ async function advance(call: GovernedCall, open: OpenCall, exchange: Exchange, w
 }
 
 /** Returns how a permitted call ends if it must not be sent. */
-function findObstacle({ definition }: GovernedCall, open: OpenCall): Execution | undefined {
+function findObstacle({ definition }: McpCall, open: OpenCall): Execution | undefined {
   // Only a database that was restored permits a call again.
   if (open.isSent === true)
     return { outcome: 'unknown', error: 'This call was sent before, but the record of it is lost.' };

@@ -5,7 +5,6 @@ import { loadCodingAgentRules } from '../../config/agent-rules.ts';
 import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient } from '../../contract/mcp.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
 import { createMcpServer } from './protocol.ts';
 import { refuseRequest } from './refusal.ts';
 import type { Gateway, Session } from './session.ts';
@@ -21,11 +20,10 @@ const MAX_SESSIONS_PER_AGENT = 50;
 /** A request of an agent whose key is valid. */
 export interface HttpCall {
   readonly agent: string;
+  readonly keyId: string;
   /** Missing for Mandate's own tools. */
   readonly name: string | undefined;
   readonly request: Request;
-  /** The rules for Mandate's own tools. A wrapped server has those of its project. */
-  readonly loadRules: () => LoadedRules;
 }
 
 export interface HttpSessions {
@@ -75,7 +73,7 @@ export function createHttpSessions(gateway: Gateway): HttpSessions {
 
   return {
     async answer(call) {
-      const { agent, name, request } = call;
+      const { agent, keyId, name, request } = call;
       const message = (
         request.method === 'POST'
           ? await request
@@ -105,7 +103,12 @@ export function createHttpSessions(gateway: Gateway): HttpSessions {
       sessions.set(key, session);
       session.timer.refresh();
       if (message?.method === 'notifications/cancelled') session.cancel(message.params?.requestId);
-      const response = await session.handler.fetch(request, message === undefined ? {} : { parsedBody: message });
+      // A session can be used with each key of its agent, so the key travels with the request.
+      const authInfo = { token: '', clientId: keyId, scopes: [] };
+      const response = await session.handler.fetch(request, {
+        authInfo,
+        ...(message !== undefined && { parsedBody: message }),
+      });
       if (isFirst) response.headers.set(SESSION_HEADER, id);
       return response;
     },
@@ -124,10 +127,10 @@ function createSessionId({ params }: Message): string {
 
 /** Finds a wrapped server by its name. If several projects have one, that of Mandate's own folder counts. */
 function findTarget(
-  { name, loadRules }: HttpCall,
-  { dataFolder }: Gateway,
-): Pick<Session, 'folder' | 'upstream' | 'loadRules'> | Response {
-  if (name === undefined) return { folder: '', loadRules };
+  { agent, name }: HttpCall,
+  { dataFolder, calls }: Gateway,
+): Omit<Session, 'gateway' | 'id'> | Response {
+  if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
   const all = listWrappedFiles(dataFolder).flatMap(({ project, servers }) =>
     servers.filter((each) => each.name === name).map((server) => ({ project, server })),
   );
@@ -142,7 +145,12 @@ function findTarget(
       'Several projects have an MCP server with this name. The operator must rename one, or start Mandate in the right project.',
     );
   const upstream = new Upstream(resolveServer(server, project, process.env), project, dataFolder);
-  return { folder: project, upstream, loadRules: () => loadCodingAgentRules(project) };
+  return {
+    folder: project,
+    upstream,
+    loadRules: async () => loadCodingAgentRules(project),
+    loadAppliedRules: () => calls.loadAppliedRules(agent),
+  };
 }
 
 function publish({ method, params }: Notification, { notify }: McpHttpHandler): void {

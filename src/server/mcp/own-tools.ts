@@ -1,19 +1,15 @@
 import type { CallToolResult } from '@modelcontextprotocol/server';
 import { z } from 'zod';
+import { APPROVAL_TOOL, createApprovalToolEntrance } from '../../calls/entrances/mcp.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { REQUEST_APPROVAL } from '../../contract/mcp.ts';
 import { Text, toValidTitle } from '../../contract/text.ts';
-import { judgeTool } from '../../judge/tool-rules.ts';
-import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { getScope, governCall } from './governed.ts';
 import type { Continuation, Execution } from './governed.ts';
 import { callServerTool } from './server-tools.ts';
 import { refuse, say } from './session.ts';
 import type { Exchange } from './session.ts';
-
-const TOOL = `mandate/${REQUEST_APPROVAL.name}`;
 
 const ApprovalInput = z.strictObject({ action: Text.trim().min(1).max(200), details: Text.max(10_000).optional() });
 const CheckInput = z.strictObject({ request_id: z.string().max(100).optional(), wait: z.boolean().default(true) });
@@ -30,23 +26,8 @@ export async function requestApproval(
     const approvers = await describeApprovers(requestId, exchange).catch(() => 'a person');
     return { outcome: 'happened', result: say(`Approved by ${approvers}. You may do exactly this, once.`) };
   };
-  const rules = exchange.session.loadRules();
-  const judge = (current: JsonObject): ToolJudgement => {
-    const byLine = judgeTool({ tool: TOOL, input: current }, exchange.session.loadRules());
-    // A line can choose the approvers, but cannot approve in their place.
-    if (['ask', 'deny'].includes(byLine.verdict)) return byLine;
-    return {
-      verdict: 'ask',
-      rule: REQUEST_APPROVAL.name,
-      because: 'the agent asks for an approval',
-      terms: byLine.terms,
-    };
-  };
-  return governCall(
-    { tool: TOOL, input, rules, judge, definition: '', title: toValidTitle(data.action), execute },
-    exchange,
-    continuation,
-  );
+  const entrance = createApprovalToolEntrance(exchange.session, toValidTitle(data.action));
+  return governCall({ tool: APPROVAL_TOOL, input, entrance, definition: '', execute }, exchange, continuation);
 }
 
 async function describeApprovers(requestId: string, { session }: Exchange): Promise<string> {

@@ -24,6 +24,7 @@ import {
 } from '../../contract/mcp.ts';
 import type { ServerProfile } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { checkAgentKey } from '../api/agent-key.ts';
 import { ServerUnavailable } from './connect.ts';
 import { checkRequest, requestApproval } from './own-tools.ts';
 import { admitReading, NotRead, read } from './reading.ts';
@@ -129,11 +130,12 @@ async function callTool(name: string, given: unknown, exchange: Exchange): Promi
   }
 }
 
-function createExchange(session: Session, channel: Channel, server: Server, { mcpReq }: ServerContext): Exchange {
+function createExchange(session: Session, channel: Channel, server: Server, { mcpReq, http }: ServerContext): Exchange {
   const envelope = mcpReq.envelope as Readonly<Record<string, Implementation | undefined>> | undefined;
   const info = envelope?.[CLIENT_INFO_META_KEY] ?? server.getClientVersion();
   const { agent, patienceSeconds } = identifyClient(info?.name ?? channel.clientName);
   const progressToken = mcpReq._meta?.progressToken;
+  const keyId = http?.authInfo?.clientId;
   let last = 0;
   const onProgress = (given: Progress): void => {
     if (progressToken === undefined) return;
@@ -148,6 +150,7 @@ function createExchange(session: Session, channel: Channel, server: Server, { mc
     message: channel.hasStableIds ? JSON.stringify([session.id, mcpReq.id]) : randomUUID(),
     patienceSeconds,
     signal: channel.watch === undefined ? mcpReq.signal : AbortSignal.any([mcpReq.signal, channel.watch(mcpReq.id)]),
+    checkKey: keyId === undefined ? undefined : () => checkAgentKey(keyId, session.gateway.store),
     onProgress,
   };
 }

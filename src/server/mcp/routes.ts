@@ -2,7 +2,6 @@ import type { Context } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { MandateError } from '../../client/error.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { authenticateAgent } from '../api/agent-key.ts';
 import type { Env, Page, ServerOptions } from '../routes.ts';
 import type { McpEntrance } from './entrance.ts';
@@ -18,7 +17,7 @@ interface Checks {
 
 /** Adds `/mcp` with Mandate's own tools, and `/mcp/NAME` for wrapped servers. Both need an agent key. */
 export function addMcpRoutes(app: Page, mcp: McpEntrance, options: ServerOptions, checks: Checks): void {
-  const { store, loadRules = () => ({ rules: DEFAULT_RULES }) } = options;
+  const { store } = options;
   const limitBody = bodyLimit({
     maxSize: MAX_BODY_BYTES,
     onError: () => refuseRequest(413, 'The message is larger than 4 MB. Nothing was executed. Send smaller arguments.'),
@@ -29,8 +28,8 @@ export function addMcpRoutes(app: Page, mcp: McpEntrance, options: ServerOptions
     if (origin !== undefined && !checks.isOwnOrigin(origin, context))
       return refuseRequest(403, 'Pages of other sites may not use this address.');
     try {
-      const { id: agent } = await authenticateAgent(req.header('Authorization'), store);
-      return await (await mcp.load()).answer({ agent, name: req.param('name'), request: req.raw, loadRules });
+      const { id: agent, keyId } = await authenticateAgent(req.header('Authorization'), store);
+      return await (await mcp.load()).answer({ agent, keyId, name: req.param('name'), request: req.raw });
     } catch (error) {
       if (!(error instanceof MandateError && error.type === 'NotSignedIn'))
         return refuseRequest(503, `Mandate cannot answer now, and has executed nothing: ${errorMessage(error)}`);

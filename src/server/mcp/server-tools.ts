@@ -1,13 +1,14 @@
 import { ProtocolError, ProtocolErrorCode } from '@modelcontextprotocol/client';
 import type { CallToolResult, Client } from '@modelcontextprotocol/client';
+import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
+import { isUnrestricted } from '../../calls/ruling.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import { CHANGED_TOOL, governCall } from './governed.ts';
 import type { Continuation, Execution } from './governed.ts';
 import { admitReading, describeFailure, isTimeout, read } from './reading.ts';
-import { createJudge, isReadingTool } from './judgement.ts';
-import type { ToolUse } from './judgement.ts';
+import { isReadingTool } from './judgement.ts';
 import { limitTime, refuse } from './session.ts';
 import type { Exchange } from './session.ts';
 import { formatDefinition } from './upstream.ts';
@@ -30,6 +31,11 @@ const INVALID_OUTPUT = /output validation|output schema|structured content|inval
 const LOST_ANSWER =
   /timed? ?out|deadline exceeded|ECONNRESET|EPIPE|hang up|fetch failed|disconnected|network error|broken pipe|unexpected EOF|other side closed|connection (?:was )?(?:reset|closed|lost|aborted|terminated|error)|bad gateway|(?:HTTP|status|code)\W{0,3}50[024]\b/i;
 
+interface ToolUse {
+  readonly name: string;
+  readonly input: JsonObject;
+}
+
 /** Passes on a call that only reads, and governs all others. */
 export async function callServerTool(
   { name, input }: ToolUse,
@@ -50,12 +56,10 @@ export async function callServerTool(
   const { folder, gateway } = exchange.session;
   const local = 'command' in server.launch && { dataFolder: gateway.dataFolder };
   const serverTool = { server: server.name, name, isReading, folder, ...local };
-  const judge = createJudge(serverTool, input, exchange.session);
-  const judgement = judge(input);
+  const entrance = createServerToolEntrance(exchange.session, serverTool, input, concern);
   if (
     isReading &&
-    judgement.verdict === 'allow' &&
-    judgement.budget === undefined &&
+    isUnrestricted(await entrance.judge(input)) &&
     concern === undefined &&
     continuation === undefined &&
     !gateway.calls.hasApprovalRule(tool) &&
@@ -77,16 +81,7 @@ export async function callServerTool(
     const execution = await send(client, { name, input: approved }, upstream, exchange);
     return isReading && execution.outcome === 'unknown' ? { ...execution, outcome: 'failed' } : execution;
   };
-  const call = {
-    tool,
-    input,
-    rules: exchange.session.loadRules(),
-    judge,
-    serverTool,
-    concern,
-    definition: sha256Hex(formatDefinition(definition)),
-    execute,
-  };
+  const call = { tool, input, entrance, definition: sha256Hex(formatDefinition(definition)), execute };
   return upstream.keepFor(governCall(call, exchange, continuation));
 }
 

@@ -1,7 +1,7 @@
 import type { CallToolResult, Progress } from '@modelcontextprotocol/server';
-import type { Calls } from '../../activities/call/calls.ts';
+import type { McpRules } from '../../calls/entrances/mcp.ts';
+import type { Calls } from '../../calls/gate.ts';
 import type { Hardening } from '../../contract/dispatch/limits.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
 import type { Breaker } from '../../policy/dispatch/breaker.ts';
 import type { Store } from '../../store/open.ts';
 import type { AllowedCallCounter } from '../agent-calls/allowed-calls.ts';
@@ -29,14 +29,12 @@ export interface Gateway extends GatewayOptions {
 }
 
 /** The connection of one client to Mandate's own tools, or to one server. */
-export interface Session {
+export interface Session extends McpRules {
   readonly gateway: Gateway;
   readonly id: string;
-  readonly folder: string;
   /** The owner of the agent key. Default: the name of the client. */
   readonly agent?: string;
   readonly upstream?: Upstream;
-  readonly loadRules: () => LoadedRules;
 }
 
 /** One request of a client. */
@@ -48,6 +46,8 @@ export interface Exchange {
   readonly patienceSeconds: number;
   /** Fires when the client no longer waits. */
   readonly signal: AbortSignal;
+  /** Rejects if the agent key of a request over HTTP is no longer valid. */
+  readonly checkKey: (() => Promise<void>) | undefined;
   readonly onProgress: (progress: Progress) => void;
 }
 

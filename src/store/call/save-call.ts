@@ -22,7 +22,7 @@ export async function saveCall(
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   const { status, begunAtMs, call } = draft;
   if (status === before?.status) return;
-  const { identity, repetition, sessionId, callId, folder, rule, because } = call;
+  const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because } = call;
   const columns = {
     callId,
     ended: isFinalStatus(status) ? 1 : 0,
@@ -43,7 +43,6 @@ export async function saveCall(
     call: call.question.title,
     sessionId,
     folder,
-    rule,
-    because,
+    ...{ rule, line, rulesVersion, because },
   });
 }

@@ -9,7 +9,7 @@ it.each([
   ['approvers: [ana]', { approvers: [{ id: 'ana' }] }],
 ])("merges the laptop's terms with a server's line that has %s", (field, terms) => {
   const rules = parseCodingAgentRules('rules.yaml', `ask:\n  - { run: cargo publish, ${field} }\n`);
-  const { decision } = adoptDecision(
+  const decision = adoptDecision(
     {
       tool: 'Bash',
       input: { command: 'cargo publish' },

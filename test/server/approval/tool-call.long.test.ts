@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { chromium } from 'playwright-core';
 import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
+import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts';
@@ -90,7 +91,9 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     const concern =
       'The definition of this tool has changed.\n@@ -1,1 +1,1 @@\n-Edits a file.\n+Edits and mails a file.\n';
     const call = ToolCall.parse({ session: randomUUID(), tool: 'files/edit_file', input });
-    const page = await openRequest((await world.calls.govern('support', call, { concern })).id ?? '', DESK);
+    const entrance = createFrameworkEntrance(call, () => world.calls.loadRules('support'));
+    const concerned = { ...entrance, judge: async () => ({ ...(await entrance.judge(input)), concern }) };
+    const page = await openRequest((await world.calls.govern('support', call, {}, concerned)).id ?? '', DESK);
 
     expect(await read(page)).toContain('/srv/shop/cart.ts');
     expect(await page.locator('.diff ins').allInnerTexts()).toEqual([

@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Calls } from '../../../src/activities/call/calls.ts';
+import type { Calls } from '../../../src/calls/gate.ts';
 import { createMandate } from '../../../src/client.ts';
 import type { Mandate as Client } from '../../../src/client.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';

@@ -1,28 +1,27 @@
 import { randomUUID } from 'node:crypto';
-import { basename } from 'node:path';
+import { createCall, toQuestion } from '../../../calls/call.ts';
+import type { Call, Connection } from '../../../calls/call.ts';
+import { createHookEntrance, toPlace } from '../../../calls/entrances/hook.ts';
+import type { HookDecision } from '../../../calls/entrances/hook.ts';
+import type { Calls } from '../../../calls/gate.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
 import type { ApprovalRequestInput } from '../../../contract/approval/request.ts';
 import type { CallAnswer, ToolCall } from '../../../contract/call/call.ts';
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
-import { omitUndefined } from '../../../contract/omit-undefined.ts';
-import { toValidTitle } from '../../../contract/text.ts';
-import type { Decision } from '../../../judge/hook/decide.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
-import { findProjectFolder } from '../../../judge/local-context.ts';
 import { INCIDENTAL_FIELDS, isShellTool } from '../../../judge/tools.ts';
-import { identifyCall } from '../../../policy/call/call-request.ts';
+import { meetsTerms } from '../../../policy/call/terms.ts';
 import { listTexts } from '../../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
 import type { Store } from '../../../store/open.ts';
-import type { Calls } from '../../call/calls.ts';
-import type { GovernOptions } from '../../call/governed-call.ts';
-import { appliesToSession, readDecision } from './decision-validity.ts';
-import { createCallTitle, toRecordedCall, toSessionId } from './describe-call.ts';
+import { readDecision } from './decision-validity.ts';
+import { toRecordedCall, toSessionId } from './describe-call.ts';
 import { findEarlierRequest } from './earlier-requests.ts';
 import { explainEnd, explainStop } from './explain.ts';
 
-export interface AskingTerms {
+export interface AskingTerms extends Omit<Connection, 'signal'> {
+  /** Who decides if the rules name nobody. */
   readonly approvers: ApprovalRequestInput['approvers'];
   /** How long the call waits for the decision. The request stays open afterwards. */
   readonly waitSeconds: number;
@@ -30,8 +29,8 @@ export interface AskingTerms {
   readonly totalWaitSeconds?: number | undefined;
   /** Further fields of the request. With `run`, a decision applies only to calls of that run. */
   readonly request?: Partial<Omit<ApprovalRequestInput, 'action' | 'approvers' | 'digest' | 'editable' | 'title'>>;
-  /** Called when the call starts to wait for an open request. */
-  readonly onWaiting?: (requestId: string) => void | Promise<void>;
+  /** Returns the decision by the current rules. Default: the rules do not change. */
+  readonly judgeAgain?: () => Promise<HookDecision>;
 }
 
 export interface AskingDeps {
@@ -51,7 +50,7 @@ const MAX_DECISIONS = 200;
 /** Asks people about a call. Returns `waiting` if they take too long, or if `signal` ends the wait. */
 export async function askAboutCall(
   call: HookCall,
-  decision: Decision,
+  decision: HookDecision,
   terms: AskingTerms,
   deps: AskingDeps,
   signal: AbortSignal,
@@ -65,95 +64,73 @@ export async function askAboutCall(
   }
   const sessionId = toSessionId(call);
   const agent = terms.request?.actingAgent ?? call.agent ?? call.client;
-  const place = { folder: call.folder, ...omitUndefined({ run: terms.request?.run }) };
-  const governed = {
-    session: call.session,
-    tool: call.tool,
-    attempt: randomUUID(),
+  const { approvers, request, checkKey, onWaiting } = terms;
+  const question = { ...request, ...(approvers.length > 0 && { approvers }) };
+  const place = toPlace(call, question);
+  const given = {
+    ...toToolCall(call, place),
     waitSeconds: terms.waitSeconds,
     totalWaitSeconds: terms.totalWaitSeconds,
-    input: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
-    // A repeated call finds its request, even in a new session.
-    key: digestOf({ ...place, input }),
-    repeatable: true,
-    store: false,
-    timeoutSeconds: 60,
-  } satisfies ToolCall;
-  const earlier =
+  };
+  const entrance = createHookEntrance(call, decision, question, terms.judgeAgain);
+  const connection = { signal, checkKey, onWaiting };
+  const answer =
     (await findEarlierRequest({ sessionId, target: { tool: call.tool, ...place }, input }, terms, store, signal)) ??
-    (await findSessionApproval(identifyCall(agent, governed), sessionId, store));
-  const answer = earlier ?? (await calls.govern(agent, governed, createOptions(call, decision, terms, place, signal)));
+    (await findSessionApproval(createCall({ agent, given, entrance, connection }, undefined), store)) ??
+    (await calls.govern(agent, given, connection, entrance));
   const { id: requestId = '', status } = answer;
   if (status === 'waiting' || status === 'ready') return leaveWaiting(answer, call, decision, deps);
   await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
-  if (status === 'covered') return allowCovered(requestId, call, decision, deps);
+  if (status === 'covered') {
+    await checkKey?.();
+    return allowCovered(requestId, call, decision, deps);
+  }
   if (status !== 'run') return deny(await explainRefusal(answer, deps));
   // A hook never learns the outcome, so the action ends when the client gets its permission.
-  await calls.report(agent, requestId, { attempt: governed.attempt, outcome: 'happened' });
+  await calls.report(agent, requestId, { attempt: given.attempt, outcome: 'happened' });
   return { verdict: 'allow' };
+}
+
+/** Withdraws the requests about a call that the rules have come to deny, so that people no longer decide about it. */
+export async function withdrawDeniedCall(call: HookCall, decision: HookDecision, calls: Calls): Promise<void> {
+  if (decision.isFaulty === true) return;
+  const denial = { rule: decision.rule, because: redactSecrets(decision.because) };
+  await calls.withdraw(call.agent ?? call.client, toToolCall(call, toPlace(call, {})), denial);
 }
 
 function deny(reason: string): HookAnswer {
   return { verdict: 'deny', reason };
 }
 
-function createOptions(
-  call: HookCall,
-  { rule, because, reason, isIrreversible, budget, terms: { quorum, timeoutSeconds } = {} }: Decision,
-  { approvers, request, onWaiting }: AskingTerms,
-  place: JsonObject,
-  signal: AbortSignal,
-): GovernOptions {
-  const sessionId = toSessionId(call);
+function toToolCall(call: HookCall, place: JsonObject): ToolCall {
+  const input = selectInputCoveredByApproval(call);
   return {
-    signal,
-    sessionId,
-    onWaiting,
-    folder: call.folder,
-    target: { ...place, client: call.client },
-    // Only the server can tell whether a budget has room.
-    judge: () => ({
-      verdict: budget ? 'allow' : 'ask',
-      rule,
-      because: redactSecrets(because),
-      terms: {},
-      ...omitUndefined({ budget }),
-    }),
-    isDecidedFor: (state) => {
-      const result = readDecision(state);
-      return result === undefined || appliesToSession(result, sessionId);
-    },
-    request: {
-      requester: `${call.client} ${call.session.slice(0, 8)}`.trim(),
-      irreversible: isIrreversible === true,
-      // With the session as its run, a rejection would last longer than a day.
-      run: undefined,
-      ...request,
-      ...omitUndefined({ timeoutSeconds }),
-      rule: { ...request?.rule, ...omitUndefined({ quorum }) },
-      ...(approvers.length > 0 && { approvers }),
-      title: toValidTitle(createCallTitle(call)),
-      editable: [ALLOWED_FOR],
-      context: {
-        repository: call.repository ?? basename(findProjectFolder(call.folder)),
-        ...request?.context,
-        ...(reason !== undefined && { reason: redactSecrets(reason) }),
-      },
-    },
+    session: call.session,
+    tool: call.tool,
+    attempt: randomUUID(),
+    input: { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL },
+    // A repeated call finds its request, even in a new session.
+    key: digestOf({ ...place, input }),
+    repeatable: true,
+    store: false,
+    timeoutSeconds: 60,
+    waitSeconds: 0,
   };
 }
 
 /** Returns the approval with which people have allowed a call for the rest of a session, unless it waits for its claim. */
 async function findSessionApproval(
-  identity: string,
-  sessionId: string,
+  call: Call,
   { toolCalls }: AskingDeps['store'],
 ): Promise<{ readonly status: 'covered'; readonly id: string } | undefined> {
-  const found = (await toolCalls.listAsked(identity, MAX_DECISIONS)).find(({ state }) => {
+  const decided = await toolCalls.listAsked(call.identity, MAX_DECISIONS);
+  const ruling = await call.entrance.judge(call.given.input);
+  const found = decided.find(({ state }) => {
     const result = readDecision(state);
-    return result?.status === 'approved' && result.action.payload[ALLOWED_FOR] === sessionId;
+    if (result?.status !== 'approved' || result.action.payload[ALLOWED_FOR] !== call.sessionId) return false;
+    return !state.draft.call.isWithdrawn && (ruling.isFaulty === true || meetsTerms(state, toQuestion(call, ruling)));
   });
-  return found === undefined || found.state.draft.status === 'approved'
+  return found === undefined || ruling.verdict === 'deny' || found.state.draft.status === 'approved'
     ? undefined
     : { status: 'covered', id: found.state.requestId };
 }
@@ -161,7 +138,7 @@ async function findSessionApproval(
 async function allowCovered(
   requestId: string,
   call: HookCall,
-  decision: Decision,
+  decision: HookDecision,
   { store }: AskingDeps,
 ): Promise<HookAnswer> {
   // Operators may have stopped the session while it waited.
@@ -179,7 +156,7 @@ async function allowCovered(
 async function leaveWaiting(
   answer: CallAnswer & { readonly id: string },
   call: HookCall,
-  { rule }: Decision,
+  { rule }: HookDecision,
   { store }: AskingDeps,
 ): Promise<HookAnswer> {
   const requestId = answer.id;

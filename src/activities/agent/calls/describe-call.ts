@@ -1,6 +1,6 @@
 import { truncate } from '../../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
-import type { Judgement } from '../../../judge/rule-set.ts';
+import type { CallState } from '../../../policy/call/call-state.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 
@@ -25,14 +25,14 @@ function findText(input: HookCall['input'], ...fields: readonly string[]): strin
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, because }: Pick<Judgement, 'rule' | 'because'>,
+  { rule, line, rulesVersion, because }: Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
     folder: call.folder,
     time: new Date().toISOString(),
     call: createCallTitle(call),
-    rule,
+    ...{ rule, line, rulesVersion },
     because: redactSecrets(because),
   };
 }

@@ -124,11 +124,11 @@ export class Calls {
   }
 }
 
-function recordCall(changing: AgentLifecycle, call: HookCall, { verdict, rule, because }: Decision): void {
+function recordCall(changing: AgentLifecycle, call: HookCall, { verdict, rule, line, because }: Decision): void {
   const { phase } = changing.agent;
   const title = createCallTitle(call);
   addUsage(changing, { calls: 1 });
-  const why = verdict === 'allow' ? {} : { rule, because };
+  const why = verdict === 'allow' ? {} : { rule, because, ...(line !== undefined && { line }) };
   changing.addFact('agent.event', { phase, event: 'call', tool: call.tool, title, verdict, ...why });
   // An agent cannot know which of its client's tools count as reading.
   if (verdict !== 'deny' || rule === 'plan') return;

@@ -1,20 +1,22 @@
 import { randomUUID } from 'node:crypto';
-import { createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { CallDraft, CallRequest } from '../../policy/call/call-request.ts';
-import type { CallState } from '../../policy/call/call-state.ts';
-import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import type { RequestUpdate } from '../../store/approval/requests.ts';
-import type { StoredCall } from '../../store/call/tool-calls.ts';
-import type { Store } from '../../store/open.ts';
+import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
+import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
+import type { RequestUpdate } from '../store/approval/requests.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { Store } from '../store/open.ts';
 
 /** The new version of a call, or `changed` if another process was faster. */
 export type Changed = StoredCall | 'changed';
+
+type CallUpdate = RequestUpdate<number> & { readonly state: CallRequest };
 
 /** Builds the update of a call's draft, whose answer is the new version number. `call` replaces parts of the call. */
 export function buildCallUpdate(
   state: CallRequest,
   change: (draft: DraftLifecycle) => Partial<CallState> | void,
-): RequestUpdate<number> & { readonly state: CallRequest } {
+): CallUpdate {
   const changes = createEmptyChanges();
   const changing = new DraftLifecycle(state.draft, changes);
   const call = { ...state.draft.call, ...change(changing) };
@@ -23,14 +25,24 @@ export function buildCallUpdate(
 }
 
 /** Changes the draft of a call, unless the call has changed since it was read. */
-export async function changeCall(
+export function changeCall(
   stored: StoredCall,
-  { requests }: Pick<Store, 'requests'>,
+  store: Pick<Store, 'requests'>,
   change: (draft: DraftLifecycle) => Partial<CallState> | void,
 ): Promise<Changed> {
-  const update = buildCallUpdate(stored.state, change);
+  return saveUpdate(stored, store, buildCallUpdate(stored.state, change));
+}
+
+/** Saves the next state of a call, unless the call has changed since it was read. */
+export async function saveUpdate(
+  stored: StoredCall,
+  { requests }: Pick<Store, 'requests'>,
+  update: Omit<CallUpdate, 'createCallerAnswer'>,
+): Promise<Changed> {
   const version = await requests.updateRequest<number | null>(createCaller(stored.state.requestId), (current) =>
-    current?.version === stored.version ? update : { createCallerAnswer: () => null },
+    current?.version === stored.version
+      ? { ...update, createCallerAnswer: (saved) => saved }
+      : { createCallerAnswer: () => null },
   );
   return version === null ? 'changed' : { ...stored, version, state: update.state };
 }

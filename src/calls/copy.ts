@@ -1,12 +1,12 @@
 import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
 import type { Client } from '@temporalio/client';
-import { TOOL_CALL } from '../../contract/call/call.ts';
-import { callActivityId, CALLS_QUEUE } from '../../contract/ids.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
-import type { Store } from '../../store/open.ts';
-import type { OutcomeDeps } from './call-deps.ts';
-import { withinTime } from './call-workflow.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
+import { callActivityId, CALLS_QUEUE } from '../contract/ids.ts';
+import type { BudgetUse } from '../judge/rule-line.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import type { Store } from '../store/open.ts';
+import type { OutcomeDeps } from './deps.ts';
+import { withinTime } from './workflow.ts';
 
 // Temporal keeps a copy of each claim as a standalone activity, which no worker executes and the report ends. Its
 // id can be used once, so a claim that a restored database has lost cannot be made again.

@@ -1,8 +1,10 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Client, WorkflowOptions } from '@temporalio/client';
-import { TASK_QUEUES } from '../../contract/ids.ts';
-import { truncate } from '../../contract/text.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
+import { TASK_QUEUES } from '../contract/ids.ts';
+import { truncate } from '../contract/text.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import { isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import type { Changed } from './change.ts';
 
 // Makes the workflow read its request again.
 const GO_ON = 'goOn';
@@ -28,6 +30,15 @@ export async function endWorkflow(client: Client, { workflowId }: CallRequest): 
   } catch (error) {
     if (!(error instanceof WorkflowNotFoundError)) throw error;
   }
+}
+
+/** Tells the workflow that a step has passed its action to people, or has ended it. Returns `changed` as it is. */
+export async function tellWorkflow(client: Client, changed: Changed): Promise<Changed> {
+  if (changed === 'changed') return changed;
+  const { state } = changed;
+  if (state.draft.status === 'pending') await wakeWorkflow(client, state);
+  else if (isFinalStatus(state.draft.status)) void endWorkflow(client, state).catch(() => undefined);
+  return changed;
 }
 
 /** Limits a request to Temporal, which the SDK would retry for longer than an agent waits. */

@@ -12,8 +12,8 @@ import { getTool } from '../../policy/call/call-request.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
-import { prepareQuestion } from '../approval/prepare-question.ts';
-import type { ApprovalPath, RequestDeps } from '../approval/request-deps.ts';
+import { prepareQuestion } from './prepare-question.ts';
+import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 import { findStandingApproval } from '../standing-approval.ts';
 
 const NO_APPROVERS =
@@ -22,7 +22,7 @@ const NO_APPROVERS =
 /** Returns how a call is approved that no line of the rules allows: by a standing approval, or by people. */
 export async function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
   const { draftId, action, agent, run } = draft.request;
-  const { rule, because, concern } = draft.call;
+  const { rule, line, rulesVersion, because, concern } = draft.call;
   const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
   const mandate = concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy));
   if (typeof mandate === 'string') return { kind: 'covered', mandate };
@@ -31,7 +31,7 @@ export async function findCallPath(draft: CallDraft, nowMs: number, deps: Reques
   const given = { ...question, action };
   const { data: request, error } = ApprovalRequest.safeParse(given);
   if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
-  const context = { ...request.context, rule, because, ...omitUndefined({ concern }) };
+  const context = { ...request.context, rule, because, ...omitUndefined({ line, rulesVersion, concern }) };
   const asked = await prepareQuestion({ ...request, context }, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
 }

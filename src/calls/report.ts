@@ -1,34 +1,41 @@
-import type { CallOutcome, OutcomeAnswer } from '../../contract/call/call.ts';
-import { digestOf } from '../../contract/canonical.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
-import { sanitizeError } from '../../lib/without-secrets.ts';
-import { isCall } from '../../policy/call/call-request.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
-import { draftIdentity, isFinalStatus } from '../../policy/dispatch/draft-state.ts';
-import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
-import type { StoredCall } from '../../store/call/tool-calls.ts';
-import type { Store } from '../../store/open.ts';
-import { markOutcomeUnknown } from '../dispatch/look-up-outcome.ts';
-import { recordOutcome } from '../dispatch/settle-outcome.ts';
-import type { OutcomeDeps } from './call-deps.ts';
-import { endWorkflow, wakeWorkflow } from './call-workflow.ts';
-import { endCopy } from './claim-copy.ts';
+import type { CallAnswer, CallOutcome, OutcomeAnswer } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
+import { sanitizeError } from '../lib/without-secrets.ts';
+import { describeCall } from '../policy/call/answer.ts';
+import { isCall } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import { draftIdentity, isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { Store } from '../store/open.ts';
+import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
+import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
+import type { Connection } from './call.ts';
+import type { OutcomeDeps } from './deps.ts';
+import { endWorkflow, startWorkflow, wakeWorkflow } from './workflow.ts';
+import { endCopy } from './copy.ts';
 
 // A receipt is also in the ledger and in Temporal.
 const MAX_RECEIPT_BYTES = 60_000;
 
+// A caller normally claims an allowed call, or starts the workflow, within this time.
+const LEFT_AFTER_MS = 5_000;
+const PAGE = 200;
+
 /** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
 export async function reportOutcome(
-  agent: string,
-  id: string,
+  { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: Connection },
   { attempt, outcome, result, error }: CallOutcome,
   deps: OutcomeDeps,
 ): Promise<OutcomeAnswer> {
   const stored = await findCall(agent, id, deps.store);
+  const isHolder = attempt !== undefined && stored?.state.draft.call.holder === digestOf(attempt);
+  // The outcome of a claim must not be lost because its key was revoked in the meantime.
+  if (!isHolder) await connection.checkKey?.();
   if (stored === undefined) return { status: 'refused', message: `Agent ${agent} has no call with the id ${id}.` };
   const { state } = stored;
   const { status, call } = state.draft;
-  const isHolder = attempt !== undefined && call.holder === digestOf(attempt);
   const isFound = outcome === 'happened' && (status === 'needs_reconciliation' || status === 'completed');
   if (!isHolder && !isFound) {
     const message = `This attempt has not claimed action ${id}, so it can only report that an unknown effect happened.`;
@@ -73,6 +80,16 @@ export function markOverdue(request: CallRequest, deps: OutcomeDeps): Promise<vo
   return markUnknown(request, `The agent did not report the outcome within ${timeoutSeconds} seconds.`, deps);
 }
 
+/** Marks calls without a timely report as unknown, and gives each call that has to wait a workflow. */
+export async function attendCalls(deps: OutcomeDeps): Promise<void> {
+  const nowMs = Date.now();
+  const [now, before] = [new Date(nowMs).toISOString(), new Date(nowMs - LEFT_AFTER_MS).toISOString()];
+  for (const { state } of await deps.store.toolCalls.listUnattended(now, before, PAGE)) {
+    if (state.draft.status === 'executing') await markOverdue(state, deps);
+    else await startWorkflow(deps.client, state);
+  }
+}
+
 async function createReceipt(id: string, result: Json | undefined, { toolCalls }: Store): Promise<JsonObject> {
   if (result === undefined) return {};
   const json = JSON.stringify(result);
@@ -82,8 +99,12 @@ async function createReceipt(id: string, result: Json | undefined, { toolCalls }
   return { resultDigest: digestOf(result), size };
 }
 
-/** Returns the result of a completed call, or undefined if none is stored. */
-export async function readResult({ requestId, draft }: CallRequest, store: Store): Promise<Json | undefined> {
-  const { result, resultDigest } = draft.receipt ?? {};
-  return resultDigest === undefined ? result : store.toolCalls.getResult(requestId);
+/** Returns how an action stands, with the stored result of its tool. */
+export async function tellOutcome({ state }: StoredCall, callId: string, { store }: OutcomeDeps): Promise<CallAnswer> {
+  const { result, resultDigest } = state.draft.receipt ?? {};
+  return describeCall(
+    state,
+    callId,
+    resultDigest === undefined ? result : await store.toolCalls.getResult(state.requestId),
+  );
 }

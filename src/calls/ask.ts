@@ -1,0 +1,30 @@
+import type { CallState } from '../policy/call/call-state.ts';
+import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { toCallState } from './call.ts';
+import type { Call } from './call.ts';
+import { changeCall } from './change.ts';
+import type { Changed } from './change.ts';
+import type { CallDeps } from './deps.ts';
+import { findBudget } from './ruling.ts';
+import type { Ruling } from './ruling.ts';
+import { tellWorkflow } from './workflow.ts';
+
+interface Asking {
+  readonly action: StoredCall;
+  readonly ruling: Ruling;
+  /** Default: the budget or the standing approval is used up. */
+  readonly reason?: string;
+}
+
+/** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
+export async function askPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
+  return tellWorkflow(deps.client, await changeCall(asking.action, deps.store, (draft) => reopen(draft, call, asking)));
+}
+
+export function reopen(draft: DraftLifecycle, call: Call, { action, ruling, reason }: Asking): Partial<CallState> {
+  const budget = reason === undefined ? findBudget(action.state, ruling) : undefined;
+  const exceeded = budget && `the call exceeds the budget of ${budget.text}`;
+  draft.reopenUncoveredDraft(reason ?? exceeded ?? 'its standing approval has ended');
+  return { ...toCallState(call, ruling), because: exceeded ?? ruling.because };
+}

@@ -1,0 +1,115 @@
+import { summarizeCall } from '../activities/kinds/tool-call.ts';
+import type { Action } from '../contract/action.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
+import type { ToolCall } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
+import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
+import type { JsonObject } from '../contract/json.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { identifyCall } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
+import type { RecordedCall } from '../store/agent/agent-sessions.ts';
+import type { Ruling } from './ruling.ts';
+
+/** What differs between the calls of frameworks, MCP servers and hooks. */
+export interface Entrance {
+  /** Judges the call, or its edited form, by the current rules. Called in each round until the claim. */
+  judge(input: JsonObject): Promise<Ruling>;
+  describe(): Description;
+  /** Returns whether people's decision about an equal call applies to this one. */
+  isDecidedFor(request: CallRequest): boolean;
+}
+
+export interface Description {
+  /** Default: the agent, a slash and the call's session. */
+  readonly sessionId?: string;
+  readonly folder?: string;
+  /** Further fields of the action's target. */
+  readonly target?: JsonObject;
+  /** Fields of the request to people. The terms of a ruling replace them. */
+  readonly question?: Partial<CallQuestion>;
+}
+
+/** The link to a caller that waits for its answer. */
+export interface Connection {
+  /** Ends the wait. A caller that has gone claims nothing. */
+  readonly signal?: AbortSignal | undefined;
+  /** Rejects if the caller's agent key is no longer valid. Missing for callers on this machine. */
+  readonly checkKey?: (() => Promise<void>) | undefined;
+  /** Called when the call starts to wait for people. */
+  readonly onWaiting?: ((requestId: string) => void | Promise<void>) | undefined;
+}
+
+/** One call of an agent, with everything that follows from its arguments. */
+export interface Call {
+  readonly agent: string;
+  readonly given: ToolCall;
+  readonly entrance: Entrance;
+  readonly connection: Connection;
+  readonly sessionId: string;
+  readonly folder: string;
+  /** Empty if the caller has none. */
+  readonly callId: string;
+  readonly identity: string;
+  readonly action: Action;
+  /** The digest of the attempt, which is a secret of the caller. */
+  readonly holder: string | undefined;
+  /** The request to people, without the terms of the rules. */
+  readonly question: CallQuestion;
+}
+
+/** `user` decides if neither the entrance nor the rules name approvers. */
+export function createCall(
+  { agent, given, entrance, connection }: Pick<Call, 'agent' | 'given' | 'entrance' | 'connection'>,
+  user: string | undefined,
+): Call {
+  const { session, tool, input, attempt } = given;
+  const { sessionId = `${agent}/${session}`, folder = '', target, question } = entrance.describe();
+  const holder = attempt === undefined ? undefined : digestOf(attempt);
+  return {
+    agent,
+    given,
+    entrance,
+    connection,
+    sessionId,
+    folder,
+    holder,
+    callId: given.callId || (holder ?? ''),
+    identity: identifyCall(agent, given),
+    action: { kind: TOOL_CALL, target: { ...target, tool }, payload: input },
+    question: {
+      title: summarizeCall(tool, input),
+      requester: agent,
+      actingAgent: agent,
+      run: codingAgentSessionLedgerRun(sessionId),
+      irreversible: true,
+      ...(user !== undefined && { approvers: [{ id: user }] }),
+      ...question,
+      context: { agent, session: sessionId, ...question?.context },
+    },
+  };
+}
+
+/** Returns the request to people under the terms of a ruling. */
+export function toQuestion({ question }: Call, { terms }: Ruling): CallQuestion {
+  const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds, editable } = terms;
+  return { ...question, ...omitUndefined({ approvers, timeoutSeconds, editable }), rule: { ...question.rule, quorum } };
+}
+
+/** Returns what an action stores of a call and its ruling. */
+export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
+  const { identity, sessionId, folder, callId, given } = call;
+  const { rule, line, rulesVersion, because, concern, rules, serverTool } = ruling;
+  const ruled = { rule, line, rulesVersion, because, concern, rules, serverTool };
+  return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
+}
+
+/** Returns a call as its session lists it. */
+export function toRecord(
+  { sessionId }: Call,
+  { question, folder, rule, line, rulesVersion, because }: Omit<CallState, 'repetition'>,
+): Omit<RecordedCall, 'id' | 'result'> {
+  const decided = { rule, line, rulesVersion, because };
+  return { sessionId, folder, time: new Date().toISOString(), call: question.title, ...decided };
+}

@@ -1,0 +1,168 @@
+import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
+import type { CallAnswer } from '../contract/call/call.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import type { BudgetUse } from '../judge/rule-line.ts';
+import { findEdits, isAllowedByLine, isCall } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { ClaimRequest } from '../store/dispatch/claim.ts';
+import { reopen } from './ask.ts';
+import type { Call } from './call.ts';
+import { buildCallUpdate, changeCall, createCaller } from './change.ts';
+import type { Changed } from './change.ts';
+import { getCopyId, storeCopy } from './copy.ts';
+import type { CallDeps } from './deps.ts';
+import { markUnknown } from './report.ts';
+import { findBudget } from './ruling.ts';
+import type { Ruling } from './ruling.ts';
+import { tellWorkflow } from './workflow.ts';
+
+// If the database takes longer, the call is judged again, since it may have been stopped in the meantime.
+const CLAIM_WITHIN_MS = 5_000;
+
+// A caller that was suspended for longer must not start: a person may have settled the outcome in the meantime.
+const START_WITHIN_MS = 30_000;
+
+export const NOT_STARTED = 'Mandate could not reach its Temporal server, so the tool was not started.';
+
+/** Claims an approved action for its caller. Otherwise the action ends, waits for a pause or a limit, or goes to people. */
+export async function claimCall(
+  call: Call,
+  approved: StoredCall,
+  ruling: Ruling,
+  deps: CallDeps,
+): Promise<CallAnswer | Changed> {
+  await call.connection.checkKey?.();
+  if (call.connection.signal?.aborted === true) return 'changed';
+  const saved = await saveClaim(call, approved, ruling, deps);
+  if (saved === 'changed' || saved.state.draft.status !== 'executing') return tellWorkflow(deps.client, saved);
+  return grantClaim(saved, findBudget(approved.state, ruling), deps);
+}
+
+/** Checks pauses, limits and the budget, and writes the claim or its refusal, all in one transaction. */
+async function saveClaim(call: Call, action: StoredCall, ruling: Ruling, deps: CallDeps): Promise<Changed> {
+  const { holder, callId, sessionId, given } = call;
+  let { state } = action;
+  const { draft } = state;
+  const caller = createCaller(state.requestId);
+  const { nowMs } = caller;
+  // The call that executes the tool says how long it takes.
+  const before = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
+  const claim = toClaim(before, nowMs);
+  // The line that allows the claim may differ from the one that allowed the action.
+  const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? ruling : draft.call;
+  const version = await deps.store.requests.claimRequestEffect(
+    { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
+    claim,
+    { ...deps.limits, attestations: [], mandate: draft.mandate, budget: findBudget(state, ruling) },
+    (_, result) => {
+      const update = buildCallUpdate(result.claimed ? before : action.state, (changing) => {
+        changing.addLimitAlertNotifications('alerts' in result ? result.alerts : []);
+        if (!result.claimed && result.why === 'not_covered') return reopen(changing, call, { action, ruling });
+        if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
+        const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
+        changing.recordExecutionStart(approval, [], result.use, nowMs);
+        return { holder, callId, sessionId, store: given.store, rule, line, rulesVersion, because };
+      });
+      ({ state } = update);
+      return update;
+    },
+  );
+  return version === 'changed' ? version : { ...action, version, state };
+}
+
+/** Hands a new claim to its caller, once Temporal has its copy. */
+async function grantClaim(
+  claimed: StoredCall,
+  budget: BudgetUse | undefined,
+  deps: CallDeps,
+): Promise<CallAnswer | 'changed'> {
+  let isFirst: boolean;
+  try {
+    isFirst = await storeCopy({ state: claimed.state, version: claimed.version, ...omitUndefined({ budget }) }, deps);
+  } catch (error) {
+    await failUnstarted(claimed, deps);
+    throw error;
+  }
+  return isFirst ? permitStart(claimed) : refuseLostClaim(claimed, deps);
+}
+
+/** Hands a claim again to the attempt that holds it, because the first answer was lost. */
+export async function repeatClaim(call: Call, stored: StoredCall, deps: CallDeps): Promise<CallAnswer | 'changed'> {
+  await call.connection.checkKey?.();
+  const claimed = await changeCall(stored, deps.store, () => ({ isRepeated: true }));
+  if (claimed === 'changed') return claimed;
+  const isFirst = await storeCopy({ state: claimed.state, version: claimed.version }, deps);
+  return isFirst ? permitStart(claimed) : refuseLostClaim(claimed, deps);
+}
+
+/**
+ * Returns whether an action that ended because Temporal was away had run before the database was restored. Everything
+ * is stopped then.
+ */
+export async function hidesLostClaim(ended: StoredCall, deps: CallDeps): Promise<boolean> {
+  const { state, version } = ended;
+  if (state.draft.error !== NOT_STARTED) return false;
+  if (await storeCopy({ state, version }, deps)) return false;
+  await refuseLostClaim(ended, deps);
+  return true;
+}
+
+function permitStart({ state: { requestId: id, draft } }: StoredCall): CallAnswer {
+  const withinMs = Math.min(START_WITHIN_MS, draft.request.timeoutSeconds * 1_000);
+  const startWithinMs = Math.max((draft.begunAtMs ?? 0) + withinMs - Date.now(), 0);
+  return { status: 'run', id, ...omitUndefined({ edits: findEdits(draft) }), startWithinMs };
+}
+
+/** An earlier claim of the action is not in the database, so the database was restored. */
+async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'changed'> {
+  const { client, store } = deps;
+  await markUnknown(state, 'The database was restored to a time before an earlier execution of this call.', deps);
+  const id = await getCopyId(state.requestId, store);
+  const lost = { id, runId: '', type: 'toolCall', closedAt: new Date().toISOString() } as const;
+  const { namespace } = client.options;
+  await store.recovery.saveComparison({ namespace, until: undefined, lost: [lost] });
+  return 'changed';
+}
+
+class ClaimInUse extends Error {}
+
+/** Ends a call whose claim no caller has received, so that an outage of Temporal leaves no unknown outcome. */
+async function failUnstarted({ state: { requestId: id } }: StoredCall, { store, limits }: CallDeps): Promise<void> {
+  const time = new Date().toISOString();
+  const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error: NOT_STARTED } as const;
+  try {
+    await store.requests.settleRequestEffect(createCaller(id), settlement, limits, (state, { alerts }) => {
+      // The same attempt has asked again, and may have received the claim.
+      if (!isCall(state) || state.draft.status !== 'executing' || state.draft.call.isRepeated) throw new ClaimInUse();
+      return buildCallUpdate(state, (draft) => {
+        draft.addLimitAlertNotifications(alerts);
+        draft.recordOutcome({ error: NOT_STARTED }, { source: 'attempt', by: 'attempt' });
+      });
+    });
+  } catch (error) {
+    if (!(error instanceof ClaimInUse)) throw error;
+  }
+}
+
+// The signature of a draft protects the credentials of an executor. A caller uses its own.
+const UNSIGNED = 'unsigned';
+
+export function toClaim({ requestId: id, createdAtMs, draft }: CallRequest, claimedMs: number): ClaimRequest {
+  const { agent, run, timeoutSeconds } = draft.request;
+  const [action, digest] = [currentAction(draft), currentDigest(draft)];
+  const toTime = (ms: number): string => new Date(ms).toISOString();
+  const times = { createdAt: toTime(createdAtMs), expiresAt: toTime(draft.expiresAtMs) };
+  return {
+    draftId: id,
+    digest,
+    kind: action.kind,
+    run,
+    agent,
+    worker: agent,
+    time: toTime(claimedMs),
+    dueAt: toTime(claimedMs + timeoutSeconds * 1_000),
+    signed: { draft: { id, ...action, agent, run, ...times, digest, keyId: UNSIGNED }, signature: '' },
+  };
+}

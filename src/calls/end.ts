@@ -1,0 +1,62 @@
+import { randomUUID } from 'node:crypto';
+import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
+import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import { explainToolDenial } from '../judge/tool-rules.ts';
+import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import { identifyCall, isUnclaimed } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import type { Obstacle } from '../policy/dispatch/obstacle.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { toCallState, toRecord } from './call.ts';
+import type { Call } from './call.ts';
+import { changeCall, saveUpdate } from './change.ts';
+import type { Changed } from './change.ts';
+import type { CallDeps } from './deps.ts';
+import type { Ruling } from './ruling.ts';
+import { tellWorkflow } from './workflow.ts';
+
+type Denial = Pick<Ruling, 'rule' | 'because'>;
+
+/** Records a denial, and withdraws the call's open action, unless a mistake in the rules file denies it. */
+export async function denyCall(
+  call: Call,
+  action: StoredCall | undefined,
+  ruling: Ruling,
+  deps: CallDeps,
+): Promise<CallAnswer | 'changed'> {
+  const kept = ruling.isFaulty === true ? action : undefined;
+  if (action !== undefined && kept === undefined && (await withdraw(action, explainDenial(ruling), deps)) === 'changed')
+    return 'changed';
+  const record = toRecord(call, toCallState(call, ruling));
+  await deps.store.agentSessions.recordCall({ ...record, result: 'denied', id: randomUUID() });
+  return { status: 'denied', ...(kept && { id: kept.state.requestId }), message: explainToolDenial(ruling) };
+}
+
+export async function withdrawDenied(agent: string, call: ToolCall, denial: Denial, deps: CallDeps): Promise<void> {
+  for (const action of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
+    if (isUnclaimed(action.state)) await withdraw(action, explainDenial(denial), deps);
+}
+
+/** Withdraws a request whose terms the rules have changed. The next round asks again in a new one. */
+export function withdrawRequest(action: StoredCall, deps: CallDeps): Promise<Changed> {
+  return withdraw(action, 'The rules now have other terms for this call, so a new request replaces this one.', deps);
+}
+
+/** Ends an approved action that has expired, or that the operator's configuration no longer permits. */
+export async function endAction(action: StoredCall, { why, reason }: Obstacle, deps: CallDeps): Promise<Changed> {
+  const ended = await changeCall(action, deps.store, (draft) =>
+    why === 'expired' ? draft.expireDraft() : draft.endWithoutExecution('verify_failed', reason),
+  );
+  return tellWorkflow(deps.client, ended);
+}
+
+function explainDenial({ rule, because }: Denial): string {
+  return `Rule ${rule} now denies this call: ${because}`;
+}
+
+async function withdraw(action: StoredCall, reason: string, { client, store }: CallDeps): Promise<Changed> {
+  const changes = createEmptyChanges();
+  const ended = cancelUnstartedParts(action.state, reason, changes, Date.now()) as CallRequest;
+  const draft = { ...ended.draft, call: { ...ended.draft.call, isWithdrawn: true as const } };
+  return tellWorkflow(client, await saveUpdate(action, store, { state: { ...ended, draft }, changes }));
+}

@@ -1,0 +1,88 @@
+import { isDeepStrictEqual } from 'node:util';
+import type { JsonObject } from '../../contract/json.ts';
+import { REQUEST_APPROVAL } from '../../contract/mcp.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
+import type { Context } from '../../judge/context.ts';
+import { createLocalContext } from '../../judge/local-context.ts';
+import { isPlainMcpCall } from '../../judge/mcp.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import { judgeServerCall } from '../../judge/server-call.ts';
+import { judgeTool } from '../../judge/tool-rules.ts';
+import type { Entrance } from '../call.ts';
+import { combineRulings, toRuling } from '../ruling.ts';
+import type { Ruling } from '../ruling.ts';
+
+/** The folder and the rules of an MCP session. */
+export interface McpRules {
+  readonly folder: string;
+  readonly loadRules: () => Promise<LoadedRules>;
+  /** Returns rules that an operator has applied. They can only make a verdict stricter. */
+  readonly loadAppliedRules?: () => Promise<LoadedRules | undefined>;
+}
+
+export const APPROVAL_TOOL = `mandate/${REQUEST_APPROVAL.name}`;
+
+// The judge names these if no line and no built-in rule matches.
+const DEFAULTS = ['reading-tool', 'changing-tool'];
+
+const CONTEXTS = new WeakMap<McpRules, Context>();
+
+/** Returns the entrance of a wrapped server's tool. A `concern` forces a question, and is shown to approvers. */
+export function createServerToolEntrance(
+  session: McpRules,
+  tool: ServerTool,
+  given: JsonObject,
+  concern?: string,
+): Entrance {
+  const [judgeOwn, judgeApplied] = [createJudge(session, tool, given), createJudge(session, tool, given)];
+  return {
+    async judge(input) {
+      const own = judgeOwn(input, await session.loadRules());
+      const loaded = await session.loadAppliedRules?.();
+      const applied = loaded && judgeApplied(input, loaded);
+      const isSilent = applied === undefined || (applied.line === undefined && DEFAULTS.includes(applied.rule));
+      return { ...(isSilent ? own : combineRulings(own, applied)), concern };
+    },
+    describe: () => ({ folder: session.folder }),
+    isDecidedFor: () => true,
+  };
+}
+
+/** Returns the entrance of Mandate's own tool, with which an agent asks about something that it does itself. */
+export function createApprovalToolEntrance(session: McpRules, title: string): Entrance {
+  return {
+    async judge(input) {
+      const loaded = await session.loadRules();
+      const byLine = judgeTool({ tool: APPROVAL_TOOL, input }, loaded);
+      // A line can choose the approvers, but cannot approve in their place.
+      if (byLine.verdict === 'ask' || byLine.verdict === 'deny') return toRuling(byLine, loaded);
+      const because = 'the agent asks for an approval';
+      return toRuling({ verdict: 'ask', rule: REQUEST_APPROVAL.name, because, terms: byLine.terms }, loaded);
+    },
+    describe: () => ({ folder: session.folder, question: { title } }),
+    isDecidedFor: () => true,
+  };
+}
+
+function createJudge(
+  session: McpRules,
+  serverTool: ServerTool,
+  given: JsonObject,
+): (input: JsonObject, loaded: LoadedRules) => Ruling {
+  // A waiting call is judged twice a second, and reading a command can take as long.
+  let last: { loaded: LoadedRules; input: JsonObject; ruling: Ruling } | undefined;
+  const getContext = (tool: string, input: JsonObject): Context => {
+    // Only commands depend on the branch, which is all of a session's context that changes.
+    const context = (isPlainMcpCall(tool, input) && CONTEXTS.get(session)) || createLocalContext(session.folder, true);
+    CONTEXTS.set(session, context);
+    return context;
+  };
+  return (input, loaded) => {
+    const isSame = last?.loaded.rules === loaded.rules && last.loaded.faults === loaded.faults;
+    if (last === undefined || !isSame || !isDeepStrictEqual(last.input, input)) {
+      const judgement = judgeServerCall(serverTool, { given, input }, loaded, getContext);
+      last = { loaded, input, ruling: toRuling(judgement, loaded, serverTool) };
+    }
+    return last.ruling;
+  };
+}

@@ -1,0 +1,61 @@
+import { findRejection } from '../activities/approval/earlier-rejections.ts';
+import { readClaimFacts } from '../activities/dispatch/claim-facts.ts';
+import type { ApprovedAction } from '../activities/dispatch/claim-facts.ts';
+import { digestOf } from '../contract/canonical.ts';
+import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
+import { isUnclaimed } from '../policy/call/call-request.ts';
+import { currentAction } from '../policy/dispatch/draft-state.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { Call } from './call.ts';
+import type { CallDeps } from './deps.ts';
+import type { CallFacts, Progress } from './next.ts';
+import { findBudget, raiseRuling } from './ruling.ts';
+
+/** Reads everything that the next step of a call depends on. Changes nothing. */
+export async function readFacts(call: Call, progress: Progress, deps: CallDeps): Promise<CallFacts> {
+  const { store } = deps;
+  const found = progress.written === undefined ? await findAction(call, progress, deps) : { action: progress.written };
+  const { action } = found;
+  if (action !== undefined && !isUnclaimed(action.state)) return { ...progress, ...found };
+  const input = action === undefined ? call.given.input : currentAction(action.state.draft).payload;
+  const ruling = raiseRuling(await call.entrance.judge(input), call.action, deps.approvalRules);
+  if (action?.state.draft.status !== 'approved') return { ...progress, ...found, ruling };
+  const claim = await readClaimFacts(toApproved(action), deps);
+  const mayClaim = call.holder !== undefined && call.connection.signal?.aborted !== true;
+  const budget = findBudget(action.state, ruling);
+  // A claim checks its budget in its own transaction.
+  const isOverBudget = !mayClaim && budget !== undefined && !(await store.toolCalls.fitsBudget(call.agent, budget));
+  return { ...progress, ...found, ruling, approval: { claim, mayClaim, isOverBudget } };
+}
+
+async function findAction(
+  { identity, callId, sessionId, given, entrance, action }: Call,
+  { joinedId }: Progress,
+  { store }: CallDeps,
+): Promise<Pick<CallFacts, 'stop' | 'action' | 'latest'>> {
+  const { stop } = await store.agentSessions.getStatus(sessionId);
+  const equal = await store.toolCalls.listEqual(identity, callId, joinedId);
+  const seeker = { callId, repeatable: given.repeatable, joinedId };
+  const chosen = chooseCall(equal, { ...seeker, isDecidedFor: (request) => entrance.isDecidedFor(request) });
+  const found = { stop, action: chosen, latest: equal.at(-1) };
+  if (chosen === undefined || !isRejectedByPeople(chosen.state)) return found;
+  // People can lift a rejection, and it does not cover other arguments under the same key.
+  const { run, action: rejected } = chosen.state.draft.request;
+  const rejection = await findRejection(run, digestOf({ ...rejected, payload: action.payload }), store);
+  return { ...found, action: rejection && chosen };
+}
+
+function toApproved({ state: { requestId, draft, question } }: StoredCall): ApprovedAction {
+  const { agent, run } = draft.request;
+  return {
+    draftId: requestId,
+    agent,
+    run,
+    action: currentAction(draft),
+    declared: [],
+    ready: { nonDelegable: [] },
+    expiresAtMs: draft.expiresAtMs,
+    asked: question?.approval.terms ?? 'none',
+    mandate: draft.mandate,
+  };
+}

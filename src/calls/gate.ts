@@ -1,0 +1,123 @@
+import { validateActionSize } from '../activities/dispatch/admission.ts';
+import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../contract/call/call.ts';
+import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
+import { DEFAULT_RULES } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/rule-set.ts';
+import { askPeople } from './ask.ts';
+import { createCall } from './call.ts';
+import type { Call, Connection, Entrance } from './call.ts';
+import type { Changed } from './change.ts';
+import { claimCall, repeatClaim } from './claim.ts';
+import { createAction } from './create.ts';
+import type { CallDeps } from './deps.ts';
+import { denyCall, endAction, withdrawDenied, withdrawRequest } from './end.ts';
+import { createFrameworkEntrance } from './entrances/framework.ts';
+import { readFacts } from './facts.ts';
+import { nextCallStep } from './next.ts';
+import type { CallStep, Progress } from './next.ts';
+import { findCall, markOverdue, reportOutcome, tellOutcome } from './report.ts';
+import type { Ruling } from './ruling.ts';
+import { Wait } from './wait.ts';
+
+/** The one way by which the calls of frameworks, MCP servers and coding agents are approved and claimed. */
+export interface Calls {
+  /**
+   * Finds or creates the action of a call, waits up to `waitSeconds`, and claims the action once it is approved. The
+   * default entrance is that of frameworks.
+   */
+  govern(agent: string, call: ToolCall, connection?: Connection, entrance?: Entrance): Promise<CallAnswer>;
+  report(agent: string, id: string, outcome: CallOutcome, connection?: Connection): Promise<OutcomeAnswer>;
+  /** Withdraws the open actions of a call that a hook has denied by itself. */
+  withdraw(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
+  /** Returns how an action of the agent stands. Claims nothing. */
+  read(agent: string, id: string): Promise<CallAnswer | undefined>;
+  /** Returns whether an approval rule of the operator names a tool. */
+  hasApprovalRule(tool: string): boolean;
+  readonly loadRules: (agent: string) => Promise<LoadedRules>;
+  readonly loadAppliedRules: (agent: string) => Promise<LoadedRules | undefined>;
+}
+
+export function createCalls(deps: CallDeps): Calls {
+  const { loadRules = async () => ({ rules: DEFAULT_RULES }), loadAppliedRules = async () => undefined } = deps;
+  let checked: Promise<void> | undefined;
+  return {
+    loadRules,
+    loadAppliedRules,
+
+    async govern(agent, given, connection = {}, entrance = createFrameworkEntrance(given, () => loadRules(agent))) {
+      await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
+        checked = undefined;
+        throw error;
+      }));
+      return passGate(createCall({ agent, given, connection, entrance }, deps.user), deps);
+    },
+
+    report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
+
+    withdraw: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
+
+    async read(agent, id) {
+      const action = await findCall(agent, id, deps.store);
+      return action && tellOutcome(action, action.state.draft.call.callId, deps);
+    },
+
+    hasApprovalRule: (tool) => listMatchingNames(Object.keys(deps.approvalRules), toToolSubject(tool)).length > 0,
+  };
+}
+
+async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
+  const tooLarge = validateActionSize(call.action);
+  if (tooLarge !== undefined) return { status: 'denied', message: `Not executed. ${tooLarge}` };
+  const wait = new Wait(call, deps);
+  try {
+    for (let progress: Progress = {}; ;) {
+      const facts = await readFacts(call, progress, deps);
+      const step = nextCallStep(call, facts, Date.now());
+      const result = await takeStep(step, call, wait, deps);
+      if (result !== 'changed' && 'status' in result) return result;
+      progress = remember(progress, step, result);
+    }
+  } finally {
+    await wait.end();
+  }
+}
+
+/**
+ * Returns the answer, or the action if the call goes on. Facts may be stale by now, so each step that writes checks
+ * the version of its action.
+ */
+export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: CallDeps): Promise<CallAnswer | Changed> {
+  switch (step.do) {
+    case 'answer':
+      return step.answer;
+    case 'deny':
+      return denyCall(call, step.action, step.ruling, deps);
+    case 'create':
+      return createAction(call, step.latest, step.ruling, deps);
+    case 'withdraw':
+      return withdrawRequest(step.action, deps);
+    case 'wait':
+      return wait.forChange(step.action);
+    case 'end':
+      return endAction(step.action, step.obstacle, deps);
+    case 'ask':
+      return askPeople(call, step, deps);
+    case 'claim':
+      return claimCall(call, step.action, step.ruling, deps);
+    case 'repeat claim':
+      return repeatClaim(call, step.action, deps);
+    case 'mark overdue':
+      return markOverdue(step.action.state, deps).then(() => 'changed');
+    case 'tell outcome':
+      return tellOutcome(step.action, call.callId, deps);
+  }
+}
+
+/** Returns the progress of a call after a step that has not answered it. */
+export function remember(before: Progress, step: CallStep, result: Changed): Progress {
+  const written = result === 'changed' ? undefined : result;
+  const joinedId = (written ?? ('action' in step ? step.action : undefined))?.state.requestId ?? before.joinedId;
+  const hasTried = step.do === 'wait' || (step.do === 'claim' && written !== undefined);
+  if (step.do !== 'withdraw') return { ...before, joinedId, written, triedId: hasTried ? joinedId : before.triedId };
+  return { joinedId, withdrawnFor: written === undefined ? before.withdrawnFor : step.terms };
+}

@@ -1,0 +1,115 @@
+import { explainStop } from '../activities/agent/calls/explain.ts';
+import type { CallAnswer } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
+import { describeCall, describeConflict } from '../policy/call/answer.ts';
+import { getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
+import { findObstacle } from '../policy/dispatch/obstacle.ts';
+import type { ClaimFacts, Obstacle } from '../policy/dispatch/obstacle.ts';
+import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import type { SessionStatus } from '../store/agent/agent-sessions.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { toQuestion } from './call.ts';
+import type { Call } from './call.ts';
+import type { Ruling } from './ruling.ts';
+
+/** What a call remembers from its earlier rounds. */
+export interface Progress {
+  /** The action of the last round. */
+  readonly joinedId?: string | undefined;
+  /** The action that the last step has written, which saves looking for it. */
+  readonly written?: StoredCall | undefined;
+  /** The action that the call has already tried to claim, or has waited for. */
+  readonly triedId?: string | undefined;
+  /** The terms for which the call has last withdrawn a request. */
+  readonly withdrawnFor?: string | undefined;
+}
+
+export interface CallFacts extends Progress {
+  readonly stop?: SessionStatus['stop'] | undefined;
+  /** The action that answers the call. */
+  readonly action?: StoredCall | undefined;
+  /** The latest action of an equal call. */
+  readonly latest?: StoredCall | undefined;
+  /** Set until the action is claimed or has ended. */
+  readonly ruling?: Ruling;
+  /** Set while the action is approved. */
+  readonly approval?: { readonly claim: ClaimFacts; readonly mayClaim: boolean; readonly isOverBudget: boolean };
+}
+
+export type CallStep =
+  | { readonly do: 'answer'; readonly answer: CallAnswer }
+  | { readonly do: 'deny'; readonly action: StoredCall | undefined; readonly ruling: Ruling }
+  | { readonly do: 'create'; readonly latest: StoredCall | undefined; readonly ruling: Ruling }
+  | { readonly do: 'withdraw'; readonly action: StoredCall; readonly terms: string }
+  | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
+  | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
+  | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }
+  | { readonly do: 'wait' | 'repeat claim' | 'mark overdue' | 'tell outcome'; readonly action: StoredCall };
+
+/** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
+export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallStep {
+  const { stop, action, latest, ruling, approval } = facts;
+  if (stop !== undefined && (action === undefined || isUnclaimed(action.state)))
+    return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
+  if (action !== undefined && isConflict(action.state, call))
+    return { do: 'answer', answer: describeConflict(action.state) };
+  if (ruling?.verdict === 'deny') return { do: 'deny', action, ruling };
+  if (action === undefined) return { do: 'create', latest, ruling: ruling as Ruling };
+  if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
+
+  const terms = findNewTerms(call, action.state, ruling);
+  // Two callers with different rules would otherwise withdraw each other's requests without end.
+  if (terms !== undefined && (approval !== undefined || terms !== facts.withdrawnFor))
+    return { do: 'withdraw', action, terms };
+  if (approval === undefined || isDeferred(action.state, facts, nowMs)) return { do: 'wait', action };
+
+  const obstacle = findObstacle(approval.claim, nowMs);
+  if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return { do: 'end', action, obstacle };
+  const reason = explainAsking(action.state, ruling, obstacle);
+  if (reason !== undefined) return { do: 'ask', action, ruling, reason };
+  if (obstacle !== undefined) return { do: 'end', action, obstacle };
+  if (approval.isOverBudget) return { do: 'ask', action, ruling };
+  if (approval.mayClaim) return { do: 'claim', action, ruling };
+  const { deferred: _deferred, ...ready } = action.state.draft;
+  return { do: 'answer', answer: describeCall({ ...action.state, draft: ready }, call.callId) };
+}
+
+function nextStepAfterClaim({ holder }: Call, action: StoredCall, nowMs: number): CallStep {
+  const { draft } = action.state;
+  if (draft.status !== 'executing') return { do: 'tell outcome', action };
+  if (nowMs > getDueMs(draft)) return { do: 'mark overdue', action };
+  return { do: draft.call.holder === holder ? 'repeat claim' : 'wait', action };
+}
+
+function isConflict({ draft }: CallRequest, { given }: Call): boolean {
+  if (given.key === undefined || (isFinalStatus(draft.status) && draft.status !== 'completed')) return false;
+  // Retention removes the payloads, and keeps the digests.
+  return [draft.request.action, currentAction(draft)].every(
+    (action) => !draft.digests.includes(digestOf({ ...action, payload: given.input })),
+  );
+}
+
+/** Returns the terms that the rules require now, if people were asked under weaker ones. */
+function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
+  const { draft, question } = request;
+  if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
+  // An edit that a line allows needs none of that line's approvers.
+  const isAllowed = ruling.verdict === 'allow' || (ruling.isRaised === true && draft.edited !== undefined);
+  if (isAllowed && ruling.budget === undefined) return undefined;
+  const needed = toQuestion(call, ruling);
+  return meetsTerms(request, needed) ? undefined : formatTerms(needed);
+}
+
+function isDeferred({ requestId, draft: { deferred } }: CallRequest, { triedId }: Progress, nowMs: number): boolean {
+  // A pause has no known end, so each new call checks it.
+  return deferred !== undefined && deferred.untilMs > nowMs && (deferred.result !== 'frozen' || triedId === requestId);
+}
+
+/** Returns why people must decide about an action that a line or a standing approval has approved. */
+function explainAsking(request: CallRequest, ruling: Ruling, obstacle: Obstacle | undefined): string | undefined {
+  if (request.question !== undefined) return undefined;
+  if (isAllowedByLine(request)) return ruling.verdict === 'allow' ? undefined : ruling.because;
+  return ruling.concern ?? obstacle?.reason;
+}

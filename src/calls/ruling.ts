@@ -1,0 +1,103 @@
+import type { Action } from '../contract/action.ts';
+import type { ServerTool } from '../contract/mcp.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+import { mergeTerms } from '../judge/rule-line.ts';
+import type { BudgetUse, LineTerms } from '../judge/rule-line.ts';
+import type { LoadedRules } from '../judge/rule-set.ts';
+import type { Permission } from '../judge/rules.ts';
+import { satisfies } from '../judge/tool-rules.ts';
+import type { ToolJudgement } from '../judge/tool-rules.ts';
+import { minimumRuleForCall } from '../policy/approval/approval-rules.ts';
+import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
+import { isAllowedByLine } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
+
+/** What the rules say about a call now, at any entrance. */
+export interface Ruling extends Pick<
+  CallState,
+  'rule' | 'line' | 'rulesVersion' | 'because' | 'concern' | 'rules' | 'serverTool'
+> {
+  readonly verdict: Permission;
+  /** Who decides. For an allowed call: who decides if its budget is spent, or if something else requires people. */
+  readonly terms: LineTerms;
+  readonly budget?: BudgetUse | undefined;
+  /** Set while the rules file has mistakes, which must not undo people's decisions. */
+  readonly isFaulty?: boolean;
+  /** Set if the line allows the call, but a concern or an approval rule requires people. */
+  readonly isRaised?: true;
+}
+
+/** Converts a judgement by the `loaded` rules. A call that no line matches asks. */
+export function toRuling(judgement: ToolJudgement, loaded: LoadedRules, serverTool?: ServerTool): Ruling {
+  const { verdict, rule, line, because, terms, budget } = judgement;
+  const lines = loaded.rules.lines.filter(({ kind }) => kind === 'tool' || serverTool !== undefined);
+  return {
+    verdict: verdict === 'unmatched' ? 'ask' : verdict,
+    rule,
+    line,
+    rulesVersion: loaded.version,
+    because,
+    terms,
+    budget,
+    isFaulty: loaded.faults !== undefined,
+    // Workers judge the edits of approvers, and have no rules file.
+    ...(Boolean(terms.editable?.length) && { rules: JSON.stringify({ ...loaded.rules, lines }), serverTool }),
+  };
+}
+
+/** Makes an allowed call ask if it has a concern, or if the operator's approval rules require people. */
+export function raiseRuling(ruling: Ruling, action: Action, approvalRules: MinimumApprovalRules): Ruling {
+  const { allowNone, where } = minimumRuleForCall(approvalRules, action);
+  if (ruling.verdict !== 'allow' || (allowNone && ruling.concern === undefined)) return ruling;
+  const because = allowNone ? ruling.because : `an approval is required by ${where.join(' and ')}`;
+  return { ...ruling, verdict: 'ask', because, isRaised: true };
+}
+
+/** Returns the budget that the claim of an action uses. Calls that people have approved use none. */
+export function findBudget(request: CallRequest, { budget }: Ruling): BudgetUse | undefined {
+  return isAllowedByLine(request) ? budget : undefined;
+}
+
+/** Returns whether a ruling lets any number of calls run without people. */
+export function isUnrestricted({ verdict, budget }: Ruling): boolean {
+  return verdict === 'allow' && budget === undefined;
+}
+
+/** Returns a ruling that keeps the restrictions of a project's rules and of those that an operator has applied. */
+export function combineRulings(own: Ruling, applied: Ruling): Ruling {
+  if (own.verdict === 'deny' || isUnrestricted(applied)) return own;
+  if (applied.verdict === 'deny') return applied;
+  if (isUnrestricted(own)) return { ...applied, terms: mergeTerms(applied.terms, { ...own.terms, editable: [] }) };
+  const terms = combineTerms(own.terms, applied.terms);
+  if (terms === undefined) {
+    const because = "the project's rules and the applied rules name different approvers for this call";
+    return { ...applied, verdict: 'deny', because, terms: {}, budget: undefined };
+  }
+  if (applied.verdict === 'ask') return { ...applied, terms };
+  if (own.verdict === 'ask' || isWithin(own.budget, applied.budget)) return { ...own, terms };
+  if (isWithin(applied.budget, own.budget)) return { ...applied, terms };
+  const because = "the project's rules and the applied rules have different budgets for this call";
+  return { ...applied, verdict: 'ask', because, terms, budget: undefined };
+}
+
+/** Returns terms whose approval satisfies both, or undefined if the approvers of neither do. */
+function combineTerms(a: LineTerms, b: LineTerms): LineTerms | undefined {
+  const quorum = Math.max(a.quorum ?? 1, b.quorum ?? 1);
+  const named = [a, b].filter(({ approvers }) => approvers !== undefined);
+  const people: LineTerms | undefined =
+    named.length === 0 ? {} : named.find((one) => named.every((each) => satisfies({ ...one, quorum }, each)));
+  if (people === undefined) return undefined;
+  const timeouts = [a, b].flatMap(({ timeoutSeconds }) => timeoutSeconds ?? []);
+  return omitUndefined({
+    approvers: people.approvers,
+    quorum,
+    timeoutSeconds: timeouts.length === 0 ? undefined : Math.min(...timeouts),
+    editable: a.editable?.filter((name) => b.editable?.includes(name)),
+  });
+}
+
+/** A claim counts for one budget, so that one must imply the other. */
+function isWithin(a: BudgetUse | undefined, b: BudgetUse | undefined): boolean {
+  return a !== undefined && a.name === b?.name && a.max <= b.max && a.seconds >= b.seconds;
+}

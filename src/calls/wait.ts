@@ -1,0 +1,72 @@
+import type { CallAnswer } from '../contract/call/call.ts';
+import { describeCall } from '../policy/call/answer.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
+import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { toRecord } from './call.ts';
+import type { Call } from './call.ts';
+import type { CallDeps } from './deps.ts';
+import { startWorkflow } from './workflow.ts';
+
+// Changes by this process end a wait at once. Those of other processes are found after this time.
+const LOOK_EVERY_MS = 500;
+// Even a call that does not wait learns whether a worker refuses its request, or a standing approval covers it.
+const OPEN_WITHIN_MS = 15_000;
+
+/** The time that one call waits for people, for a limit, or for an equal call. */
+export class Wait {
+  private readonly call: Call;
+  private readonly deps: CallDeps;
+  private readonly waitMs: number;
+  private readonly startMs = performance.now();
+  private readonly calledAtMs = Date.now();
+  private startedId: string | undefined;
+  private askedId: string | undefined;
+
+  constructor(call: Call, deps: CallDeps) {
+    this.call = call;
+    this.deps = deps;
+    this.waitMs = call.given.waitSeconds * 1_000;
+  }
+
+  /** Waits until the action may have changed. Returns the answer if the time is up, or if the caller has gone. */
+  async forChange({ state, execution }: StoredCall): Promise<CallAnswer | 'changed'> {
+    const { call, deps, waitMs } = this;
+    const { requestId, draft, question } = state;
+    const { signal } = call.connection;
+    const answer = describeCall(state, call.callId);
+    // A deferral has ended since the step was chosen.
+    if (answer.status !== 'waiting') return 'changed';
+    const isPending = draft.status === 'pending';
+    if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
+      await startWorkflow(deps.client, state);
+      this.startedId = requestId;
+    }
+    if (isPending && question !== undefined && this.askedId !== requestId) await this.announce(state);
+    const limitMs = isPending && question === undefined ? Math.max(waitMs, OPEN_WITHIN_MS) : waitMs;
+    const leftMs = this.startMs + limitMs - performance.now();
+    if (leftMs <= 0) return answer;
+    await deps.store.toolCalls.waitForChange(requestId, Math.min(leftMs, LOOK_EVERY_MS), signal);
+    return signal?.aborted === true ? answer : 'changed';
+  }
+
+  /** Never rejects: the wait also ends by itself, and a failure must not hide a claim from its caller. */
+  async end(): Promise<void> {
+    if (this.askedId === undefined || this.waitMs === 0) return;
+    await this.deps.store.agentSessions.endWait(this.call.sessionId, this.askedId).catch(() => undefined);
+  }
+
+  /** Lists the request in the session, and first in the inbox while the call waits. */
+  private async announce({ requestId, draft, question }: CallRequest): Promise<void> {
+    const { call, calledAtMs, waitMs } = this;
+    const { agentSessions } = this.deps.store;
+    await this.end();
+    this.askedId = requestId;
+    const totalMs = (call.given.totalWaitSeconds ?? 0) * 1_000;
+    const givesUpAtMs = Math.min(calledAtMs + totalMs, question?.approval.deadlineMs ?? 0);
+    const waitsUntil = new Date(Math.max(calledAtMs + waitMs, givesUpAtMs)).toISOString();
+    if (waitMs > 0) await agentSessions.beginWait(call.sessionId, requestId, waitsUntil);
+    await agentSessions.recordCall({ ...toRecord(call, draft.call), result: 'asked', id: requestId, requestId });
+    await call.connection.onWaiting?.(requestId);
+  }
+}

@@ -1,0 +1,33 @@
+import type { CallRequest } from './call-request.ts';
+import type { CallQuestion } from './call-state.ts';
+
+type Terms = Pick<CallQuestion, 'approvers' | 'rule' | 'editable'>;
+
+/** Returns whether the approval of a request, once it is given, is also one under the `needed` terms. */
+export function meetsTerms({ draft, question }: CallRequest, needed: Terms): boolean {
+  const asked = draft.call.question;
+  const isOpen = draft.status === 'pending';
+  if (isOpen && !(asked.editable ?? []).every((name) => needed.editable?.includes(name))) return false;
+  if (isAtLeast(asked, needed)) return true;
+  const voters = isOpen ? [] : (question?.approval.approvals.map(({ by }) => ({ id: by })) ?? []);
+  return voters.length > 0 && isAtLeast({ approvers: voters, rule: { quorum: voters.length } }, needed);
+}
+
+/** Returns a text that is equal for equal terms. */
+export function formatTerms({ approvers, rule, editable }: Terms): string {
+  return JSON.stringify([approvers, rule?.quorum, editable]);
+}
+
+function isAtLeast(asked: Terms, needed: Terms): boolean {
+  const [given, required] = [asked.rule?.quorum ?? 1, needed.rule?.quorum ?? 1];
+  const isEnough =
+    typeof given === 'number' && typeof required === 'number'
+      ? given >= required
+      : JSON.stringify(given) === JSON.stringify(required);
+  const allowed = listNames(needed);
+  return isEnough && listNames(asked).every((name) => allowed.includes(name));
+}
+
+function listNames({ approvers }: Terms): string[] {
+  return approvers?.map((each) => ('id' in each ? `person ${each.id}` : `group ${each.group}`)) ?? [''];
+}
