@@ -4,7 +4,6 @@ import { ProtocolError, SdkError, SdkErrorCode } from '@modelcontextprotocol/cli
 import type { RequestMethod, ResultTypeMap } from '@modelcontextprotocol/client';
 import { explainStop } from '../../activities/agent/calls/explain.ts';
 import type { CallOutcome } from '../../contract/dispatch/limits.ts';
-import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import { errorMessage } from '../../contract/text.ts';
 import {
   breakerRefusesUntilMs,
@@ -13,7 +12,6 @@ import {
   reopenAfterExpiredProbe,
   admitCall,
 } from '../../policy/dispatch/breaker.ts';
-import { pauseKey } from '../../policy/pause.ts';
 import { ServerUnavailable } from './connect.ts';
 import { limitTime } from './session.ts';
 import type { Exchange } from './session.ts';
@@ -59,11 +57,10 @@ export async function read<Method extends RequestMethod>(
 export async function admitReading({ session, agent }: Exchange, tool?: string): Promise<boolean> {
   const { store, allowedCalls } = session.gateway;
   const sessionId = `${agent}/${session.id}`;
-  const pauseKeys = (tool === undefined ? [] : [toToolSubject(tool), tool]).flatMap((name) => [
-    pauseKey({ scope: 'tool', tool: name }),
-    pauseKey({ scope: 'tool', tool: name, agent }),
-  ]);
-  const { stop, isPaused } = await store.agentSessions.getStatus(sessionId, pauseKeys);
+  const { stop, isPaused } = await store.agentSessions.getStatus(
+    sessionId,
+    tool === undefined ? undefined : { agent, tool },
+  );
   if (stop !== undefined) throw new NotRead(explainStop(stop));
   if (isPaused) return false;
   allowedCalls.count({ sessionId, folder: session.folder });

@@ -1,4 +1,5 @@
 import type { Kysely, Transaction } from 'kysely';
+import { isSameBudget } from '../../judge/budget-name.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { Tables } from '../database/tables.ts';
 import type { ClaimRequest } from '../dispatch/claim.ts';
@@ -18,14 +19,14 @@ export async function sumSpent(
   { agent, time }: Pick<ClaimRequest, 'agent' | 'time'>,
   { name, seconds }: BudgetUse,
 ): Promise<number> {
-  const { spent } = await db
+  const rows = await db
     .selectFrom('budget_uses')
-    .select((eb) => eb.fn.sum('amount').as('spent'))
+    .select((eb) => ['budget' as const, eb.fn.sum('amount').as('spent')])
     .where('agent', '=', agent)
-    .where('budget', '=', name)
     .where('usedAt', '>', new Date(Date.parse(time) - seconds * 1_000).toISOString())
-    .executeTakeFirstOrThrow();
-  return Number(spent);
+    .groupBy('budget')
+    .execute();
+  return rows.filter(({ budget }) => isSameBudget(budget, name)).reduce((sum, { spent }) => sum + Number(spent), 0);
 }
 
 export async function useBudget(
