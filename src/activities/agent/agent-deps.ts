@@ -1,7 +1,7 @@
 import type { HookRules } from '../../judge/hook/faults.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
-import type { Calls } from '../call/calls.ts';
+import type { Calls } from '../../calls/gate.ts';
 import type { EnforcementDeps } from '../enforcement/enforce.ts';
 
 /** Dependencies of the role `agents`. They include neither the draft key nor a provider's credentials. */

@@ -1,1 +1,0 @@
-export type { Calls } from '../../calls/gate.ts';
