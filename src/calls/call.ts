@@ -10,6 +10,7 @@ import { identifyCall } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
+import { citeRuling } from './ruling.ts';
 import type { Ruling } from './ruling.ts';
 
 /** What differs between the calls of frameworks, MCP servers and hooks. */
@@ -100,8 +101,8 @@ export function toQuestion({ question }: Call, { terms }: Ruling): CallQuestion 
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
-  const { rule, line, rulesVersion, because, concern, rules, serverTool } = ruling;
-  const ruled = { rule, line, rulesVersion, because, concern, rules, serverTool };
+  const { concern, rules, serverTool } = ruling;
+  const ruled = { ...citeRuling(ruling), concern, rules, serverTool };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
 }
 

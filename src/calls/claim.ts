@@ -14,7 +14,7 @@ import type { Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { markUnknown } from './report.ts';
-import { findBudget } from './ruling.ts';
+import { citeRuling, findBudget } from './ruling.ts';
 import type { Ruling } from './ruling.ts';
 import { tellWorkflow } from './workflow.ts';
 
@@ -51,7 +51,7 @@ async function saveClaim(call: Call, action: StoredCall, ruling: Ruling, deps: C
   const before = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
   const claim = toClaim(before, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
-  const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? ruling : draft.call;
+  const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
   const version = await deps.store.requests.claimRequestEffect(
     { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
     claim,

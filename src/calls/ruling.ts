@@ -13,12 +13,20 @@ import { isAllowedByLine } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 
+type Citation = Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>;
+
+/** The rules that have judged a call. */
+export interface RulesSource {
+  readonly loaded: LoadedRules;
+  /** A folder of the project whose file they are. Empty for the rules of an agent. */
+  readonly folder: string;
+}
+
 /** What the rules say about a call now, at any entrance. */
-export interface Ruling extends Pick<
-  CallState,
-  'rule' | 'line' | 'rulesVersion' | 'because' | 'concern' | 'rules' | 'serverTool'
-> {
+export interface Ruling extends Pick<CallState, 'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool'> {
   readonly verdict: Permission;
+  /** Missing if a hook on another machine, or the copy of the rules in a task, has decided. */
+  readonly source?: RulesSource | undefined;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if something else requires people. */
   readonly terms: LineTerms;
   readonly budget?: BudgetUse | undefined;
@@ -28,15 +36,16 @@ export interface Ruling extends Pick<
   readonly isRaised?: true;
 }
 
-/** Converts a judgement by the `loaded` rules. A call that no line matches asks. */
-export function toRuling(judgement: ToolJudgement, loaded: LoadedRules, serverTool?: ServerTool): Ruling {
+/** Converts a judgement by the rules of a source. A call that no line matches asks. */
+export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTool?: ServerTool): Ruling {
+  const { loaded } = source;
   const { verdict, rule, line, because, terms, budget } = judgement;
   const lines = loaded.rules.lines.filter(({ kind }) => kind === 'tool' || serverTool !== undefined);
   return {
     verdict: verdict === 'unmatched' ? 'ask' : verdict,
     rule,
     line,
-    rulesVersion: loaded.version,
+    source,
     because,
     terms,
     budget,
@@ -44,6 +53,16 @@ export function toRuling(judgement: ToolJudgement, loaded: LoadedRules, serverTo
     // Workers judge the edits of approvers, and have no rules file.
     ...(Boolean(terms.editable?.length) && { rules: JSON.stringify({ ...loaded.rules, lines }), serverTool }),
   };
+}
+
+/** Returns the fields by which a call names what has decided about it. */
+export function citeRuling({
+  rule,
+  line,
+  source,
+  because,
+}: Pick<Ruling, 'rule' | 'line' | 'source' | 'because'>): Citation {
+  return { rule, line, rulesVersion: source?.loaded.version, because };
 }
 
 /** Makes an allowed call ask if it has a concern, or if the operator's approval rules require people. */

@@ -6,13 +6,14 @@ import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-
 import { explainStop } from '../activities/agent/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';
 import { MandateError } from '../client/error.ts';
-import { loadCodingAgentRules } from '../config/agent-rules.ts';
+import { loadHookRules } from '../config/hook-rules.ts';
 import { keepSessionProject } from '../config/session-project.ts';
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessage } from '../contract/agent/team-hook.ts';
 import { truncate } from '../contract/text.ts';
 import { CHECK_ANSWER, isCheckCall } from '../judge/hook/check.ts';
 import { explainDenial } from '../judge/hook/decide.ts';
+import { explainFaults } from '../judge/hook/faults.ts';
 import { canModelReceiveContext, NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
@@ -83,7 +84,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     // A forgotten session only reads the same text again.
     if (reportedFaults.size >= MAX_SESSIONS_WITH_FAULTS) reportedFaults.clear();
     reportedFaults.set(sessionId, faults);
-    return `The built-in rules for coding agents apply, because the rules file has mistakes. Tell the person who runs you to correct them:\n${faults}`;
+    return faults;
   };
 
   const answerCall = async (call: HookCall, hook: Hook, adopted?: JudgedCall): Promise<Answer> => {
@@ -102,7 +103,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     // Revoking a client also stops its sessions on other machines.
     const stop = status.stop ?? (adopted && (await readSessionStatus(`${call.client}/`))?.stop);
     if (stop !== undefined) return deny({ rule: 'stopped', because: stop.reason }, explainStop(stop));
-    const judged = adopted ?? (await judgeCallInProject(call));
+    const judged = adopted ?? (await judgeCallInProject(call, options.dataFolder, hook.variables));
     const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
@@ -117,7 +118,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
         );
       case 'deny':
         if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
-        return deny(decision, explainDenial(decision, call));
+        return deny(decision, explainDenial(decision, call, faults));
       case 'ask':
         // The gateways of this machine do not serve other machines.
         if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
@@ -129,7 +130,8 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     if (event.event === 'turn ended') {
       // Reaches clients that show the model nothing beside an allowed call.
       const { folder } = event;
-      const faults = folder === undefined ? undefined : loadCodingAgentRules(findProjectFolder(folder)).faults;
+      const faults =
+        folder === undefined ? undefined : explainFaults(loadHookRules(findProjectFolder(folder), options.dataFolder));
       const news = takeNewFaults(toSessionId(event), faults);
       return (await awaitDecisionAtTurnEnd(event, hook, store, news)) ?? MUST_WAIT;
     }

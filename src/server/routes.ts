@@ -25,6 +25,8 @@ import type { Traces } from '../temporal/traces.ts';
 export interface AgentCallSettings {
   /** Known only to programs that can read the data folder. */
   readonly hookSecret: string;
+  /** Has the last good version of each rules file. Default: none is kept. */
+  readonly dataFolder?: string;
   /** The person who runs the agents. Decides unless the rules file names approvers. */
   readonly user?: string | undefined;
   /** Receives each call before it is judged. */

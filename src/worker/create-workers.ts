@@ -27,7 +27,7 @@ import {
   createRunActivities,
   createEndAgentActivities,
 } from '../activities/index.ts';
-import { loadCodingAgentRules } from '../config/agent-rules.ts';
+import { loadHookRules } from '../config/hook-rules.ts';
 import { listChannelNames } from '../activities/notification/channels.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
@@ -299,7 +299,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
-              loadRules: loadCodingAgentRules,
+              loadRules: (project) => loadHookRules(project, config.dataFolder),
               calls: createCalls({ ...shared, client }),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },

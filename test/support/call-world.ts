@@ -14,6 +14,7 @@ import { issueAgentKey } from './agent-key.ts';
 import { createCallsOn } from './call-deps.ts';
 import { startMandate } from './mandate.ts';
 import type { Mandate } from './mandate.ts';
+import { until } from './until.ts';
 
 export { createCallsOn };
 
@@ -102,16 +103,20 @@ export class CallWorld {
 
   /** Sends a call with a new attempt, unless it has one or `undefined`. */
   async call(call: ToolCallInput, signal?: AbortSignal): Promise<CallAnswer> {
-    const response = await this.post('/calls', { attempt: randomUUID(), ...call }, signal && { signal });
-    return CallAnswer.parse(await readAnswer(response));
+    return CallAnswer.parse(await this.send('/calls', { attempt: randomUUID(), ...call }, signal));
   }
 
   async report(id: string, outcome: CallOutcome): Promise<OutcomeAnswer> {
-    return OutcomeAnswer.parse(await readAnswer(await this.post(`/calls/${id}/outcome`, outcome)));
+    return OutcomeAnswer.parse(await this.send(`/calls/${id}/outcome`, outcome));
   }
-}
 
-async function readAnswer(response: Response): Promise<unknown> {
-  if (!response.ok) throw new Error(`${response.status}: ${await response.text()}`);
-  return response.json();
+  /** Sends the same body again while the server is unavailable, as clients do. */
+  private async send(path: string, body: unknown, signal?: AbortSignal): Promise<unknown> {
+    const response = await until('an answer', async () => {
+      const each = await this.post(path, body, signal && { signal });
+      return each.status !== 503 && each;
+    });
+    if (!response.ok) throw new Error(`${response.status}: ${await response.text()}`);
+    return response.json();
+  }
 }

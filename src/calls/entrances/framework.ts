@@ -9,7 +9,7 @@ export function createFrameworkEntrance({ tool }: ToolCall, loadRules: () => Pro
   return {
     async judge(input) {
       const loaded = await loadRules();
-      return toRuling(judgeTool({ tool, input }, loaded), loaded);
+      return toRuling(judgeTool({ tool, input }, loaded), { loaded, folder: '' });
     },
     describe: () => ({}),
     isDecidedFor: () => true,

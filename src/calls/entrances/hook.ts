@@ -14,7 +14,7 @@ import type { Entrance } from '../call.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
-export type HookDecision = Decision & Pick<Ruling, 'rulesVersion' | 'isFaulty'>;
+export type HookDecision = Decision & Pick<Ruling, 'source' | 'isFaulty'>;
 
 /**
  * Returns the entrance of a coding agent's hook, in a session or in a task. `judge` returns the decision by the
@@ -61,14 +61,14 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const { verdict, rule, line, rulesVersion, because, budget, isFaulty = false } = decision;
+  const { verdict, rule, line, source, because, budget, isFaulty = false } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
     verdict: verdict === 'ask' && budget !== undefined ? 'allow' : verdict,
     rule,
     line,
-    rulesVersion,
+    source,
     because: redactSecrets(because),
     terms,
     budget,

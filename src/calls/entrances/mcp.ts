@@ -34,7 +34,10 @@ export function createServerToolEntrance(
   given: JsonObject,
   concern?: string,
 ): Entrance {
-  const [judgeOwn, judgeApplied] = [createJudge(session, tool, given), createJudge(session, tool, given)];
+  const [judgeOwn, judgeApplied] = [
+    createJudge(session, tool, given, session.folder),
+    createJudge(session, tool, given, ''),
+  ];
   return {
     async judge(input) {
       const own = judgeOwn(input, await session.loadRules());
@@ -53,11 +56,12 @@ export function createApprovalToolEntrance(session: McpRules, title: string): En
   return {
     async judge(input) {
       const loaded = await session.loadRules();
+      const source = { loaded, folder: session.folder };
       const byLine = judgeTool({ tool: APPROVAL_TOOL, input }, loaded);
       // A line can choose the approvers, but cannot approve in their place.
-      if (byLine.verdict === 'ask' || byLine.verdict === 'deny') return toRuling(byLine, loaded);
+      if (byLine.verdict === 'ask' || byLine.verdict === 'deny') return toRuling(byLine, source);
       const because = 'the agent asks for an approval';
-      return toRuling({ verdict: 'ask', rule: REQUEST_APPROVAL.name, because, terms: byLine.terms }, loaded);
+      return toRuling({ verdict: 'ask', rule: REQUEST_APPROVAL.name, because, terms: byLine.terms }, source);
     },
     describe: () => ({ folder: session.folder, question: { title } }),
     isDecidedFor: () => true,
@@ -68,6 +72,7 @@ function createJudge(
   session: McpRules,
   serverTool: ServerTool,
   given: JsonObject,
+  folder: string,
 ): (input: JsonObject, loaded: LoadedRules) => Ruling {
   // A waiting call is judged twice a second, and reading a command can take as long.
   let last: { loaded: LoadedRules; input: JsonObject; ruling: Ruling } | undefined;
@@ -81,7 +86,7 @@ function createJudge(
     const isSame = last?.loaded.rules === loaded.rules && last.loaded.faults === loaded.faults;
     if (last === undefined || !isSame || !isDeepStrictEqual(last.input, input)) {
       const judgement = judgeServerCall(serverTool, { given, input }, loaded, getContext);
-      last = { loaded, input, ruling: toRuling(judgement, loaded, serverTool) };
+      last = { loaded, input, ruling: toRuling(judgement, { loaded, folder }, serverTool) };
     }
     return last.ruling;
   };

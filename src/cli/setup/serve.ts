@@ -142,6 +142,7 @@ export async function startApproverPage(
       mcp,
       agentCalls: {
         hookSecret,
+        dataFolder: config.dataFolder,
         user,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
         isBehindGateway: (call: HookCall) => isBehindGateway(hookFolder, call),

@@ -1,7 +1,9 @@
 import type { Context } from 'hono';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
-import { CLIENTS } from '../../judge/hook/message.ts';
-import type { AgentClient } from '../../judge/hook/message.ts';
+import { CLIENT_IDS } from '../../contract/coding-clients.ts';
+import type { AgentClient } from '../../contract/coding-clients.ts';
+import type { Env } from '../../files/client-places.ts';
+import { parseVariables, VARIABLES_HEADER } from '../../judge/hook/moves.ts';
 
 /** The hook that has sent a message. */
 export interface Hook {
@@ -9,6 +11,8 @@ export interface Hook {
   readonly client: AgentClient;
   /** The folder where the session started, if the message does not name it. */
   readonly sessionFolder: string | undefined;
+  /** Its variables that move the folders of clients. */
+  readonly variables?: Env;
   /** Whether a person sits at the client's terminal. */
   readonly isAttended: boolean;
   /** False for the hook's script, which leaves waiting to its program. */
@@ -28,13 +32,14 @@ export interface Hook {
 
 /** Reads the headers of a hook. Returns undefined for an unknown client. */
 export function readHook({ req }: Context, pageUrl: string | undefined): Omit<Hook, 'notify'> | undefined {
-  const client = CLIENTS.find((each) => each === req.header('X-Agent-Client'));
+  const client = CLIENT_IDS.find((each) => each === req.header('X-Agent-Client'));
   if (client === undefined) return undefined;
   const folder = req.header('X-Agent-Folder');
   return {
     client,
     // Node reads headers as Latin-1.
     sessionFolder: folder && Buffer.from(folder, 'latin1').toString(),
+    variables: parseVariables(req.header(VARIABLES_HEADER)),
     isAttended: req.header('X-Agent-Attended') === '1',
     mayWait: req.header('X-Agent-Wait') !== 'no',
     pageUrl: pageUrl ?? `http://${req.header('Host')}`,

@@ -1,10 +1,13 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
-import { loadCodingAgentRules } from '../../config/agent-rules.ts';
+import { loadHookRules } from '../../config/hook-rules.ts';
+import type { Env } from '../../files/client-places.ts';
 import type { AskGit, Context } from '../../judge/context.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
+import { explainFaults } from '../../judge/hook/faults.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
+import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext, MAX_GIT_MS, QUIET_GIT } from '../../judge/local-context.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 
@@ -13,7 +16,7 @@ const run = promisify(execFile);
 export interface JudgedCall {
   readonly decision: HookDecision;
   readonly rules: RuleSet;
-  /** The mistakes in the rules file. The built-in rules apply until they are corrected. */
+  /** What the agent reads about the mistakes in the rules file. */
   readonly faults?: string | undefined;
   /** Returns the decision by the rules as they are then, for a call that waits. */
   readonly judgeAgain: () => Promise<HookDecision>;
@@ -36,15 +39,18 @@ export async function followRules(
     if (loaded.version !== before.version || loaded.faults !== before.faults) decision = await decide();
     return decision;
   };
-  return { decision, rules: loaded.rules, faults: loaded.faults, judgeAgain };
+  return { decision, rules: loaded.rules, faults: explainFaults(loaded), judgeAgain };
 }
 
 /** Judges a call by the rules of its project. */
-export function judgeCallInProject(call: HookCall): Promise<JudgedCall> {
-  const context = createLocalContext(call.folder, true);
+export function judgeCallInProject(call: HookCall, dataFolder?: string, variables: Env = {}): Promise<JudgedCall> {
+  const context = addMoves(createLocalContext(call.folder, true), variables, { MANDATE_DATA: dataFolder });
   return followRules(
-    () => loadCodingAgentRules(context.project),
-    async ({ rules, version }) => ({ ...(await decideWithGit(call, context, rules)), rulesVersion: version }),
+    () => loadHookRules(context.project, dataFolder),
+    async (loaded) => ({
+      ...(await decideWithGit(call, context, loaded.rules)),
+      source: { loaded, folder: context.project },
+    }),
   );
 }
 

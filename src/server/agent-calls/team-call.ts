@@ -3,10 +3,10 @@ import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { Decision } from '../../judge/hook/decide.ts';
-import { CLIENTS } from '../../judge/hook/message.ts';
+import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
 import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { followRules } from './judge-call.ts';
 import type { JudgedCall } from './judge-call.ts';
@@ -14,11 +14,11 @@ import type { JudgedCall } from './judge-call.ts';
 type TeamCall = NonNullable<HookMessage['call']>;
 
 export function readTeamSession(agent: string, { client: name, session }: HookMessage): HookSession {
-  const client = CLIENTS.find((each) => each === name);
+  const client = CLIENT_IDS.find((each) => each === name);
   if (client !== undefined) return { agent, client, session };
   throw new MandateError(
     'InvalidInput',
-    `This server knows only the clients ${CLIENTS.join(', ')}. Update Mandate on the server.`,
+    `This server knows only the clients ${CLIENT_IDS.join(', ')}. Update Mandate on the server.`,
   );
 }
 
@@ -33,16 +33,19 @@ export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<Loa
  * from the first that names approvers: a line of the server's rules, the hook's line, the server's file, the hook's file.
  */
 export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
-  const { rules, version } = loaded;
+  const { rules } = loaded;
   if (call.decision.verdict !== 'ask') return call.decision;
   if (loaded.faults !== undefined) {
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
   }
   const { tool, input } = call;
+  const source = { loaded, folder: '' };
+  const denial = findDenial(call, rules);
+  if (denial !== undefined) return { ...denial, source };
   const hasTerms = rules.lines.some(({ terms }) => terms !== undefined);
   const [own] = hasTerms ? judgeExampleCalls([{ tool, input }], rules) : [];
-  if (own?.isFinal === true) return { ...own, rulesVersion: version };
+  if (own?.isFinal === true) return { ...own, source };
   const { budget, terms, ...asked }: Decision = call.decision;
   return {
     ...asked,
@@ -50,4 +53,19 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
     ...(own?.terms === undefined && budget !== undefined && { budget }),
     terms: completeTerms(mergeTerms(own?.terms, terms), rules.approvers ?? call.approvers),
   };
+}
+
+/**
+ * Returns the denial by a line of the server's file. Its own patterns are final. Its built-in rules can be asked about
+ * with a reason, as on the hook's machine.
+ */
+function findDenial({ tool, input, decision }: TeamCall, rules: RuleSet): Decision | undefined {
+  const written = rules.lines.filter(
+    ({ kind, line }) => line !== undefined && (kind !== 'rule' || decision.reason === undefined),
+  );
+  if (!written.some(({ verdict }) => verdict === 'deny')) return undefined;
+  const [own] = judgeExampleCalls([{ tool, input }], { ...rules, lines: written });
+  if (own?.verdict !== 'deny') return undefined;
+  const isFinal = written.some(({ kind, line }) => line === own.line && kind !== 'rule');
+  return { ...own, because: `on your team's server, ${own.because}`, ...(isFinal && { isFinal }) };
 }

@@ -1,6 +1,6 @@
+import { citeRuling } from '../../../calls/ruling.ts';
 import { truncate } from '../../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
-import type { CallState } from '../../../policy/call/call-state.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 
@@ -25,14 +25,14 @@ function findText(input: HookCall['input'], ...fields: readonly string[]): strin
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, rulesVersion, because }: Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>,
+  decision: Parameters<typeof citeRuling>[0],
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
     folder: call.folder,
     time: new Date().toISOString(),
     call: createCallTitle(call),
-    ...{ rule, line, rulesVersion },
-    because: redactSecrets(because),
+    ...citeRuling(decision),
+    because: redactSecrets(decision.because),
   };
 }

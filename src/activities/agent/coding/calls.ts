@@ -1,10 +1,12 @@
 import path from 'node:path';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import type { Env } from '../../../files/client-places.ts';
 import { withConditions } from '../../../judge/conditions.ts';
 import { decideCall, explainDenial } from '../../../judge/hook/decide.ts';
 import type { Decision } from '../../../judge/hook/decide.ts';
 import { readHookCall } from '../../../judge/hook/message.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
+import { addMoves } from '../../../judge/hook/moves.ts';
 import { createLocalContext, toPosixPath } from '../../../judge/local-context.ts';
 import { judgeCall } from '../../../judge/rule-set.ts';
 import type { RuleSet } from '../../../judge/rule-set.ts';
@@ -47,6 +49,8 @@ export class Calls {
   allowed = 0;
   /** Called when calls start or stop to wait for people. */
   onWaiting: (isWaiting: boolean) => void = () => undefined;
+  /** The variables of the client, which name its folders for this task. */
+  variables: Env = {};
   private waiting = 0;
   private readonly options: CallOptions;
   private readonly rules: RuleSet;
@@ -72,13 +76,14 @@ export class Calls {
   }
 
   private decide(call: HookCall): { readonly decision: Decision; readonly refusal?: string } {
-    const { adapter, agent, coding } = this.options;
+    const { adapter, agent, coding, deps } = this.options;
     const deny = (rule: string, because: string): ReturnType<Calls['decide']> => ({
       decision: { verdict: 'deny', rule, because },
       refusal: `Denied: ${because}.`,
     });
     // The clone holds only the agent's own work, and git must not run what the agent has configured there.
-    const context = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree) };
+    const local = { ...createLocalContext(call.folder, false), project: toPosixPath(coding.tree) };
+    const context = addMoves(local, deps.hostEnv, this.variables, { MANDATE_DATA: deps.dataFolder });
     const decision = decideCall(call, context, this.rules);
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
     if (!isForbidden && judgeCall(call, context, DELIVERY).verdict === 'deny') return deny('deliver', ONLY_MANDATE);

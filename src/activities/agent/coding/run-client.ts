@@ -53,6 +53,7 @@ export async function runClient(
     const prepared = await prepareLaunch(turn, hookScript, hook.socket).catch(errorMessage);
     if (typeof prepared === 'string')
       return { outcome: { ...createTurnFailure('client_failed', prepared), stderrTail: '' }, transcript };
+    calls.variables = prepared.launch.env;
     const outcome = await withSandbox(agent.spec.stage.agent, prepared.launch, prepared.confinement, (launch) =>
       superviseProgram(program, deps, ({ onHeard, ...supervision }) =>
         runTurnProcess(program.agent.id, { ...program, ...launch, ...supervision }, async (control) => {
