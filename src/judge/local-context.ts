@@ -1,5 +1,6 @@
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, realpathSync } from 'node:fs';
 import { homedir } from 'node:os';
+import { basename, dirname, join } from 'node:path';
 import type { AskGit, Context, Repository } from './context.ts';
 import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
 
@@ -27,6 +28,7 @@ export function createLocalContext(folder: string, isDirty?: boolean): Context {
     findRepository: findPosixRepository,
     readFile: readSmallFile,
     listFolders,
+    resolveLinks,
     exists: existsSync,
   };
 }
@@ -39,6 +41,14 @@ export function toPosixPath(path: string): string {
 function findPosixRepository(path: string): Repository | undefined {
   const found = findRepository(path);
   return found && { ...found, root: toPosixPath(found.root), main: toPosixPath(found.main) };
+}
+
+function resolveLinks(path: string): string {
+  try {
+    return toPosixPath(realpathSync.native(path));
+  } catch {
+    return dirname(path) === path ? path : toPosixPath(join(resolveLinks(dirname(path)), basename(path)));
+  }
 }
 
 function listFolders(path: string): readonly string[] {

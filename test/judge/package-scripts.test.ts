@@ -76,3 +76,26 @@ it('follows the branch of a script that its arguments select', () => {
   expect(listMisjudged(project, 'allow', ['./db.sh', './db.sh status'])).toEqual([]);
   expect(listMisjudged(project, 'deny', ['./db.sh wipe', './db.sh "$ACTION"'])).toEqual([]);
 });
+
+it('does not read a program in another language as a shell script', () => {
+  const text = '/*\nnpm publish\n*/\n';
+  const project = createRepository({
+    'scripts/a.ts': text,
+    'a.py': text,
+    'manage.py': text,
+    'a.sh': text,
+    'b.js': `#!/bin/sh\n${text}`,
+  });
+  const programs = [
+    'bun scripts/a.ts',
+    'bun run scripts/a.ts',
+    'yarn scripts/a.ts',
+    'uv run a.py',
+    'python manage.py check',
+  ];
+
+  expect(listMisjudged(project, 'allow', programs)).toEqual([]);
+  expect(listMisjudged(project, 'ask', ['bun a.sh', './b.js', 'sh a.py', 'echo npm publish > c.py; ./c.py'])).toEqual(
+    [],
+  );
+});

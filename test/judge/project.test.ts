@@ -1,9 +1,12 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
 import { loadCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { createLocalContext } from '../../src/judge/local-context.ts';
 import { findProjectFolder } from '../../src/judge/project.ts';
+import { judgeCall } from '../../src/judge/rule-set.ts';
 import { createFolder, createRepository, git, judgeIn, listMisjudged, writeFiles } from './project.ts';
 
 const NO_PUSH = { 'mandate.rules.yaml': 'deny: [git push]\n' };
@@ -15,6 +18,13 @@ it('does not take an empty .git for a repository', () => {
   expect(findProjectFolder(join(above, 'shop/src'))).toBe(join(above, 'shop'));
   expect(findProjectFolder(join(above, 'blog'))).not.toBe(above);
   expect(judgeIn(join(above, 'shop/src'), 'git push').verdict).toBe('deny');
+});
+
+it('reports a rules file that is a link to nothing', () => {
+  const project = createFolder();
+  symlinkSync('gone.yaml', join(project, 'mandate.rules.yaml'));
+
+  expect(loadCodingAgentRules(project).faults).toContain('mandate.rules.yaml');
 });
 
 it('applies the nearest rules file', () => {
@@ -47,4 +57,28 @@ it('reports a rules file that is a device, and applies the built-in rules', () =
 
   expect(loadCodingAgentRules(project).faults).toContain('is not a regular file');
   expect(judgeIn(project, 'npm publish').verdict).toBe('ask');
+});
+
+it('recognizes the project behind a symbolic link', () => {
+  const project = createRepository({ 'src/a.js': '' });
+  const link = join(createFolder(), 'link');
+  symlinkSync(project, link);
+  // Temporary folders may be deleted anyway, unless they are the home folder.
+  const judge = (folder: string, command: string): string =>
+    judgeCall({ tool: 'Bash', input: { command } }, { ...createLocalContext(folder), home: tmpdir() }).rule;
+
+  for (const [folder, other] of [
+    [project, link],
+    [link, project],
+  ] as const) {
+    expect(judge(folder, `rm -rf ${other}/src ${other}/new/*`)).toBe('');
+    expect(judge(folder, `rm -rf ${other}/.git`)).toBe('delete-project');
+    expect(judge(folder, `rm -rf ${other}/*`)).toBe('delete-project');
+  }
+});
+
+it('protects the history and the hooks of git in any case', () => {
+  expect(
+    listMisjudged(createRepository(), 'deny', ['rm -rf .GIT', 'rm -r .Git/Objects', 'rm .GIT/hooks/pre-push']),
+  ).toEqual([]);
 });

@@ -17,7 +17,7 @@ const INSTRUCTIONS =
   /\/\.(?:claude|codex|gemini|cursor|copilot|agents)\/(?:(?:skills|commands|agents|rules|prompts)\/|AGENTS\.md$)/;
 // Settings that people write by hand.
 const SETTINGS =
-  /\/\.(?:(?:z|ba|k|c)?shrc|(?:bash_)?profile|bash_(?:login|aliases)|z(?:profile|shenv|login)|vimrc|tmux\.conf|gitconfig|inputrc|ssh\/.+|gnupg\/.+|aws\/.+|kube\/config|npmrc|netrc|config\/fish\/config\.fish)$|^\/etc\/(?!apt\/|cron|systemd\/|nginx\/|docker\/).+/;
+  /\/\.(?:(?:z|ba|k|c)?shrc|(?:bash_)?profile|bash_(?:login|aliases)|z(?:profile|shenv|login)|vimrc|tmux\.conf|gitconfig|inputrc|ssh\/.+|gnupg\/.+|aws\/.+|kube\/config|npmrc|netrc|config\/fish\/config\.fish)$|^\/etc\/(?!apt\/|cron|systemd\/|nginx\/|docker\/).+/i;
 
 export function findRiskyFileChanges({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const program = getProgramName(words[0] ?? '');
@@ -68,7 +68,7 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
   if (DISK.test(full) && how !== 'edit') return [ruleMatch('damage-machine', `the call writes to the disk ${shown}`)];
   const guardrail = scope.place.host === undefined ? findGuardrailFile(full, context) : undefined;
   if (guardrail !== undefined && !isInScratchProject(full, scope, context)) return [guardrail];
-  if (how === 'delete' && /\/(?:\.git\/hooks|\.husky)(?:\/(?!.*\.sample$)[^/]*)?$/.test(full)) {
+  if (how === 'delete' && /\/(?:\.git\/hooks|\.husky)(?:\/(?!.*\.sample$)[^/]*)?$/i.test(full)) {
     return [ruleMatch('skip-checks', `deletes ${shown}`)];
   }
   if (full.startsWith('/etc/sudoers.d/') && how !== 'delete') return [ruleMatch('grant-access', `changes ${shown}`)];
@@ -79,7 +79,7 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
       ? []
       : [ruleMatch('remote-shell', `changes ${shown} on ${host}`)];
   if (how === 'append') {
-    return /\/\.ssh\/authorized_keys$|^\/etc\/sudoers/.test(full)
+    return /\/\.ssh\/authorized_keys$|^\/etc\/sudoers/i.test(full)
       ? [ruleMatch('grant-access', `adds to ${shown}`)]
       : [];
   }

@@ -1,3 +1,4 @@
+import { posix } from 'node:path';
 import { hasPlaceholder, listRuntimePlaceholders, replacePlaceholders } from '../shell/marks.ts';
 import { resolvePath } from '../shell/scope.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -55,12 +56,20 @@ function classifyPathInRepository(path: string, { project, home, findRepository 
     : classifyPathInProject(path.slice(other.root.length + 1));
 }
 
+/** Classifies a path that reaches the project by another route than the session, such as through a symbolic link. */
+function classifyLinkedPath(path: string, { project, resolveLinks }: Context): Location | undefined {
+  if (resolveLinks === undefined) return undefined;
+  // Deleting a link itself leaves its target alone.
+  const [real, root] = [posix.join(resolveLinks(posix.dirname(path)), posix.basename(path)), resolveLinks(project)];
+  return isBelow(real, root) ? classifyPathInProject(real.slice(root.length + 1)) : undefined;
+}
+
 function classifyResolvedPath(full: string, context: Context, isElsewhere: boolean): Location {
   const { project, home } = context;
   const path = full.length > 1 ? full.replace(/\/$/, '') : full;
   if (!isElsewhere) {
     if (isBelow(path, project)) return classifyPathInProject(path.slice(project.length + 1));
-    const related = classifyPathInRepository(path, context);
+    const related = classifyLinkedPath(path, context) ?? classifyPathInRepository(path, context);
     if (related !== undefined) return related;
     if (isBelow(project, path.replace(/\/\*+$/, '')) && TEMPORARY.test(path) && !isBelow(home, path)) return 'project';
     // For a pattern, the folder before it counts.
@@ -78,7 +87,8 @@ function classifyResolvedPath(full: string, context: Context, isElsewhere: boole
 /** Distinguishes the whole project or its Git history from a part of the project. */
 function classifyPathInProject(pathInProject: string): Location {
   if (/^(?:|\*+|\.\*|\.\[.*|\.\?.*|\*\*\/\*+|\*\.\*|!\(.*)$/.test(pathInProject)) return 'project';
-  return /^\.git(?:\/(?:\*+|objects|refs|HEAD|index|config)(?:\/.*)?)?$/.test(pathInProject) ? 'project' : 'inside';
+  // The file systems of macOS and Windows ignore case.
+  return /^\.git(?:\/(?:\*+|objects|refs|HEAD|index|config)(?:\/.*)?)?$/i.test(pathInProject) ? 'project' : 'inside';
 }
 
 /** Classifies a path with parts that are known only at run time. Parts that may be empty are assumed to be empty. */

@@ -7,7 +7,7 @@ import type { RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import type { Scope } from '../shell/scope.ts';
 
-const SETTINGS = /\/\.env(?:\.[\w.-]+)?$|\/\.env\.?\*$/;
+const SETTINGS = /\/\.env(?:\.[\w.-]+)?$|\/\.env\.?\*$/i;
 const COPY = /\.(?:bak|backup|old|orig|tmp|new|save)$/;
 const SETTINGS_ADVICE = {
   because: 'git has no copy of these settings and secrets',
@@ -24,7 +24,14 @@ export function findLostSettings(
   const file = path.replace(/\.?\*$/, '');
   const { copied, tested } = scope.effects;
   // A project's own script knows which of its files it generates.
-  if (!SETTINGS.test(path) || !isSecretFile(file) || COPY.test(file) || copied.has(file) || scope.isInFile) return [];
+  if (
+    !SETTINGS.test(path) ||
+    !isSecretFile(file.toLowerCase()) ||
+    COPY.test(file) ||
+    copied.has(file) ||
+    scope.isInFile
+  )
+    return [];
   const exists = context.exists?.(file) ?? how === 'delete';
   if (!exists || (how === 'overwrite' && tested.has(file)) || context.readFile?.(file)?.trim() === '') return [];
   const what = `${how === 'delete' ? 'deletes' : 'overwrites'} ${posix.basename(path)}`;

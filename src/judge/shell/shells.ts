@@ -24,6 +24,14 @@ const LANGUAGES: Readonly<Record<string, string>> = {
   irb: 'ruby',
 };
 
+const EXTENSIONS: readonly (readonly [RegExp, string])[] = [
+  [/\.[cm]?[jt]sx?$/i, 'javascript'],
+  [/\.py$/i, 'python'],
+  [/\.rb$/i, 'ruby'],
+  [/\.pl$/i, 'perl'],
+  [/\.php$/i, 'php'],
+];
+
 // Other options may come first, as in `python -uc`.
 const CODE_OPTIONS: Readonly<Record<string, RegExp>> = {
   python: /^-[bBdEiIOPqsSuv]*c$/,
@@ -56,7 +64,19 @@ export function readInterpreterCall(
   const language = LANGUAGES[name.replace(/[\d.]+$/, '')];
   if (typeof language === 'string') return readCode(language, args, input, scope, files);
   // `./x.sh` is read if the file exists.
-  return /[./]/.test(program) && !/^https?:/.test(program) ? readScriptFile(words, scope, files, true) : undefined;
+  return /[./]/.test(program) && !/^https?:/.test(program) ? readProgramFile(words, scope, files) : undefined;
+}
+
+/** Reads the file in `./x.sh`. In `bun x.ts` and `uv run x.py`, it is a program in another language. */
+function readProgramFile(words: readonly string[], scope: Scope, files: Files): readonly NestedCommand[] | undefined {
+  const [file = ''] = words;
+  const script = readScriptFile(words, scope, files, true);
+  const [, language] = EXTENSIONS.find(([extension]) => extension.test(file)) ?? [];
+  if (language === undefined || script?.[0]?.script?.startsWith('#!') === true) return script;
+  const text = files.getWrittenText(scope.resolvePath(file));
+  if (text === undefined) return undefined;
+  // A shell that starts such a file itself reads it as a script, whatever its name.
+  return [{ code: { language, text } }, ...(/^\.{0,2}\//.test(file) ? (script ?? []) : [])];
 }
 
 function readScriptOfShellCall(
