@@ -116,15 +116,18 @@ function findMisreadValue(document: Document, text: string): Slip | undefined {
       found = { offset: getNodeOffset(alias) ?? 0, message };
       return visit.BREAK;
     },
-    Scalar(place, scalar) {
-      const message = describeMisreadValue(scalar, place, text);
+    Value(place, node) {
+      const message =
+        node.tag === '!' ? LOST_NEGATION : isScalar(node) ? describeMisreadValue(node, place, text) : undefined;
       if (message === undefined) return undefined;
-      found = { offset: getNodeOffset(scalar) ?? 0, message };
+      found = { offset: getNodeOffset(node) ?? 0, message };
       return visit.BREAK;
     },
   });
   return found;
 }
+
+const LOST_NEGATION = "YAML drops a ! at the start of a value; quote the whole text, as in '!input.force'";
 
 // In a real comment, a space follows the #. In `Fix #12` or the channel `#general`, none does.
 const NUMBER_BEHIND = /^[ \t]+#\d/;

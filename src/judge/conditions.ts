@@ -1,10 +1,26 @@
-import type { JsonObject } from '../contract/json.ts';
+import type { Json, JsonObject } from '../contract/json.ts';
 import { evaluateExpression } from '../policy/run/condition.ts';
 import type { Evaluate } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluate: Evaluate = (expression, input) => evaluateExpression(expression, { input: input as JsonObject });
+export const evaluate: Evaluate = (expression, input) => {
+  const run = (given: Json): ReturnType<Evaluate> =>
+    evaluateExpression(expression, { input: given }, { isStrict: true });
+  const result = run(input as JsonObject);
+  if (result.ok) return result;
+  // Under a strict schema, models send null for an argument that they omit.
+  const withoutNulls = run(omitNulls(input as JsonObject));
+  return withoutNulls.ok ? withoutNulls : result;
+};
+
+function omitNulls(value: Json): Json {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(omitNulls);
+  return Object.fromEntries(
+    Object.entries(value).flatMap(([name, member]) => (member === null ? [] : [[name, omitNulls(member)]])),
+  );
+}
 
 /** Enables the expressions of rules. Rules that were stored as JSON need this again. */
 export function withConditions(rules: RuleSet): RuleSet {

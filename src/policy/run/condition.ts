@@ -2,6 +2,7 @@ import { Environment, EvaluationError, ParseError, TypeError } from '@marcbachma
 import type { ASTNode, ObjectSchema } from '@marcbachmann/cel-js';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
+import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName } from './template-context.ts';
 import type { TemplateContext } from './template-context.ts';
 
@@ -37,6 +38,8 @@ const language = new Environment({ limits: LIMITS, homogeneousAggregateLiterals:
   .registerOperator('int / double: double', (a: bigint, b: number) => Number(a) / b)
   .registerOperator('int % double: double', (a: bigint, b: number) => Number(a) % b);
 
+let strictLanguage: Environment | undefined;
+
 // Maximum number of values that an expression may read, about one second of work. Searching a list inside a loop takes
 // quadratic time, so its limit is lower.
 const MOST_VALUES = 100_000;
@@ -44,9 +47,13 @@ const MOST_VALUES_AMONG_OTHERS = 2_000;
 
 type EvaluationResult = { readonly ok: true; readonly value: Json } | { readonly ok: false; readonly message: string };
 
-/** Evaluates an expression. Returns an error if it refers to missing data or would take too long. */
-export function evaluateExpression(text: string, names: TemplateContext): EvaluationResult {
+/**
+ * Evaluates an expression. Returns an error if it refers to missing data or would take too long, or with `isStrict`, if
+ * it compares different types.
+ */
+export function evaluateExpression(text: string, names: TemplateContext, { isStrict = false } = {}): EvaluationResult {
   let unknown: string | undefined;
+  let evaluated = text;
   try {
     const reading = analyzeCondition(text, names);
     const { fault, named, looksAmongOthers } = reading;
@@ -55,12 +62,14 @@ export function evaluateExpression(text: string, names: TemplateContext): Evalua
     const values = countValues([...named].map((name) => readValueByName(names, name) ?? null));
     const most = looksAmongOthers ? MOST_VALUES_AMONG_OTHERS : MOST_VALUES;
     if (values > most) return { ok: false, message: `would read ${values} values; at most ${most} are allowed` };
-    const environment = language.clone();
+    const environment = isStrict ? (strictLanguage ??= withStrictComparisons(language)).clone() : language.clone();
     for (const name of Object.keys(names)) environment.registerVariable(name, 'dyn');
-    return { ok: true, value: toJson(environment.evaluate(text, names)) };
+    if (isStrict) evaluated = toStrictText(language.parse(text).ast);
+    const given = Object.fromEntries(Object.entries(names).map(([name, value]) => [name, toCelValue(value)]));
+    return { ok: true, value: toJson(environment.evaluate(evaluated, given)) };
   } catch (error) {
     // Missing outputs of a failed stage matter only if the expression needs them.
-    return { ok: false, message: unknown ?? describeExpressionError(error, text) };
+    return { ok: false, message: unknown ?? describeExpressionError(error, evaluated) };
   }
 }
 
@@ -102,6 +111,15 @@ export function inferExpressionType(text: string, names: TemplateContext): TypeR
   } catch (error) {
     return { ok: false, message: describeExpressionError(error, text) };
   }
+}
+
+/** Returns the members of a variable that a valid expression reads or tests, such as `amount` for `input.amount`. */
+export function listMembers(text: string, variable: string): string[] {
+  const collect = (node: ASTNode): string[] => {
+    const [first, member] = readNamePath(node) ?? [];
+    return first === variable && member !== undefined ? [member] : listChildNodes(node.args).flatMap(collect);
+  };
+  return collect(language.parse(text).ast);
 }
 
 interface ExpressionAnalysis {
@@ -200,10 +218,19 @@ function canNameExist(value: Json, [name, ...rest]: readonly string[]): boolean 
   return Object.hasOwn(value, name) && canNameExist(value[name] ?? null, rest);
 }
 
+/** The library finds the type of an object by its `constructor`, so one with a member of this name becomes a Map. */
+function toCelValue(value: Json): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  if (Array.isArray(value)) return value.map(toCelValue);
+  const members = Object.entries(value).map(([name, member]) => [name, toCelValue(member)] as const);
+  return Object.hasOwn(value, 'constructor') ? new Map(members) : Object.fromEntries(members);
+}
+
 /** Converts CEL values to JSON, which has neither BigInt nor NaN. */
 function toJson(value: unknown): Json {
   const text = JSON.stringify(value, (_, each: unknown) => {
     if (typeof each === 'number' && !Number.isFinite(each)) throw new Error(`returns ${each}, which is not a number`);
+    if (each instanceof Map) return Object.fromEntries(each) as unknown;
     return typeof each === 'bigint' ? Number(each) : each;
   });
   return JSON.parse(text) as Json;

@@ -1,0 +1,102 @@
+import type { ASTNode, Environment } from '@marcbachmann/cel-js';
+
+// In CEL, `"true" == true` is false. Models send such values, and servers convert them, so rules must not let them pass.
+
+/** Returns an expression in which `==`, `!=` and `in` fail for different types, as `<` does. */
+export function toStrictText(node: ASTNode): string {
+  const print = (nodes: readonly ASTNode[]): string => nodes.map(toStrictText).join(', ');
+  switch (node.op) {
+    case 'value':
+    case 'id':
+      return node.input.slice(node.start, node.end);
+    case '==':
+      return `isEqual(${print(node.args)})`;
+    case '!=':
+      return `(!isEqual(${print(node.args)}))`;
+    case 'in':
+      return `isAmong(${print(node.args)})`;
+    case '!_':
+    case '-_':
+      return `(${node.op.slice(0, 1)}${toStrictText(node.args)})`;
+    case '.':
+    case '.?':
+      return `${toStrictText(node.args[0])}${node.op}${node.args[1]}`;
+    case '[]':
+    case '[?]':
+      return `${toStrictText(node.args[0])}${node.op.slice(0, -1)}${toStrictText(node.args[1])}]`;
+    case 'call':
+      return node.args[0] === 'has' ? printHas(node.args[1]) : `${node.args[0]}(${print(node.args[1])})`;
+    case 'rcall':
+      return `${toStrictText(node.args[1])}.${node.args[0]}(${print(node.args[2])})`;
+    case 'list':
+      return `[${print(node.args)}]`;
+    case 'map':
+      return `{${node.args.map((entry) => entry.map(toStrictText).join(': ')).join(', ')}}`;
+    case '?:':
+      return `(${toStrictText(node.args[0])} ? ${node.args.slice(1).map(toStrictText).join(' : ')})`;
+    default:
+      return `(${node.args.map(toStrictText).join(` ${node.op} `)})`;
+  }
+}
+
+/** `has(input.options.force)` must not be false just because `options` came as a text of JSON. */
+function printHas([member]: readonly ASTNode[]): string {
+  const has = `has(${member === undefined ? '' : toStrictText(member)})`;
+  if (member?.op !== '.') return has;
+  const [owner] = member.args;
+  const check = `rejectNonObject(${toStrictText(owner)})`;
+  return `(${has} || ${owner.op === '.' ? `${printHas([owner])} && ${check}` : check})`;
+}
+
+/** Adds the functions that the result of {@link toStrictText} calls. */
+export function withStrictComparisons(language: Environment): Environment {
+  // The limits have been checked on the text as it was written, which has fewer parentheses.
+  return language
+    .clone({ limits: { maxAstNodes: 100_000, maxDepth: 1_000 } })
+    .registerFunction('isEqual(dyn, dyn): bool', isEqual)
+    .registerFunction('rejectNonObject(dyn): bool', rejectNonObject)
+    .registerFunction('isAmong(dyn, dyn): bool', isAmong);
+}
+
+function rejectNonObject(value: unknown): false {
+  if (value === null || nameType(value) === 'an object') return false;
+  throw new Error(`has() needs an object, given ${nameType(value)}`);
+}
+
+function isEqual(a: unknown, b: unknown): boolean {
+  if (a === null || b === null) return a === b;
+  const type = nameType(a);
+  if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
+  if (typeof a !== 'object' || typeof b !== 'object') return type === 'a number' ? Number(a) === Number(b) : a === b;
+  const [ours, theirs] = [toMap(a), toMap(b)];
+  return (
+    ours.size === theirs.size && [...ours].every(([key, value]) => theirs.has(key) && isEqual(value, theirs.get(key)))
+  );
+}
+
+function isAmong(value: unknown, among: unknown): boolean {
+  if (typeof among !== 'object' || among === null)
+    throw new Error(`"in" needs a list or an object, given ${nameType(among)}`);
+  // The keys of JSON are texts.
+  if (!Array.isArray(among) && typeof value === 'string') return toMap(among).has(value);
+  const members: readonly unknown[] = Array.isArray(among) ? among : [...toMap(among).keys()];
+  const alike = members.filter((each) => nameType(each) === nameType(value));
+  // A list may have several types, as long as one of them is that of the value.
+  return (alike.length > 0 ? alike : members).some((each) => isEqual(value, each));
+}
+
+function toMap(value: object | undefined): ReadonlyMap<unknown, unknown> {
+  return value instanceof Map ? value : new Map(Object.entries(value ?? {}));
+}
+
+function nameType(value: unknown): string {
+  if (value === null) return 'null';
+  if (Array.isArray(value)) return 'a list';
+  const names: Partial<Record<string, string>> = {
+    string: 'a text',
+    boolean: 'true or false',
+    number: 'a number',
+    bigint: 'a number',
+  };
+  return names[typeof value] ?? 'an object';
+}
