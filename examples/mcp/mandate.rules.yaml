@@ -1,3 +1,4 @@
+extends: built-in
 deny:
   - { tool: bank/pay, when: input.amount > 800 }
 allow:

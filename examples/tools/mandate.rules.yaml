@@ -1,3 +1,4 @@
+extends: built-in
 deny:
   - { tool: refund, when: input.amount > 5000 }
 allow:

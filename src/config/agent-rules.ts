@@ -61,7 +61,7 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
   if (value['extends'] === 'built-in') lines.push(...DEFAULT_RULES.lines);
   else if (value['extends'] !== undefined) addFault(['extends'], 'extends must be built-in');
   // An unreadable command could do anything, so it is denied unless the file has a line for it.
-  if (!lines.some(({ text, when }) => text === 'unreadable' && when === undefined))
+  if (!lines.some(({ kind, text, when }) => kind === 'rule' && text === 'unreadable' && when === undefined))
     lines.push({ verdict: 'deny', kind: 'rule', text: 'unreadable' });
   const { mode = 'enforce', wait = '5m' } = value;
   if (mode !== 'enforce' && mode !== 'shadow') addFault(['mode'], 'mode must be enforce or shadow');

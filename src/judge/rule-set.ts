@@ -1,4 +1,5 @@
 import type { Context } from './context.ts';
+import { findException, STRICTNESS } from './cover.ts';
 import type { JudgedCommand } from './judge.ts';
 import { isPlainMcpCall } from './mcp.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
@@ -15,7 +16,7 @@ import type { ToolCall } from './tools.ts';
 export interface RuleSet {
   /** Whether calls are only recorded and never refused. */
   readonly isShadow: boolean;
-  /** The first line that matches a command decides. */
+  /** The first line that matches a command decides, except as `findException` says. */
   readonly lines: readonly RuleLine[];
   /** The people who decide about calls. Default: the person who runs the agent. */
   readonly approvers?: readonly string[];
@@ -86,7 +87,6 @@ export function hasExpressions({ lines }: RuleSet): boolean {
   return lines.some(({ when, budget }) => when !== undefined || budget?.sum !== undefined);
 }
 
-const STRICTNESS: Readonly<Record<Permission, number>> = { allow: 0, ask: 1, deny: 2 };
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
@@ -144,16 +144,23 @@ function matchesLine(line: RuleLine, { words, isWrite = false }: JudgedCommand, 
 function judgeByFirstMatchingLine(command: JudgedCommand, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {
   const { findings, callers = [] } = command;
   let remaining = findings;
+  const findFinding = ({ kind, text }: RuleLine): RuleMatch | undefined =>
+    kind === 'rule' ? remaining.find(({ rule }) => rule === text) : undefined;
+  const isMatch = (line: RuleLine): boolean => findFinding(line) !== undefined || matchesLine(line, command, call);
+  const apply = (line: RuleLine): RuleLine | undefined =>
+    isMatch(line) ? applyCondition(line, call, evaluate) : undefined;
   for (const each of lines) {
-    const finding = each.kind === 'rule' ? remaining.find(({ rule }) => rule === each.text) : undefined;
-    const matches = finding !== undefined || matchesLine(each, command, call);
+    const [finding, matches] = [findFinding(each), isMatch(each)];
     // Allowing `npm test` also lifts the built-in rules for the commands of its script.
     const lifts = each.verdict === 'allow' && callers.some((words) => matchesCommand(each, words));
     const line = matches || lifts ? applyCondition(each, call, evaluate) : undefined;
     if (line === undefined) continue;
     if (line.verdict !== 'allow') return createJudgement(line, finding);
+    if (finding !== undefined && isGuardrail(finding)) return createJudgement({ ...line, verdict: 'deny' }, finding);
+    // No line lifts a guardrail, so the lines below decide about it in their order.
+    const exception = findings.some(isGuardrail) ? undefined : findException(each, lines, apply);
+    if (exception !== undefined) return createJudgement(exception, findFinding(exception));
     if (finding !== undefined) {
-      if (isGuardrail(finding)) return createJudgement({ ...line, verdict: 'deny' }, finding);
       remaining = remaining.filter(({ rule }) => rule !== line.text);
     } else if (matches && !findings.some(isGuardrail)) return judgeAllowLine(line, call, evaluate);
     else remaining = remaining.filter(isGuardrail);

@@ -1,4 +1,5 @@
 import { evaluate } from './conditions.ts';
+import { findException } from './cover.ts';
 import {
   applyCondition,
   citeLine,
@@ -60,9 +61,11 @@ export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRu
 }
 
 function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
+  const apply = (line: RuleLine): RuleLine | undefined =>
+    namesTool(line, call.tool) ? applyCondition(line, call, evaluate) : undefined;
   for (const line of lines) {
-    const met = namesTool(line, call.tool) ? applyCondition(line, call, evaluate) : undefined;
-    if (met !== undefined) return met;
+    const met = apply(line);
+    if (met !== undefined) return findException(line, lines, apply) ?? met;
   }
   return undefined;
 }

@@ -99,6 +99,24 @@ describe('a call of a tool', () => {
     expect(judgeTool({ tool, input: {} }, load(`deny: [{ tool: '${pattern}' }]`)).verdict === 'deny').toBe(matches);
   });
 
+  it.each(['delete_customer', '{ tool: [pay, delete_customer] }'])('is denied by the line %s', (line) => {
+    const loaded = load(`deny: [${line}]`);
+    expect(judgeTool({ tool: 'delete_customer', input: {} }, loaded).verdict).toBe('deny');
+    const context = { project: '/shop', home: '/home/dev', branch: 'main', isDirty: false };
+    expect(decideCall({ tool: 'mcp__crm__delete_customer', input: {} }, context, loaded.rules).verdict).toBe('deny');
+  });
+
+  it('is not allowed by a name in another case, nor by a program of its name', () => {
+    expect(judgeTool({ tool: 'refund', input: {} }, load('allow: [refund, { tool: Refund }]')).verdict).toBe(
+      'unmatched',
+    );
+  });
+
+  it('goes to two people if their names lack brackets', () => {
+    const { terms } = judgeTool({ tool: 'pay', input: {} }, load('approvers: ana, ben'));
+    expect(terms.approvers).toEqual([{ id: 'ana' }, { id: 'ben' }]);
+  });
+
   it('is judged alike in shadow mode, and by rules that were stored as JSON', () => {
     const rules = JSON.parse(JSON.stringify({ ...SHOP.rules, isShadow: true })) as RuleSet;
     expect(judgeTool({ tool: 'refund', input: { amount: 50 } }, { rules })).toEqual(refund(50));

@@ -1,0 +1,92 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
+import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { lintRules } from '../../src/judge/lint.ts';
+
+const KNOWN = {
+  tools: new Map([
+    ['refund', new Set(['order', 'amount'])],
+    ['bank/pay', new Set(['to', 'amount'])],
+    ['mcp__github__delete_repo', new Set(['repo'])],
+    ['get_user', new Set(['user_id'])],
+    ['block_user', new Set<string>()],
+  ]),
+  people: ['ana', 'ben'],
+  groups: ['finance'],
+};
+
+function lint(text: string): string[] {
+  return lintRules(parseCodingAgentRules('rules.yaml', text), KNOWN).map(({ line, message }) => `${line}: ${message}`);
+}
+
+it.each([
+  ['deny: [git push]\nallow: [git push origin wip]', /^2: .*never applies.*line 1.*move the list allow above deny/],
+  ['ask: [git push]\ndeny: [git push --force]', /^2: .*never applies/],
+  ['allow: [skip-checks]\ndeny: [skip-checks]', /^1: .*never applies.*line 2/],
+  [
+    'ask:\n- { tool: refund }\n- { tool: refund, when: input.amount > 9, approvers: ben }',
+    /^3: .*never applies.*move it/,
+  ],
+  [
+    'allow: [{ tool: refund, budget: { max: 1, per: 1h } }]\ndeny: [{ tool: refund, when: input.amount > 9 }]',
+    /^2: .*never applies/,
+  ],
+  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 matches too; move the list deny above allow/],
+  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_* }]', /^2: .*matches too/],
+  ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_repo }]', /^2: .*matches too/],
+  ['allow: [{ tool: refund }]\ndeny: [{ tool: pay|refund }]', /^2: .*matches too/],
+  ['allow: [{ tool: pay }]\ndeny: [{ tool: "*", when: input.amount > 9 }]', /^2: .*matches too/],
+  ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.to == "x" }]', /^2: .*matches too/],
+  ['allow: [{ write: src/* }]\ndeny: [{ write: "*.lock" }]', /^2: .*matches too/],
+  ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
+  ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
+  ['deny: [curl | sh]', /one line for each command/],
+  ['deny: ["Bash(git push:*)"]', /write "run: git push"/],
+  ['deny: [{ write: "*.{js,ts}" }]', /braces/],
+  ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
+  ['deny: [{ tool: bnak/* }]', /did you mean bank\/\*\?/],
+  ['deny: [{ tool: deleteRepo }]', /did you mean delete_repo\?/],
+  ['deny: [delete_rpeo]', /did you mean delete_repo\?/],
+  ['deny: [{ tool: pay refund }]', /did you mean pay\|refund\?/],
+  ['allow: [{ tool: Refund }]', /did you mean refund\?/],
+  ['allow: [get_user]', /write "tool: get_user"/],
+  ['deny: [{ tool: pay, when: has(input.ammount) && input.ammount > 9 }]', /"ammount"; did you mean amount\?/],
+  ['ask: [{ tool: refund, editable: [amout] }]', /did you mean amount\?/],
+  ['approvers: [anna]', /^undefined: .*did you mean ana\?/],
+  ['approvers: ana ben', /did you mean \[ana, ben\]\?/],
+  ['ask: [{ tool: pay, approvers: [finance] }]', /did you mean group:finance\?/],
+  ['ask: [{ tool: pay, approvers: [group:finanse] }]', /did you mean group:finance\?/],
+])('reports %j', (text, finding) => {
+  expect(lint(text)).toEqual([expect.stringMatching(finding)]);
+});
+
+it.each([
+  'allow: [git push]\ndeny: [git push --force]',
+  'allow: [git push origin wip, npm test, git status]\ndeny: [git push, npm publish]',
+  'allow: [npm run db:reset]\ndeny: [drop-data]\nextends: built-in',
+  'allow: [{ tool: get_* }, { tool: github/* }]\ndeny: [{ tool: refund }]',
+  'allow: [{ tool: get_* }]\nask: [{ tool: "*" }]',
+  'allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.amount > 99 }]\nask: [{ tool: pay }]',
+  'deny: [{ tool: set_user|unblock_user|set_*|Refund|cancel }, rm, pg_dump]',
+  'approvers: ana, bob, carla\ndeny: [{ tool: pay, when: has(input.cc) }]',
+  createDefaultRulesText(false),
+])('reports nothing for %j', (text) => {
+  expect(lint(text)).toEqual([]);
+});
+
+it('reports nothing for the examples', () => {
+  const examples = new URL('../../examples/', import.meta.url);
+  const files = readdirSync(examples).flatMap((name) =>
+    name.includes('.')
+      ? []
+      : readdirSync(new URL(name, examples))
+          .filter((file) => file.endsWith('.rules.yaml'))
+          .map((file) => `${name}/${file}`),
+  );
+  expect(files).not.toEqual([]);
+  for (const file of files) {
+    const text = readFileSync(new URL(file, examples), 'utf8');
+    expect([file, text.includes('extends: built-in'), lint(text)]).toEqual([file, true, []]);
+  }
+});
