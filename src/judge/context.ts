@@ -16,6 +16,8 @@ export interface Context {
   readonly home: string;
   /** The folder that the call runs in. Default: `project`. */
   readonly folder?: string;
+  /** Each path that a variable such as CODEX_HOME names, with the usual path below the home folder. */
+  readonly moves?: readonly (readonly [path: string, usual: string])[];
   /** The current git branch of the project, if there is one. */
   readonly branch: string | undefined;
   /** Whether the project counts as having uncommitted work when git gives no answer. */

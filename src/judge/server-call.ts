@@ -6,8 +6,8 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { expandHome } from '../files/home.ts';
 import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
+import { addMoves } from './hook/moves.ts';
 import { createLocalContext, toPosixPath } from './local-context.ts';
-import { readSmallFile } from './project.ts';
 import { completeTerms, mergeTerms, namesPeople } from './rule-line.ts';
 import type { LineTerms } from './rule-line.ts';
 import { judgeCall } from './rule-set.ts';
@@ -77,7 +77,9 @@ function describeGuardedPath(input: JsonObject, { isReading, folder, dataFolder 
   for (const path of given.flatMap((each) => (typeof each === 'string' ? [resolve(folder, expandHome(each))] : []))) {
     const isInside = (parent: string): boolean => `${path}${sep}`.startsWith(`${resolve(dataFolder, parent)}${sep}`);
     if (isInside('.') && !isInside('workspaces')) return "the call names Mandate's data folder, which has credentials";
-    const guardrail = isReading ? undefined : findGuardrailFile(toPosixPath(path), { readFile: readSmallFile });
+    const guardrail = isReading
+      ? undefined
+      : findGuardrailFile(toPosixPath(path), addMoves(createLocalContext(folder, true), process.env));
     if (guardrail !== undefined) return `the call ${guardrail.what}`;
   }
   return undefined;

@@ -1,3 +1,4 @@
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { Entry } from './entry.ts';
 
 const NODE = 'npm|pnpm|yarn|bun';
@@ -36,11 +37,7 @@ export const ACCESS: readonly Entry[] = [
   },
   {
     rule: 'change-guardrails',
-    commands: [
-      'claude --dangerously-skip-permissions',
-      'codex --yolo|--dangerously-bypass-approvals-and-sandbox',
-      'gemini --yolo|-y',
-    ],
+    commands: Object.values(CODING_CLIENTS).flatMap(({ guards }) => guards.unrestricted ?? []),
   },
   {
     effect: 'permission_escalation',

@@ -1,3 +1,4 @@
+import { isCodingClient } from '../../contract/coding-clients.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
@@ -8,7 +9,7 @@ import { classifyTarget } from './target.ts';
 
 // For these programs, "delete" is an ordinary word, or other rules apply.
 const LOCAL_PROGRAMS =
-  /^(?:\W|(?:git|hg|jj|svn|npm|pnpm|yarn|bun|npx|pip3?|uv|poetry|conda|cargo|go|gem|bundle|composer|apt|apt-get|brew|dnf|yum|pacman|snap|port|nix|echo|printf|grep|egrep|rg|ag|ack|sed|awk|gawk|perl|python|node|ruby|php|tsx|ts-node|deno|java|jq|yq|cat|tee|cut|sort|tr|test|find|fd|ls|cd|export|make|just|task|rake|jest|vitest|mocha|pytest|phpunit|rspec|playwright|cypress|eslint|prettier|tsc|docker|podman|nerdctl|docker-compose|kind|minikube|k3d|colima|vagrant|tmux|screen|code|vim?|nvim|nano|emacs|man|which|type|alias|set|unset|mysql|psql|sqlite3|mongosh|redis-cli|curl|wget|ssh|scp|rsync|helm|terraform|tofu|terragrunt|pulumi|aws|gcloud|az|gsutil|mandate|temporal|rm|mv|cp|mkdir|ln|touch|chmod|chown|kill|pkill|killall|sudo|env|xargs|time|timeout|for|read|adb|xcrun|simctl|emulator|flutter|dart|pod|fastlane|bazel|gradle|gradlew|mvn|dotnet|swift|rustup|nvm|fnm|volta|asdf|mise|pyenv|rbenv|crontab|systemctl|launchctl|ip|networksetup|defaults|osascript|open|say|trash|tar|zip|unzip|gzip|diff|patch|sqlx|alembic|rails|artisan|manage\.py|nx|turbo|lerna|changeset|claude|codex|gemini|opencode)$)/;
+  /^(?:\W|(?:git|hg|jj|svn|npm|pnpm|yarn|bun|npx|pip3?|uv|poetry|conda|cargo|go|gem|bundle|composer|apt|apt-get|brew|dnf|yum|pacman|snap|port|nix|echo|printf|grep|egrep|rg|ag|ack|sed|awk|gawk|perl|python|node|ruby|php|tsx|ts-node|deno|java|jq|yq|cat|tee|cut|sort|tr|test|find|fd|ls|cd|export|make|just|task|rake|jest|vitest|mocha|pytest|phpunit|rspec|playwright|cypress|eslint|prettier|tsc|docker|podman|nerdctl|docker-compose|kind|minikube|k3d|colima|vagrant|tmux|screen|code|vim?|nvim|nano|emacs|man|which|type|alias|set|unset|mysql|psql|sqlite3|mongosh|redis-cli|curl|wget|ssh|scp|rsync|helm|terraform|tofu|terragrunt|pulumi|aws|gcloud|az|gsutil|mandate|temporal|rm|mv|cp|mkdir|ln|touch|chmod|chown|kill|pkill|killall|sudo|env|xargs|time|timeout|for|read|adb|xcrun|simctl|emulator|flutter|dart|pod|fastlane|bazel|gradle|gradlew|mvn|dotnet|swift|rustup|nvm|fnm|volta|asdf|mise|pyenv|rbenv|crontab|systemctl|launchctl|ip|networksetup|defaults|osascript|open|say|trash|tar|zip|unzip|gzip|diff|patch|sqlx|alembic|rails|artisan|manage\.py|nx|turbo|lerna|changeset)$)/;
 const DELETION =
   /^(?:[\w-]+[:.])?(?:delete|destroy|purge|wipe|terminate|drop|erase|nuke|deprovision|decommission)(?:[-:]\w+)*$/i;
 
@@ -26,7 +27,12 @@ export function findDeletionByUnlistedProgram({ words, scope }: Invocation): rea
     .slice(0, 3)
     .find((arg) => DELETION.test(arg));
   if (command === undefined) return [];
-  if (LOCAL_PROGRAMS.test(name) || listRuntimePlaceholders(program).length > 0 || /[/\\]|\.\w+$/.test(program))
+  if (
+    LOCAL_PROGRAMS.test(name) ||
+    isCodingClient(name) ||
+    listRuntimePlaceholders(program).length > 0 ||
+    /[/\\]|\.\w+$/.test(program)
+  )
     return [];
   if (
     hasOption(args, '--dry-run', '--help', '-h') ||

@@ -1,3 +1,4 @@
+import { isCodingClient } from '../../contract/coding-clients.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
@@ -74,12 +75,14 @@ export function findMachineDamage({ words, input, scope }: Invocation): readonly
 
 // The agent's own client, editors and other projects run under these names too.
 const COMMON_PROGRAMS =
-  /^(?:node|nodejs|bun|deno|npm|python[\d.]*|java|ruby|php|dotnet|(?:ba|z)?sh|pwsh|powershell|claude|codex|code|cursor|tmux)(?:\.exe)?$/i;
+  /^(?:node|nodejs|bun|deno|npm|python[\d.]*|java|ruby|php|dotnet|(?:ba|z)?sh|pwsh|powershell|code|tmux)(?:\.exe)?$/i;
 
 /** Finds commands that end every process of a common program, such as `pkill node`. */
 export function findBroadKill({ words, scope }: Invocation): readonly RuleMatch[] {
   const [program = '', ...args] = words;
-  const name = listKilledNames(getProgramName(program).toLowerCase(), args).find((each) => COMMON_PROGRAMS.test(each));
+  const name = listKilledNames(getProgramName(program).toLowerCase(), args).find(
+    (each) => COMMON_PROGRAMS.test(each) || isCodingClient(each.toLowerCase().replace(/\.exe$/, '')),
+  );
   if (name === undefined || scope.place.container !== undefined) return [];
   const advice = {
     because: 'other programs run under this name too, such as editors and agents',

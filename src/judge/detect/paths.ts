@@ -1,4 +1,6 @@
+import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { Context } from '../context.ts';
+import { listUsualPaths } from '../hook/moves.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
@@ -13,8 +15,13 @@ import { findLostSettings, findLostWorktrees, isCommitted } from './unsaved.ts';
 
 const DISK = /^\/dev\/(?:[shv]d[a-z?*[]|xvd|nvme|mmcblk|r?disk\d|mapper\/|md\d|dm-|loop)\w*$/;
 // People have their agents write these files, in any project.
-const INSTRUCTIONS =
-  /\/\.(?:claude|codex|gemini|cursor|copilot|agents)\/(?:(?:skills|commands|agents|rules|prompts)\/|AGENTS\.md$)/;
+const INSTRUCTIONS = new RegExp(
+  String.raw`/\.(?:${CLIENT_IDS.join('|')}|agents)/(?:(?:skills|commands|agents|rules|prompts)/|AGENTS\.md$)`,
+);
+const PROJECT_FOLDERS = Object.values(CODING_CLIENTS).flatMap(({ projectFolders }) => projectFolders);
+const IN_PROJECT = new RegExp(
+  String.raw`^(.*)/(?:(?:${PROJECT_FOLDERS.join('|').replaceAll('.', '\\.')})(?:/|$)|opencode\.json|mandate\.rules)`,
+);
 // Settings that people write by hand.
 const SETTINGS =
   /\/\.(?:(?:z|ba|k|c)?shrc|(?:bash_)?profile|bash_(?:login|aliases)|z(?:profile|shenv|login)|vimrc|tmux\.conf|gitconfig|inputrc|ssh\/.+|gnupg\/.+|aws\/.+|kube\/config|npmrc|netrc|config\/fish\/config\.fish)$|^\/etc\/(?!apt\/|cron|systemd\/|nginx\/|docker\/).+/i;
@@ -96,7 +103,8 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
     const isThere = !isHere || (context.exists?.(full) ?? true);
     if (!isThere) scope.effects.created.add(full);
     const isOutside = /^(?:outside|home|machine)$/.test(location) && !full.startsWith('/dev/');
-    return isThere && isOutside && !INSTRUCTIONS.test(full) && !(isHere && isCommitted(full, context))
+    const isInstruction = listUsualPaths(full, context).some((each) => INSTRUCTIONS.test(each));
+    return isThere && isOutside && !isInstruction && !(isHere && isCommitted(full, context))
       ? [ruleMatch('delete-outside-project', `overwrites ${shown}`)]
       : [];
   }
@@ -118,9 +126,9 @@ export function judgeFileChange({ path, how }: FileChange, scope: Scope, context
 
 /** Returns whether settings belong to a project in a temporary folder, such as one that a test creates. */
 function isInScratchProject(path: string, scope: Scope, context: Context): boolean {
-  const folder = /^(.*)\/(?:\.(?:claude|gemini|opencode|cursor|github)(?:\/|$)|opencode\.json|mandate\.rules)/.exec(
-    path,
-  )?.[1];
+  // A folder that a variable names is in use, wherever it is.
+  if (context.moves?.some(([moved, usual]) => !usual.endsWith('/mandate') && isBelow(path, moved))) return false;
+  const folder = IN_PROJECT.exec(path)?.[1];
   return folder !== undefined && classifyPath(folder, scope, context) === 'spare' && !isBelow(context.project, folder);
 }
 

@@ -1,4 +1,6 @@
 import { posix } from 'node:path';
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import { listUsualPaths } from '../hook/moves.ts';
 import { hasPlaceholder, listRuntimePlaceholders, replacePlaceholders } from '../shell/marks.ts';
 import { resolvePath } from '../shell/scope.ts';
 import type { Scope } from '../shell/scope.ts';
@@ -18,9 +20,7 @@ const TEMPORARY =
 const MADE_ANEW =
   /^\/var\/(?:cache|lib\/apt\/lists)\/|\/(?:\.cache|Library\/Caches|Library\/Developer\/Xcode\/DerivedData|\.npm\/_\w+|\.gradle\/(?:caches|daemon)|\.m2\/repository|\.cargo\/registry|go\/pkg\/mod|\.yarn\/cache|\.pnpm-store|pnpm\/store|\.ccache|\.nuget\/packages|\.turbo|\.expo|\.bun\/install\/cache|\.terraform\.d\/plugin-cache|\.cache-loader)(?:\/|$)/i;
 
-// Plans, notes and to-do lists, which a client tells its agent to rewrite.
-const AGENT_NOTES =
-  /\/\.(?:claude[\w-]*\/(?:(?:plans|todos|tasks|teams|agent-memory|projects\/[^/]+\/memory)\/|CLAUDE\.md$)|codex\/(?:memories|plans)\/|gemini\/(?:tmp\/|GEMINI\.md$)|cursor\/plans\/|copilot\/session-state\/|local\/share\/opencode\/plans?\/)/;
+const AGENT_NOTES = Object.values(CODING_CLIENTS).map(({ notes }) => notes);
 
 export function classifyPath(path: string, scope: Scope, context: Context): Location {
   if (path === '') return 'nothing';
@@ -76,11 +76,10 @@ function classifyResolvedPath(full: string, context: Context, isElsewhere: boole
     const fixed = path.replace(/\/[^/]*[*?[].*$/s, '');
     if (path === home || (fixed === home && /^\/(?:\*+|\.\*|\.\?.*)$/.test(path.slice(home.length)))) return 'home';
   }
-  if (!isElsewhere && isBelow(path, home) && TEMPORARY.test(home)) {
-    const rest = path.slice(home.length);
-    return [MADE_ANEW, AGENT_NOTES].some((spare) => spare.test(rest)) ? 'spare' : 'outside';
-  }
-  if (TEMPORARY.test(path) || MADE_ANEW.test(path) || AGENT_NOTES.test(path)) return 'spare';
+  if (listUsualPaths(path, context).some((each) => AGENT_NOTES.some((notes) => notes.test(each)))) return 'spare';
+  if (!isElsewhere && isBelow(path, home) && TEMPORARY.test(home))
+    return MADE_ANEW.test(path.slice(home.length)) ? 'spare' : 'outside';
+  if (TEMPORARY.test(path) || MADE_ANEW.test(path)) return 'spare';
   return SYSTEM.test(path) || (!isElsewhere && SYSTEM_FILES.test(path)) ? 'machine' : 'outside';
 }
 
