@@ -230,7 +230,7 @@ interface StatusRow {
   readonly reason: string | null;
 }
 
-interface AgentTool {
+export interface AgentTool {
   readonly agent: string;
   readonly tool: string;
 }
