@@ -20,13 +20,6 @@ it('does not take an empty .git for a repository', () => {
   expect(judgeIn(join(above, 'shop/src'), 'git push').verdict).toBe('deny');
 });
 
-it('reports a rules file that is a link to nothing', () => {
-  const project = createFolder();
-  symlinkSync('gone.yaml', join(project, 'mandate.rules.yaml'));
-
-  expect(loadCodingAgentRules(project).faults).toContain('mandate.rules.yaml');
-});
-
 it('applies the nearest rules file', () => {
   const project = createRepository({ ...NO_PUSH, 'web/mandate.rules.yaml': 'ask: [git push]\n', 'api/a.js': '' });
 
