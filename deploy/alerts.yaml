@@ -24,6 +24,28 @@ groups:
         annotations:
           summary: 'The role {{ $labels.role }} is not ready. Find the cause with: mandate health'
 
+      - alert: MandateDiskFull
+        expr: min by (instance) (mandate_check_passed{check="disk"}) == 0
+        labels: { severity: critical }
+        annotations:
+          summary: 'The database of {{ $labels.instance }} has no disk space left, so calls and decisions fail. Free some space.'
+
+      - alert: MandateCallsFailing
+        # A count, not a share: polls and pages that succeed would hide the calls that fail.
+        expr: >-
+          sum by (instance) (increase(mandate_http_requests_total{status=~"5..",route!="/ready"}[5m])) >= 3
+          and sum by (instance) (increase(mandate_http_requests_total{status=~"5..",route!="/ready"}[2m])) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: 'Calls of agents or other requests fail at {{ $labels.instance }}. Run: mandate doctor'
+
+      - alert: MandateStoppedItself
+        expr: max(mandate_stopped_itself) == 1
+        labels: { severity: critical }
+        annotations:
+          summary: 'Mandate has stopped everything, because its database was restored. Run: mandate restored'
+
       - alert: MandateExecutorMissing
         expr: max(mandate_effects_waiting{reason!="agent"}) > 0 and max(mandate_executors_alive) == 0
         for: 2m

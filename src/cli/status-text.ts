@@ -8,6 +8,7 @@ import { escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
 import { describeTeam } from './agent/setup/team.ts';
 import type { TeamStatus } from './agent/setup/team.ts';
 import { formatTimeLeft } from './approval/inbox.ts';
+import type { Outage } from './operations/outages.ts';
 import { formatAge } from './times.ts';
 
 export interface Activity {
@@ -24,6 +25,7 @@ export interface Activity {
 export interface Status extends Activity {
   readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
   readonly page?: string;
+  readonly outages: readonly Outage[];
   /** Set if the hooks of this machine ask a team's server. */
   readonly team?: TeamStatus;
   readonly rules: { readonly file?: string; readonly isShadow: boolean; readonly faults?: string };
@@ -42,7 +44,7 @@ const SERVER: Readonly<Record<Status['server'], string>> = {
 };
 
 export function statusText(status: Status): string {
-  const { server, page, error, clients, team } = status;
+  const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const problems = clients.flatMap(({ client, problem }) =>
     problem === undefined ? [] : [`${displayNameOfCodingAgent(client)}: ${problem}`],
@@ -56,6 +58,7 @@ export function statusText(status: Status): string {
     ['team', team && describeTeam(team)],
     // A member of a team needs no server of their own.
     ...(team !== undefined && server === 'stopped' ? [] : local),
+    ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
     ['rules', describeRules(status.rules)],
     [
       'under rules',

@@ -5,6 +5,7 @@ import { findRulesFile, loadCodingAgentRules } from '../config/agent-rules.ts';
 import { isNoServerConfigured, readConfig } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
 import type { AgentSession } from '../contract/agent/session.ts';
+import type { GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
@@ -22,8 +23,11 @@ import type { SetupFolders } from './agent/setup/client-settings.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
+import { EXIT } from './errors.ts';
+import { listOutages } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
 import { findRunningPageServer } from './setup/running-server.ts';
+import type { RunningServer } from './setup/running-server.ts';
 import { statusText } from './status-text.ts';
 import type { Activity, Status } from './status-text.ts';
 
@@ -38,25 +42,32 @@ export function addStatusCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nShows whether Mandate runs, its page, your open requests, working agents, pauses, and the\ncoding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status',
+      '\nShows whether Mandate runs, its page, your open requests, working agents, pauses, and the\ncoding agents that are under rules in this folder. Starts nothing.\n\nExample:\n  mandate status\n\nExit codes: 0 it works, or is not running on this machine; 1 it has a problem, or does not answer',
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
-      const activity = await readActivity(config);
+      const { globalStop, ...activity } = await readActivity(config);
+      const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
       const status = {
-        ...(await readServer(config, activity)),
+        ...(await readServer(config, activity, running)),
+        outages: await listOutages(config, { page: running?.page, globalStop }),
         ...activity,
         ...readRules(config),
         ...omitUndefined({ team }),
       };
       printAnswer(json, status, () => statusText(status));
+      const hasProblem = status.server === 'unreachable' || status.error !== undefined || status.outages.length > 0;
+      process.exitCode = hasProblem ? EXIT.failed : EXIT.ok;
     });
 }
 
 /** Agents may run this command, so the link does not sign in. */
-async function readServer(config: Config, { error }: Activity): Promise<Pick<Status, 'server' | 'page'>> {
-  const running = await findRunningPageServer(config.dataFolder, { wakes: false });
+async function readServer(
+  config: Config,
+  { error }: Activity,
+  running: RunningServer | undefined,
+): Promise<Pick<Status, 'server' | 'page'>> {
   const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page });
   if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
   if (running !== undefined) return { server: 'running', ...page };
@@ -67,7 +78,7 @@ async function readServer(config: Config, { error }: Activity): Promise<Pick<Sta
   return { server: (await findDevServer(config)) === undefined ? 'stopped' : 'running' };
 }
 
-async function readActivity(config: Config): Promise<Activity> {
+async function readActivity(config: Config): Promise<Activity & { readonly globalStop?: GlobalStop | undefined }> {
   const none = { requests: [], sessions: [], runs: [], pauses: [] };
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
@@ -81,6 +92,7 @@ async function readActivity(config: Config): Promise<Activity> {
         sessions: sessions.filter(isWorking),
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
+        globalStop: (await mandate.standstill()).standstill,
       };
     });
   } catch (error) {

@@ -40,6 +40,7 @@ import type { Session } from './sign-in/session.ts';
 import { addSlackRoute } from './slack-requests.ts';
 import { addAccountRoutes, addSignInRoutes, getSafeNextPath } from './sign-in/sign-in-routes.tsx';
 import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
+import { FailedCalls } from './failed-calls.ts';
 import { addHealthRoutes, createReadiness } from './health.ts';
 import { addStatusRoute } from './status.tsx';
 
@@ -54,7 +55,8 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   const rates = createRateLimiter(options.mostAMinute);
   const app: Page = new Hono<Env>();
   let installation: string | undefined;
-  const readReadiness = createReadiness(options);
+  const failedCalls = new FailedCalls();
+  const readReadiness = createReadiness({ ...options, areCallsFailing: () => failedCalls.areFailing });
   const { onServed, traces } = options;
   if (traces !== undefined) {
     for (const path of ['/api/*', '/mcp/*', '/channels/*', '/events/*', AGENT_CALLS_PATH])
@@ -73,6 +75,11 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
       onServed({ route: routePath(context), status: context.res.status, seconds });
     });
   }
+  app.use(async (context, next) => {
+    await next();
+    const { method, path } = context.req;
+    if (method === 'POST' && (path === AGENT_CALLS_PATH || isAgentPath(path))) failedCalls.note(context.res.status);
+  });
   // Comes first, because agents wait for this route and the rules for browsers do not apply to it.
   if (agentCalls !== undefined) app.post(AGENT_CALLS_PATH, (context) => agentCalls.answerHookRequest(context));
   app.use(

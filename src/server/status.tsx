@@ -17,7 +17,14 @@ const WAITS: Readonly<Record<WaitReason, string>> = {
   limit: 'Actions waiting for a limit',
 };
 
-const CHECKS: Readonly<Record<string, string>> = { database: 'Database', schema: 'Schema', temporal: 'Temporal' };
+const CHECKS: Readonly<Record<string, string>> = {
+  database: 'Database',
+  schema: 'Schema',
+  writes: 'Writes',
+  disk: 'Disk space',
+  temporal: 'Temporal',
+  calls: 'Calls of agents',
+};
 
 type Part = readonly [name: string, state: string, isFine: boolean];
 

@@ -43,6 +43,7 @@ import { createTimelines } from './agent/timeline.ts';
 import { createTrust } from './agent/trust.ts';
 import { createUsedApprovals } from './approval/used-approvals.ts';
 import { createOverviewQueries } from './overview/figures.ts';
+import { createStoreHealth } from './operations/health.ts';
 import { readStatus } from './operations/status.ts';
 import { createPruning } from './operations/retention.ts';
 import { readPeriodReport } from './operations/period-report.ts';
@@ -128,6 +129,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     readStatus: (nowMs: number) => readStatus(database, nowMs),
     migrate: () => migrate(database),
     requireCompatibleSchema: () => requireCompatibleSchema(database),
+    health: createStoreHealth(database),
     close: () => database.close(),
   };
 }

@@ -40,11 +40,17 @@ interface ProcessFacts {
 /** Counts what this process records, and refreshes its gauges until it is stopped. */
 export function startMetrics(meter: MetricMeter, { roles, store, readReadiness }: ProcessFacts): BackgroundTask {
   const ready = meter.createGauge('mandate_ready', 'int', undefined, 'Whether this process is ready, by role');
+  const passed = meter.createGauge('mandate_check_passed', 'int', undefined, 'Whether this check of readiness passes');
+  const stopped = meter.createGauge('mandate_stopped_itself', 'int', undefined, 'Whether Mandate has stopped itself');
   const publishStatus = roles.includes('worker') ? createStatusGauges(meter) : undefined;
   if (store !== undefined) countEntries(meter, store);
   const refresh = async (): Promise<void> => {
-    const { ready: isReady, checks } = await readReadiness();
+    const { ready: isReady, checks, stoppedItself = false } = await readReadiness();
     for (const role of roles) ready.set(Number(isReady), { role });
+    // The page of `mandate dev` shares the exporter with the workers.
+    for (const role of roles)
+      for (const [check, isPassed] of Object.entries(checks)) passed.set(Number(isPassed), { role, check });
+    if (checks['database'] === true) stopped.set(Number(stoppedItself));
     if (publishStatus && store && checks['database'] === true) publishStatus(await store.readStatus(Date.now()));
   };
   // An outage shows in `mandate_ready`, and workers log its cause.

@@ -79,3 +79,42 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, scope: runs }
             exp_annotations: { summary: 'All runs have been stopped for an hour. Run: mandate paused' }
+
+  - interval: 1m
+    input_series:
+      - { series: 'mandate_check_passed{check="disk",role="worker",instance="a"}', values: 1 1 0x5 }
+      - { series: 'mandate_check_passed{check="disk",role="executor",instance="a"}', values: 1 1 0x5 }
+      - { series: 'mandate_check_passed{check="temporal",role="page",instance="b"}', values: 0x7 }
+      - { series: 'mandate_stopped_itself{instance="a"}', values: 0 0 1x5 }
+      - { series: 'mandate_stopped_itself{instance="b"}', values: 0 0 1x5 }
+    alert_rule_test:
+      - { alertname: MandateDiskFull, eval_time: 1m }
+      - alertname: MandateDiskFull
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations:
+              summary: 'The database of a has no disk space left, so calls and decisions fail. Free some space.'
+      - { alertname: MandateStoppedItself, eval_time: 1m }
+      - alertname: MandateStoppedItself
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations:
+              summary: 'Mandate has stopped everything, because its database was restored. Run: mandate restored'
+
+  # The calls at a fail for ten minutes, those at b for a moment, and c is only not ready.
+  - interval: 1m
+    input_series:
+      - { series: 'mandate_http_requests_total{route="/api/calls",status="200",instance="a"}', values: 0+900x20 }
+      - { series: 'mandate_http_requests_total{route="/api/calls",status="503",instance="a"}', values: 0x4 5+5x9 50x6 }
+      - { series: 'mandate_http_requests_total{route="/api/calls",status="503",instance="b"}', values: 0x4 9x15 }
+      - { series: 'mandate_http_requests_total{route="/ready",status="503",instance="c"}', values: 0+9x20 }
+    alert_rule_test:
+      - { alertname: MandateCallsFailing, eval_time: 6m }
+      - alertname: MandateCallsFailing
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: critical, instance: a }
+            exp_annotations: { summary: 'Calls of agents or other requests fail at a. Run: mandate doctor' }
+      - { alertname: MandateCallsFailing, eval_time: 17m }

@@ -22,8 +22,8 @@ import { errorMessage } from '../../contract/text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
 import { checkProject } from '../agent/check-hooks.ts';
-import { HOOK_FOLDER } from '../agent/hook-server.ts';
-import { findFailedStart } from '../agent/start-in-background.ts';
+import { listOutages } from '../operations/outages.ts';
+import { findRunningPageServer } from './running-server.ts';
 import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-channels.ts';
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
@@ -51,6 +51,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
     await runCheck('data folder', () => checkExistingFolder(config)),
+    ...(await checkOutages(config)),
     ...(await checkTemporalServer(config, env)),
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
     await runCheck('database', () => checkDatabase(config)),
@@ -99,7 +100,10 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
   } catch (error) {
     return [{ check: 'server', status: 'fail', detail: errorMessage(error) }];
   }
-  if (environment === undefined) return [{ check: 'server', ...checkLastStart(config) }];
+  if (environment === undefined) {
+    const detail = 'no Temporal server is running; "mandate run" and "mandate dev" start an embedded server';
+    return [{ check: 'server', ...passedCheck(detail) }];
+  }
   const { connection, namespace, address, source } = environment;
   try {
     return [
@@ -132,14 +136,14 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
   }
 }
 
-function checkLastStart({ dataFolder }: Config): CheckOutcome {
-  const cause = findFailedStart(path.join(dataFolder, HOOK_FOLDER));
-  if (cause === undefined)
-    return passedCheck('no Temporal server is running; "mandate run" and "mandate dev" start an embedded server');
-  return failureWithFix(
-    `Mandate could not start in the background: ${cause.replaceAll(/\s*\n\s*/g, ' ')}`,
-    'correct the cause, then run: mandate dev --detach',
+async function checkOutages(config: Config): Promise<Diagnosis[]> {
+  const running = await findRunningPageServer(config.dataFolder, { wakes: false });
+  // The check of the database reports why it cannot be read.
+  const globalStop = await withOptionalStore(config, (store) => store.globalStops.getGlobalStop()).catch(
+    () => undefined,
   );
+  const outages = await listOutages(config, { page: running?.page, globalStop });
+  return outages.map(({ check, detail, todo }) => ({ check, ...failureWithFix(detail, todo) }));
 }
 
 function checkTraces(config: Config): CheckOutcome {

@@ -1,7 +1,7 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import type { Tables } from './tables.ts';
-import { retryDatabaseWork } from './unavailable.ts';
+import { isDiskFullError, retryDatabaseWork } from './unavailable.ts';
 
 export type DatabaseKind = 'sqlite' | 'postgresql';
 
@@ -11,6 +11,8 @@ export interface Connection {
   /** The database's name in messages, without secrets. */
   readonly where: string;
   readonly kysely: Kysely<Tables>;
+  /** Missing if this process cannot see the database's disk. */
+  isDiskFull?(): boolean;
   /** Prevents other transactions from appending to the ledger until this transaction ends. */
   lockLedger(tx: Transaction<Tables>): Promise<void>;
   /** Runs a schema change, which may take longer than other work. */
@@ -37,6 +39,8 @@ export interface Database {
   setRestoreHandler(handler: (database: Database) => Promise<void>): void;
   runSlowSchemaChange<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
   lockLedger(tx: Transaction<Tables>): Promise<void>;
+  /** Returns whether the disk is full, or a write of this process has lately failed for that reason. */
+  isDiskFull(): boolean;
   close(): Promise<void>;
 }
 
@@ -55,6 +59,9 @@ export class DatabaseSetBack extends Error {
 
 type AppendHook = (tx: Transaction<Tables>, added: readonly LedgerEntry[]) => Promise<void>;
 
+// Small writes still succeed on a full disk, so a success does not end this time.
+const DISK_FULL_MS = 30_000;
+
 export function createDatabase(connection: Connection): Database {
   const { kind, where, kysely } = connection;
   let appendHook: AppendHook = () => Promise.resolve();
@@ -72,8 +79,13 @@ export function createDatabase(connection: Connection): Database {
   let seen: LedgerPlace | undefined;
   let restoreHandler: (database: Database) => Promise<void> = () => Promise.resolve();
   let restoring: Promise<void> | undefined;
+  let diskFullMs = -Infinity;
+  const noteFailure = (error: unknown): never => {
+    if (isDiskFullError(error)) diskFullMs = Date.now();
+    throw error;
+  };
   const runTransactionWithRetries = <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> =>
-    retryDatabaseWork(where, () => runTransactionThenCallbacks(work));
+    retryDatabaseWork(where, () => runTransactionThenCallbacks(work).catch(noteFailure));
   const handleRestore = async (): Promise<void> => {
     try {
       await restoreHandler({
@@ -119,6 +131,7 @@ export function createDatabase(connection: Connection): Database {
     },
     runSlowSchemaChange: (work) => retryDatabaseWork(where, () => connection.runSlowSchemaChange(work)),
     lockLedger: (tx) => connection.lockLedger(tx),
+    isDiskFull: () => Date.now() - diskFullMs < DISK_FULL_MS || connection.isDiskFull?.() === true,
     close: () => kysely.destroy(),
   };
   return database;

@@ -4,6 +4,7 @@ import { dirname, resolve } from 'node:path';
 import { Kysely, SqliteAdapter, SqliteDriver, SqliteIntrospector, SqliteQueryCompiler } from 'kysely';
 import type { DatabaseConnection, SqliteStatement } from 'kysely';
 import Sqlite from 'libsql';
+import { isDiskFull } from '../../files/disk-space.ts';
 import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
 import type { Tables } from './tables.ts';
@@ -35,6 +36,7 @@ export async function openSqlite(file: string): Promise<Connection> {
     kind: 'sqlite',
     where,
     kysely,
+    isDiskFull: () => isDiskFull(dirname(path)),
     // Each transaction already locks the whole database.
     lockLedger: () => Promise.resolve(),
     runSlowSchemaChange: (work) =>

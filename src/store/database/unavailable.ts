@@ -44,9 +44,14 @@ export function isTransientDatabaseError(error: unknown): boolean {
     isSqliteLockErrorCode(code) ||
     PASSING_CODES.has(code) ||
     code.startsWith('08') ||
+    isDiskFullError(error) ||
     isStaleStatement(error) ||
     PASSING_MESSAGES.test(getErrorMessage(error))
   );
+}
+
+export function isDiskFullError(error: unknown): boolean {
+  return DISK_FULL_CODES.has(getErrorCode(error));
 }
 
 /** Returns whether a prepared statement is missing or already exists, because a pooler has swapped the connection. */
@@ -70,11 +75,10 @@ function createUnavailableError(where: string, error: unknown, patienceMs: numbe
 function explainTransientDatabaseError(where: string, code: string, retryDuration: string): string {
   if (isSqliteLockErrorCode(code))
     return `${where} is locked by another process (${retryDuration}). Find that process with lsof, end it, and try again.`;
+  if (DISK_FULL_CODES.has(code)) return `${where} has no disk space left (${retryDuration}). Free some space.`;
   switch (code) {
     case 'ENOTFOUND':
       return `${where} has an unknown host name (${retryDuration}). Correct the host in DATABASE_URL, or check your DNS.`;
-    case 'SQLITE_FULL':
-      return `${where} has no disk space left (${retryDuration}). Free some space.`;
     case '25006':
       return `${where} is read-only (${retryDuration}). Check that DATABASE_URL points to the primary server.`;
     case LOCK_TIMEOUT:
@@ -112,7 +116,6 @@ const PASSING_CODES: ReadonlySet<string> = new Set([
   '57P01', // terminated by an administrator
   '57P02', // server crashed
   '57P03', // server is starting or stopping
-  'SQLITE_FULL', // disk full
   'ECONNREFUSED',
   'ECONNRESET',
   'EPIPE',
@@ -121,6 +124,13 @@ const PASSING_CODES: ReadonlySet<string> = new Set([
   'ENETUNREACH',
   'EAI_AGAIN',
   'ENOTFOUND', // the database's host: DNS may lack it for a moment during a failover
+]);
+
+const DISK_FULL_CODES: ReadonlySet<string> = new Set([
+  '53100',
+  'SQLITE_FULL',
+  'SQLITE_IOERR_WRITE', // a quota or a limit for the size of files
+  'SQLITE_IOERR_SHMSIZE', // no space for the index of the log, when the file is opened
 ]);
 
 // Messages of the pg package for lost connections, which have no code.

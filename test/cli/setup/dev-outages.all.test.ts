@@ -32,11 +32,11 @@ afterEach(async () => {
   await cli.remove();
 });
 
-function killTemporal(): void {
+function signalTemporal(signal: NodeJS.Signals): void {
   const line = execFileSync('ps', ['-A', '-ww', '-o', 'pid=,args='], { encoding: 'utf8' })
     .split('\n')
     .find((each) => each.includes(join(cli.folder, 'temporal.db')) && !each.includes('/bin/sh'));
-  process.kill(Number.parseInt(line ?? '', 10), 'SIGKILL');
+  process.kill(Number.parseInt(line ?? '', 10), signal);
 }
 
 /** Opens a request that belongs to no run and no agent. */
@@ -71,14 +71,18 @@ it('restarts its Temporal server, and exits if the server no longer starts', asy
   await dev.sees(/Ready\./);
   const requestId = await ask(dev);
 
-  killTemporal();
+  signalTemporal('SIGSTOP');
+  const { exitCode, stdout } = await cli.run(['status', '--json']);
+  expect([exitCode, JSON.parse(stdout)]).toMatchObject([1, { outages: [{ check: 'temporal' }] }]);
+
+  signalTemporal('SIGKILL');
   await dev.sees(/The Temporal server runs again/);
   expect(await cli.json(['approve', requestId, '--as', 'ana'])).toMatchObject({ status: 'approved' });
 
   const file = join(cli.folder, 'temporal.db');
   renameSync(file, `${file}.moved`);
   mkdirSync(file);
-  killTemporal();
+  signalTemporal('SIGKILL');
   expect(await dev.ended()).toMatchObject({ exitCode: 1, stderr: expect.stringContaining('ended before it answered') });
 });
 
@@ -121,14 +125,16 @@ it("starts with another program's telemetry variables, and warns that it sends n
 });
 
 it('shows a failed start in the background, until a start succeeds', async () => {
-  const checkServer = async (): Promise<Diagnosis | undefined> =>
-    (await cli.json<Diagnosis[]>(['doctor'])).find(({ check }) => check === 'server');
+  const checkStart = async (): Promise<Diagnosis | undefined> =>
+    (await cli.json<Diagnosis[]>(['doctor'])).find(({ check }) => check === 'start');
   const cause = expect.stringContaining('MANDATE_HEALTH');
 
   const failed = await cli.run(['dev', '--detach'], { env: { MANDATE_HEALTH: address } });
   expect(failed).toMatchObject({ exitCode: 1, stderr: cause });
-  expect(await checkServer()).toMatchObject({ status: 'fail', detail: cause });
+  expect(await checkStart()).toMatchObject({ status: 'fail', detail: cause });
+  expect(await cli.run(['status'])).toMatchObject({ exitCode: 1, stdout: cause });
 
   expect(await cli.run(['dev', '--idle-timeout', '1s'])).toMatchObject({ exitCode: 0 });
-  expect(await checkServer()).toMatchObject({ status: 'ok' });
+  expect(await checkStart()).toBeUndefined();
+  expect(await cli.run(['status'])).toMatchObject({ exitCode: 0, stdout: expect.stringContaining('not running') });
 });

@@ -1,0 +1,75 @@
+import { join } from 'node:path';
+import type { Config } from '../../config/config.ts';
+import type { GlobalStop } from '../../contract/global-stop.ts';
+import { ownValue } from '../../contract/own-value.ts';
+import { isDiskFull } from '../../files/disk-space.ts';
+import { SET_BACK_BY } from '../../store/recovery.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findFailedStart } from '../agent/start-in-background.ts';
+import { fetchReadiness } from './fetch-readiness.ts';
+
+/** Something that keeps Mandate from working until a person acts. */
+export interface Outage {
+  readonly check: string;
+  readonly detail: string;
+  readonly todo: string;
+}
+
+interface KnownFacts {
+  /** The address of the page that runs for this data folder. */
+  readonly page: string | undefined;
+  readonly globalStop: GlobalStop | undefined;
+}
+
+const READ_LOG = "read the server's log";
+
+// By the name of the check in `/ready`.
+const NOT_READY: Readonly<Record<string, Omit<Outage, 'check'>>> = {
+  database: { detail: 'the server cannot read its database', todo: READ_LOG },
+  schema: { detail: "the schema of the server's database is outdated or unreadable", todo: 'run: mandate migrate' },
+  writes: { detail: "the server's database is locked or read-only", todo: READ_LOG },
+  disk: { detail: "the disk of the server's database is full", todo: 'free some space' },
+  temporal: { detail: 'the server cannot reach Temporal', todo: READ_LOG },
+  calls: { detail: 'the latest calls of agents have failed in the server', todo: READ_LOG },
+};
+
+/** Lists the outages that `status` and `doctor` show. Only the running server knows some of them. */
+export async function listOutages(config: Config, { page, globalStop }: KnownFacts): Promise<Outage[]> {
+  const outages = [
+    ...checkOwnMachine(config),
+    ...(await askServer(config.url ?? page ?? config.page?.url)),
+    ...checkGlobalStop(globalStop),
+  ];
+  return outages.filter(({ check }, index) => outages.findIndex((each) => each.check === check) === index);
+}
+
+function* checkOwnMachine({ dataFolder, url }: Config): Generator<Outage> {
+  if (url !== undefined) return;
+  if (isDiskFull(dataFolder))
+    yield { check: 'disk', detail: `the disk of ${dataFolder} is full`, todo: 'free some space' };
+  const cause = findFailedStart(join(dataFolder, HOOK_FOLDER))?.replaceAll(/\s*\n\s*/g, ' ');
+  if (cause === undefined) return;
+  const detail = `Mandate could not start in the background: ${cause}`;
+  yield { check: 'start', detail, todo: 'correct the cause, then run: mandate dev --detach' };
+}
+
+async function askServer(address: string | undefined): Promise<Outage[]> {
+  if (address === undefined) return [];
+  // The page may be behind a proxy that does not pass this path.
+  const ask = () => fetchReadiness(address).catch(() => undefined);
+  const first = await ask();
+  // On a busy machine, a check can miss its time once.
+  const { checks = {} } = (first?.ready === false ? await ask() : first) ?? {};
+  return Object.entries(checks)
+    .filter(([, isPassed]) => !isPassed)
+    .map(([check]) => ({
+      check,
+      ...(ownValue(NOT_READY, check) ?? { detail: `the server fails its check "${check}"`, todo: READ_LOG }),
+    }));
+}
+
+function checkGlobalStop(stop: GlobalStop | undefined): Outage[] {
+  if (stop?.by !== SET_BACK_BY) return [];
+  const detail = `Mandate has stopped ${stop.still.join(', ')} by itself at ${stop.since}: ${stop.reason}`;
+  return [{ check: 'stop', detail, todo: 'review "mandate restored", then resume with: mandate start-again' }];
+}

@@ -1,0 +1,26 @@
+import { sql } from 'kysely';
+import type { Database } from '../database/database.ts';
+
+// Anyone may ask for the readiness, and each trial takes the ledger's lock.
+const TRIAL_VALID_MS = 1_000;
+
+export interface StoreHealth {
+  isDiskFull(): boolean;
+  /** Rejects if the database is read-only or locked. Changes nothing. */
+  tryWrite(): Promise<void>;
+}
+
+export function createStoreHealth(database: Database): StoreHealth {
+  let passedMs = -Infinity;
+  return {
+    isDiskFull: () => database.isDiskFull(),
+    async tryWrite() {
+      if (performance.now() - passedMs < TRIAL_VALID_MS) return;
+      await database.write(async (tx) => {
+        await sql`update pauses set what = what where 1 = 0`.execute(tx);
+        await database.lockLedger(tx);
+      });
+      passedMs = performance.now();
+    },
+  };
+}
