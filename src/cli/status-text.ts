@@ -28,7 +28,12 @@ export interface Status extends Activity {
   readonly outages: readonly Outage[];
   /** Set if the hooks of this machine ask a team's server. */
   readonly team?: TeamStatus;
-  readonly rules: { readonly file?: string; readonly isShadow: boolean; readonly faults?: string };
+  readonly rules: {
+    readonly file?: string;
+    readonly isShadow: boolean;
+    readonly faults?: string;
+    readonly isKept?: true;
+  };
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
 }
 
@@ -98,8 +103,9 @@ function listRows(label: string, lines: readonly string[], command: string): rea
   return shown.map((line, index) => [index === 0 ? label : '', line]);
 }
 
-function describeRules({ file, isShadow, faults }: Status['rules']): string {
+function describeRules({ file, isShadow, faults, isKept }: Status['rules']): string {
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
-  if (faults !== undefined) return `built-in, because ${file} has mistakes. See them with: mandate doctor`;
+  if (faults !== undefined)
+    return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;
   return isShadow ? `${file}, in shadow mode: every call is allowed` : file;
 }

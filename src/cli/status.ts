@@ -1,14 +1,16 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { findRulesFile, loadCodingAgentRules } from '../config/agent-rules.ts';
+import { findRulesFile } from '../config/agent-rules.ts';
 import { isNoServerConfigured, readConfig } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
+import { loadHookRules } from '../config/hook-rules.ts';
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
+import { containsMandateHook } from '../judge/hook/folder.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
@@ -17,7 +19,6 @@ import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
-import { containsMandateHook } from './agent/setup/client-folders.ts';
 import { hasTeamHook, listHookFiles, listInstalledClients, readSettings } from './agent/setup/client-settings.ts';
 import type { SetupFolders } from './agent/setup/client-settings.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
@@ -108,7 +109,7 @@ function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
   const [folder, home] = [process.cwd(), homedir()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
-  const { rules, faults } = loadCodingAgentRules(folder);
+  const { rules, faults, isKept } = loadHookRules(folder, dataFolder);
   const hooks = listInstalledClients(home, project).map((client) => readHook(client, { project, home, dataFolder }));
   // Most clients have one hook for all projects, so only the rules tell what this project uses.
   const wantsHooks = hooks.some(
@@ -119,7 +120,7 @@ function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
     hasHook: problem === undefined,
     ...omitUndefined({ problem: isAbsent && !wantsHooks ? undefined : problem }),
   }));
-  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults }) }, clients };
+  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults, isKept }) }, clients };
 }
 
 interface Hook {

@@ -19,6 +19,7 @@ import { answerEventHere, judgeHere } from './judge-here.ts';
 import { saveLocalCall } from './local-calls.ts';
 import {
   startInBackground,
+  findFailedStart,
   findStartingServerPid,
   getBackgroundLogPath,
   mayStartServer,
@@ -167,15 +168,22 @@ async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: nu
   const waitsUntil = Date.now() + waitSeconds * 1_000;
   let giveUpAt = Date.now() + START_TIMEOUT_MS;
   let firstPid: number | undefined;
+  let failure: string | undefined;
   while (startInBackground(hookFolder, gonePid)) {
     await new Promise((resolve) => setTimeout(resolve, POLL_MS));
     const pid = findStartingServerPid(hookFolder);
     firstPid ??= pid;
+    // Later starts may still succeed, such as after the previous server has ended.
+    failure = findFailedStart(hookFolder) ?? failure;
     // A slow start is worth the wait of the rules, a failing one is not.
     if (pid !== undefined && pid === firstPid && Date.now() < waitsUntil) giveUpAt = Date.now() + START_TIMEOUT_MS;
     const answer = await fetchAnswer(true);
     if (answer !== undefined) return answer;
     if (Date.now() > giveUpAt) {
+      if (failure !== undefined)
+        return refuse(
+          `Mandate could not start and cannot ask a person. Continue with other work, and tell the person who runs you to run "mandate doctor". The cause:\n${failure}`,
+        );
       const log = getBackgroundLogPath(dirname(hookFolder));
       return refuse(
         `Mandate is still starting and cannot ask a person yet. ${again} If Mandate is still starting then, tell the person who runs you to read ${log}`,

@@ -49,9 +49,13 @@ async function mandate(...args: readonly string[]): Promise<string> {
   return stdout;
 }
 
-async function callHook(command: string, program: readonly [string, string] = ['sh', 'hook.sh']): Promise<string> {
+async function callHook(
+  command: string,
+  program: readonly [string, string] = ['sh', 'hook.sh'],
+  env = {},
+): Promise<string> {
   const [shell, script] = program;
-  const hook = spawn(shell, [join(hookFolder, script), 'claude'], { env: environment() });
+  const hook = spawn(shell, [join(hookFolder, script), 'claude'], { env: { ...environment(), ...env } });
   hook.stdin.end(JSON.stringify({ session_id: 's', cwd: project, tool_name: 'Bash', tool_input: { command } }));
   return text(hook.stdout);
 }
@@ -110,6 +114,12 @@ it('stays stopped until people start it again', async () => {
   expect(await callHook('npm publish')).toContain('Mandate is not running');
   expect(await callHook('npm test')).toBe('');
   expect(existsSync(join(hookFolder, 'starting'))).toBe(false);
+});
+
+it('tells the agent why it could not start', async () => {
+  const answer = await callHook('npm publish', undefined, { MANDATE_DATTA: 'misspelt' });
+
+  expect(answer).toMatch(/Mandate could not start.*Unknown setting MANDATE_DATTA/);
 });
 
 it('judges calls without a server when npx has deleted the package', async () => {
