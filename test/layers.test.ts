@@ -17,6 +17,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   files: [TEMPORAL, /^zod$/],
   // It starts for each call of an agent, so it loads as little as possible.
   judge: [TEMPORAL, /^zod$/],
+  // The code that differs between coding clients.
+  adapters: [TEMPORAL],
   failures: [],
   // Plain libraries, which know nothing of runs, requests and actions.
   lib: [/^@temporalio\/(worker|workflow)$/],

@@ -20,6 +20,8 @@ interface Answers {
   readonly hasContext?: true;
   /** Set if the client shows a line that the hook prints while it waits. */
   readonly hasProgress?: true;
+  /** Set if the client runs a call after a failed hook, and has no setting against that. */
+  readonly ignoresFailure?: true;
 }
 
 /** How an agent could get around the hook of a client. */
@@ -36,7 +38,7 @@ interface Guards {
 }
 
 /** How a client uses MCP servers. */
-interface McpFacts {
+export interface McpFacts {
   /** The files of a project with servers. */
   readonly files: readonly string[];
   /** The field with the servers by name. */
@@ -80,6 +82,8 @@ export interface CodingClient {
   readonly hookFile?: string;
   /** The variable that tells a hook where the session started, if messages name the folder of each call instead. */
   readonly sessionVariable?: string;
+  /** When a person counts as present, unless the client says so itself. */
+  readonly attended?: 'with a terminal' | 'always';
   /** The files in `dataFolder` with credentials. */
   readonly loginFiles: readonly string[];
   /** Matches the plans, notes and to-do lists that the client tells its agent to rewrite. */
@@ -147,6 +151,7 @@ const ROWS = {
     projectFolders: ['.codex'],
     hookFile: 'hooks.json',
     sessionVariable: 'PWD',
+    attended: 'with a terminal',
     loginFiles: ['auth.json'],
     notes: /\/\.codex\/(?:memories|plans)\//,
     answers: { ...COMMON_ANSWERS, hasContext: true },
@@ -177,11 +182,13 @@ const ROWS = {
     ],
     projectFolders: ['.gemini'],
     hookFile: 'settings.json',
+    attended: 'with a terminal',
     loginFiles: ['oauth_creds.json', '.env'],
     notes: /\/\.gemini\/(?:tmp\/|GEMINI\.md$)/,
     answers: {
       refuse: (reason) => ({ decision: 'deny', reason }),
       keepWorking: (reason) => ({ decision: 'deny', reason }),
+      ignoresFailure: true,
     },
     guards: {
       files: [
@@ -293,6 +300,7 @@ const ROWS = {
     folder: { path: '.copilot', variables: { COPILOT_HOME: '.copilot' } },
     projectFolders: ['.github'],
     hookFile: 'hooks/mandate.json',
+    attended: 'with a terminal',
     loginFiles: [],
     notes: /\/\.copilot\/session-state\//,
     answers: { ...COMMON_ANSWERS, hasProgress: true },
@@ -314,6 +322,7 @@ const ROWS = {
     otherSettings: [{ path: '.cursor', variables: { CURSOR_CONFIG_DIR: '.cursor' } }],
     projectFolders: ['.cursor'],
     hookFile: 'hooks.json',
+    attended: 'always',
     loginFiles: [],
     notes: /\/\.cursor\/plans\//,
     answers: {

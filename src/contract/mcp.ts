@@ -15,6 +15,13 @@ export type Launch =
   | { readonly command: string; readonly args: readonly string[]; readonly env: Texts; readonly cwd?: string }
   | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean };
 
+/** Applies a function to each text of a server's settings. */
+export function mapTexts(launch: Launch, change: (text: string) => string): Launch {
+  return JSON.parse(JSON.stringify(launch), (_, value: unknown) =>
+    typeof value === 'string' ? change(value) : value,
+  ) as Launch;
+}
+
 /** A server behind the gateway. */
 export interface McpServer {
   /** The same in all sessions of a project. */

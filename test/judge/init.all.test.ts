@@ -15,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { parse } from 'jsonc-parser';
 import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
-import { createHookCommand } from '../../src/cli/agent/setup/hook-script.ts';
+import { createHookCommand } from '../../src/adapters/shared/hook-command.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import { built } from '../cli/support/built.ts';
 import { runHosted } from '../cli/support/hosts.ts';

@@ -1,6 +1,7 @@
 import { spawnSync } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile } from '../../config/agent-rules.ts';
 import { loadHookRules } from '../../config/hook-rules.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -14,7 +15,6 @@ import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from '../s
 import type { Diagnosis, CheckOutcome } from '../setup/diagnosis.ts';
 import { findHookFault } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
-import { readHookTrust } from './codex-trust.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
 import { findClientProgram, hasTeamHook, listHookFiles, listInstalledClients } from './setup/client-settings.ts';
 import type { HookFile, SetupFolders } from './setup/client-settings.ts';
@@ -108,15 +108,18 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
   const name = displayNameOfCodingAgent(client);
   const unproven = (why: string): string =>
     `the hook in ${hook.file} answers; not checked whether ${name} runs it: ${why}`;
-  if (client === 'cursor') return passedCheck(unproven('Cursor makes no call without an account'));
+  const { check } = ADAPTERS[client];
+  if (check === undefined) return passedCheck(unproven(`${name} makes no call without an account`));
   const program = findClientProgram(client);
   if (program === undefined) return passedCheck(unproven(`"${client}" is not on the PATH`));
-  const isTrusted = client === 'codex' ? await readHookTrust(folders.project, hook.command) : undefined;
+  const isTrusted = await check.readTrust?.(folders.project, hook.command);
   if (isTrusted === false)
-    return warningWithFix('Codex does not trust the hook, and skips it', 'start codex and accept the hook');
+    return warningWithFix(`${name} does not trust the hook, and skips it`, `start ${client} and accept the hook`);
   const version = await readClientVersion(program);
   const checked =
-    version === undefined ? undefined : { client, program, version, settings: createSettings(client, folders) };
+    version === undefined
+      ? undefined
+      : { ...check, client, program, version, settings: createSettings(client, folders) };
   const isHooked = checked && (await makeRealCall(checked, folders.dataFolder));
   if (isHooked === true) return passedCheck(`${name} ${version} has sent a real call to the hook in ${hook.file}`);
   if (isHooked === false) {
@@ -129,7 +132,7 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
     version === undefined ? `"${client} --version" fails` : `${name} ${version} made no test call`,
   );
   return isTrusted === true
-    ? passedCheck(`Codex trusts the hook; ${detail}`)
+    ? passedCheck(`${name} trusts the hook; ${detail}`)
     : warningWithFix(detail, `ask ${name} to run "${CHECK_COMMAND}", which the hook must refuse`);
 }
 

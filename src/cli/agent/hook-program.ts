@@ -48,10 +48,10 @@ const hookClient = CLIENT_IDS.find((each) => each === name) ?? 'claude';
 // Copilot CLI also runs the hooks of Claude Code, with the same messages and answers. Only its hooks get this variable.
 const client = hookClient === 'claude' && env['COPILOT_PROJECT_DIR'] ? 'copilot' : hookClient;
 const text = readFileSync(0, 'utf8');
-const { answers, sessionVariable } = CODING_CLIENTS[client];
+const { answers, sessionVariable, attended } = CODING_CLIENTS[client];
 // Without a shell, PWD is missing or outdated.
 const sessionFolder = sessionVariable === 'PWD' ? process.cwd() : sessionVariable && env[sessionVariable];
-const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || client === 'cursor';
+const isAttended = env['CLAUDE_CODE_SESSION_ATTENDED'] === '1' || attended === 'always';
 let gonePid: number | undefined;
 let isServerBusy = false;
 

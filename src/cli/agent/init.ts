@@ -4,12 +4,13 @@ import { join, relative } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
+import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile, loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
+import { CLIENT_IDS, joinClientNames } from '../../contract/coding-clients.ts';
+import type { AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { CLIENTS } from '../../judge/hook/message.ts';
-import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -42,7 +43,7 @@ interface InitOptions {
 }
 
 const PAST_MS = 14 * 24 * 3600 * 1000;
-const CLIENT_NAMES = 'Claude Code, Codex, Gemini CLI, opencode, Copilot CLI or Cursor';
+const CLIENT_NAMES = joinClientNames(CLIENT_IDS, 'or');
 
 export function addInitCommand(program: Command): void {
   program
@@ -51,7 +52,7 @@ export function addInitCommand(program: Command): void {
     .option('--yes', 'write the hooks and the rules without asking')
     .addOption(
       new Option('--agent <client>', 'set up only this client, even if it is not installed (default: all installed)')
-        .choices(CLIENTS)
+        .choices(CLIENT_IDS)
         .conflicts('undo'),
     )
     .option('--shadow', 'create rules that allow everything')
@@ -108,7 +109,12 @@ async function updateHooks(options: InitOptions): Promise<void> {
   else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
   if (startsServer) await installTemporal();
   if (changes.length === 0) print('Nothing to change: the hooks and the rules are in place.');
-  else printNextSteps(folders, startsServer, (client) => (changesByClient.get(client) ?? []).length > 0);
+  else
+    printNextSteps(
+      folders,
+      startsServer,
+      clients.filter((client) => changesByClient.get(client)?.length),
+    );
 }
 
 function print(line: string): void {
@@ -152,25 +158,16 @@ async function installTemporal(): Promise<void> {
   }
 }
 
-function printNextSteps(
-  { project, isShared }: SetupFolders,
-  startsServer: boolean,
-  isChanged: (client: AgentClient) => boolean,
-): void {
+function printNextSteps(folders: SetupFolders, startsServer: boolean, changed: readonly AgentClient[]): void {
+  const { project } = folders;
   const { rules } = loadCodingAgentRules(project);
-  const report = judgePastCalls(project, homedir(), Date.now() - PAST_MS, { ...rules, isShadow: false });
+  const report = judgePastCalls(project, homedir(), Date.now() - PAST_MS, { ...rules, isShadow: false }, process.env);
   if (report.calls > 0) print(`\nRecorded calls of the last 14 days:\n${pastReportText(report)}\n`);
   print('The rules apply from the next start of a coding agent. Check the hooks with: mandate doctor');
   print('Remove the hooks with: mandate init --undo');
-  if (process.platform === 'win32' && !isShared && isChanged('claude')) {
-    print(
-      'Do not commit .claude/settings.local.json: the hook runs a program in your data folder, and would block the agents of others, who do not have it. To share the rules, run: mandate init --shared',
-    );
-  }
   if (startsServer)
     print(
       'Mandate starts in the background when a coding agent makes a call. Open the page for approvers with: mandate dev',
     );
-  if (isChanged('codex'))
-    print('Codex asks at its next start whether you trust the hook. Accept the hook, or Codex ignores the rules.');
+  for (const advice of changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? [])) print(advice);
 }

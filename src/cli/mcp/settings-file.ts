@@ -1,9 +1,9 @@
 import { applyEdits, findNodeAtLocation, format, getNodeValue } from 'jsonc-parser';
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import type { AST } from 'toml-eslint-parser';
+import { parseSettings, setValue, splitByteOrderMark } from '../../adapters/shared/json-hooks.ts';
+import type { Entry } from '../../adapters/shared/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { parseSettings, setValue, splitByteOrderMark } from '../agent/setup/json-hooks.ts';
-import type { Entry } from './clients.ts';
 
 /** The place of the servers: a file of JSON or TOML, and a field in it. */
 export interface Place {

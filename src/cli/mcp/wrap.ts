@@ -1,6 +1,7 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
+import type { Entry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { saveKnownServer } from '../../config/mcp/files.ts';
@@ -20,7 +21,7 @@ import { confirmChanges } from '../confirm.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printToStderr } from '../output.ts';
 import { CLIENT_FORMATS, startsMandate, wrapEntry } from './clients.ts';
-import type { ClientFormat, Entry, Wrapper } from './clients.ts';
+import type { ClientFormat } from './clients.ts';
 import { PROGRAM } from './reach.ts';
 import { readEntries, writeEntry } from './settings-file.ts';
 import type { Place } from './settings-file.ts';

@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { mapTexts } from '../../contract/mcp.ts';
 import type { Launch, McpServer } from '../../contract/mcp.ts';
 import { getMcpPath, readJson, saveJson } from './files.ts';
 
@@ -48,13 +49,6 @@ export function removeWrappedFile(dataFolder: string, { file }: WrappedFile): vo
 /** Returns the names of the variables that a server's settings refer to. */
 export function listReferences(launch: Launch): string[] {
   return [...new Set(Array.from(JSON.stringify(launch).matchAll(REFERENCE), ([, name = '']) => name))];
-}
-
-/** Applies a function to each text of a server's settings. */
-export function mapTexts(launch: Launch, change: (text: string) => string): Launch {
-  return JSON.parse(JSON.stringify(launch), (_, value: unknown) =>
-    typeof value === 'string' ? change(value) : value,
-  ) as Launch;
 }
 
 /** Returns a server with the values of the variables that it refers to. Other references stay, for a shell to read. */

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { CLIENT_FORMATS } from '../../../src/cli/mcp/clients.ts';
-import type { Entry } from '../../../src/cli/mcp/clients.ts';
+import type { Entry } from '../../../src/adapters/shared/mcp.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { installRealServers } from '../../mcp/support/real-servers.ts';
 import { until } from '../../support/until.ts';

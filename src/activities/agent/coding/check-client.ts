@@ -3,8 +3,8 @@ import { readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import type { Env } from '../../../files/client-places.ts';
 import { findProgram } from '../../../lib/find-program.ts';
-import type { Env } from './client.ts';
 import { CLIENTS, selectVariables } from './clients.ts';
 
 interface Machine {

@@ -1,13 +1,24 @@
-import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { ADAPTERS } from '../../../adapters/adapters.ts';
+import type { TaskAdapter } from '../../../adapters/shared/task.ts';
 import { isReservedVariableName } from '../../../contract/agent/agent.ts';
+import { CODING_CLIENTS, listClientsWith } from '../../../contract/coding-clients.ts';
+import type { TaskFacts } from '../../../contract/coding-clients.ts';
+import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import type { Env } from '../../../files/client-places.ts';
 import { selectAgentEnvironment } from '../agent-user.ts';
-import type { Client, Env } from './client.ts';
-import { claude } from './clients/claude.ts';
-import { codex } from './clients/codex.ts';
-import { gemini } from './clients/gemini.ts';
-import { opencode } from './clients/opencode.ts';
 
-export const CLIENTS: Readonly<Record<CodingAdapter, Client>> = { claude, codex, gemini, opencode };
+/** A client that runs tasks: its facts, with its code. */
+export interface Client extends TaskFacts, TaskAdapter {
+  readonly name: string;
+  readonly program: CodingAdapter;
+}
+
+export const CLIENTS = Object.fromEntries(
+  listClientsWith('task').map((program): [CodingAdapter, Client] => {
+    const { name, task } = CODING_CLIENTS[program];
+    return [program, { name, program, ...task, ...ADAPTERS[program].task }];
+  }),
+) as Readonly<Record<CodingAdapter, Client>>;
 
 /** The variables that clients, set-up and checks need to reach the network and to find the user's tools. */
 export const TOOL_VARIABLES = [

@@ -6,10 +6,10 @@ import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { HOOK_SECONDS } from '../../../adapters/shared/task.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../../judge/hook/message.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
-import { HOOK_SECONDS } from './client.ts';
 
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
 export type AnswerCall = (message: string, gone: AbortSignal) => Promise<string | undefined>;

@@ -1,5 +1,7 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
+import { getClientFolder } from '../../../files/client-places.ts';
+import type { Env } from '../../../files/client-places.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { errorMessage } from '../../../contract/text.ts';
@@ -19,8 +21,8 @@ import { superviseProgram } from '../turn/run-agent-program.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { Calls } from './calls.ts';
-import type { Client, Env } from './client.ts';
 import { CLIENTS, selectVariables } from './clients.ts';
+import type { Client } from './clients.ts';
 import { confineToClone, foldersOf } from './clone.ts';
 import { startHook } from './hook.ts';
 import { createPrompt } from './prompt.ts';
@@ -118,7 +120,7 @@ async function prepareLaunch(
 
 /** Returns the hosts that the user has configured for models, in variables and settings. */
 function listModelHosts(client: Client, env: Env): string[] {
-  const files = client.listSettings(env).map(readOptionalText);
+  const files = client.settings.map((name) => readOptionalText(path.join(getClientFolder(client.program, env), name)));
   const text = [...files, ...Object.entries(env).map(([name, value]) => `${name}=${value}`)].join('\n');
   return listHosts([...text.matchAll(/base_?url["']?\s*[=:]\s*["']?(https?:[^\s"']+)/gi)].map(([, url]) => url));
 }

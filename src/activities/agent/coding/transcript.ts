@@ -1,3 +1,4 @@
+import type { ClientEvent, Problem } from '../../../adapters/shared/task.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
@@ -8,7 +9,7 @@ import { createTurnFailure } from '../command/turn-outcome.ts';
 import type { TurnControl } from '../command/turn-process.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import type { Calls } from './calls.ts';
-import type { Client, ClientEvent, Problem } from './client.ts';
+import type { Client } from './clients.ts';
 
 // A line can hold a whole file or picture.
 const MAX_LINE_BYTES = 32 * 2 ** 20;

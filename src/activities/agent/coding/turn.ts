@@ -1,4 +1,5 @@
 import path from 'node:path';
+import type { Problem } from '../../../adapters/shared/task.ts';
 import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import type { Change } from '../../../contract/agent/change.ts';
 import { truncate } from '../../../contract/text.ts';
@@ -18,8 +19,8 @@ import { isSandboxed } from '../sandbox.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
-import type { Client, Problem } from './client.ts';
 import { CLIENTS } from './clients.ts';
+import type { Client } from './clients.ts';
 import { foldersOf } from './clone.ts';
 import { createCommitMessage } from './prompt.ts';
 import { runClient } from './run-client.ts';

@@ -1,6 +1,7 @@
 import { join } from 'node:path';
+import { ADAPTERS } from '../../../adapters/adapters.ts';
+import type { AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import type { AgentClient } from '../../../judge/hook/message.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
 import { listHookFiles, readSettings } from '../setup/client-settings.ts';
 import type { SetupFolders } from '../setup/client-settings.ts';
@@ -11,42 +12,6 @@ export interface HookFault {
   readonly todo: string;
   readonly isMissing?: true;
 }
-
-/** A setting that turns all hooks off: its files in the repository and the user's folder, in order of precedence. */
-interface Switch {
-  readonly inProject: readonly string[];
-  readonly ofUser: readonly string[];
-  /** Finds the value. */
-  readonly pattern: RegExp;
-  readonly off: string;
-}
-
-const DISABLE_ALL = { pattern: /"disableAllHooks"\s*:\s*(\w+)/, off: 'true' };
-
-const SWITCHES: Readonly<Partial<Record<AgentClient, Switch>>> = {
-  claude: {
-    inProject: ['.claude/settings.local.json', '.claude/settings.json'],
-    ofUser: ['settings.json'],
-    ...DISABLE_ALL,
-  },
-  codex: {
-    inProject: ['.codex/config.toml'],
-    ofUser: ['config.toml'],
-    pattern: /^[ \t]*(?:features\.)?(?:codex_)?hooks\s*=\s*(true|false)/m,
-    off: 'false',
-  },
-  gemini: {
-    inProject: ['.gemini/settings.json'],
-    ofUser: ['settings.json'],
-    pattern: /"hooksConfig"\s*:\s*\{[^{}]*"enabled"\s*:\s*(\w+)/,
-    off: 'false',
-  },
-  copilot: {
-    inProject: ['.github/copilot/settings.local.json', '.github/copilot/settings.json'],
-    ofUser: ['settings.json', 'config.json'],
-    ...DISABLE_ALL,
-  },
-};
 
 /** Reads the files of a client, and starts nothing. Returns undefined if they have the current hook, turned on. */
 export function findHookFault(client: AgentClient, folders: SetupFolders): HookFault | undefined {
@@ -64,7 +29,7 @@ export function findHookFault(client: AgentClient, folders: SetupFolders): HookF
 }
 
 function findSwitchedOff(client: AgentClient, { project, home }: SetupFolders): string | undefined {
-  const { inProject = [], ofUser = [], pattern, off } = SWITCHES[client] ?? {};
+  const { inProject = [], ofUser = [], pattern, off } = ADAPTERS[client].check?.offSwitch ?? {};
   const folder = getClientFolder(client, process.env, home);
   for (const file of [...inProject.map((name) => join(project, name)), ...ofUser.map((name) => join(folder, name))]) {
     const [, value] = pattern?.exec(readSettings(file) ?? '') ?? [];

@@ -2,11 +2,10 @@ import { spawnSync } from 'node:child_process';
 import { chmodSync, copyFileSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { FAILURE, printRefusal } from '../../../adapters/shared/hook-command.ts';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
 import { CLIENT_IDS, CODING_CLIENTS, PLACE_VARIABLES } from '../../../contract/coding-clients.ts';
-import type { CodingClient } from '../../../contract/coding-clients.ts';
-import { formatRefusalAnswer } from '../../../judge/hook/message.ts';
-import type { AgentClient } from '../../../judge/hook/message.ts';
+import type { AgentClient, CodingClient } from '../../../contract/coding-clients.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
@@ -17,12 +16,6 @@ import { TOLD_FILE } from '../told-faults.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);
 const MANDATE = fileURLToPath(new URL('../bin/mandate.js', CODE_FOLDER));
-const NOT_SET_UP =
-  'The rules of this repository need Mandate, which is not set up for this user. Tell the person who runs you to install Mandate and to run "mandate init".';
-const FAILURE = 'Mandate could not judge this call. Tell the person who runs you to run "mandate doctor".';
-
-/** `call` asks about a call of a tool, `event` reports the end of a turn or a session. */
-export type HookKind = 'call' | 'event';
 
 /**
  * Writes the script that the hooks run, and the program that it starts while Mandate is not running. Both are copies,
@@ -46,64 +39,6 @@ export function installHookFiles(dataFolder: string, hooksMayStartServer: boolea
   if (hooksMayStartServer) writeFileSync(join(folder, START_FILE), JSON.stringify(start));
 }
 
-export function createHookCommand(
-  dataFolder: string,
-  client: AgentClient,
-  kind: HookKind,
-  platform = process.platform,
-): string {
-  const { program, script } = getHookProgram(dataFolder, platform);
-  // Double quotes and slashes work in each shell of Windows.
-  const path = platform === 'win32' ? `"${script}"` : quoteForShell(script);
-  const command = `${program} ${path} ${client}`;
-  if (kind === 'event') return `${command} event`;
-  // Gemini CLI runs the call after a failed hook, and has no setting against that.
-  return client === 'gemini' && platform !== 'win32' ? `${command} || ${printRefusal(client, FAILURE)}` : command;
-}
-
-function printRefusal(client: AgentClient, reason: string): string {
-  return `printf %s ${quoteForShell(formatRefusalAnswer(client, reason))}`;
-}
-
-/** Windows may have no POSIX shell, so its hooks run the Node program instead of the script. */
-export function getHookProgram(
-  dataFolder: string,
-  platform: NodeJS.Platform,
-): { readonly program: string; readonly script: string } {
-  const folder = join(dataFolder, HOOK_FOLDER);
-  return platform === 'win32'
-    ? { program: 'node', script: `${folder.replaceAll('\\', '/')}/hook.cjs` }
-    : { program: 'sh', script: `${folder}/hook.sh` };
-}
-
-/** The file below the home folder that names the user's data folder. Agents in a run do not get MANDATE_DATA. */
-export const DATA_FOLDER_FILE = '.config/mandate/data-folder';
-
-/** The user whose personal hook is in a file of the project. */
-export interface HookOwner {
-  readonly home: string;
-  readonly dataFolder: string;
-}
-
-/**
- * Returns the command of a hook in the project's settings, which can be committed. It finds the data folder of the user
- * who runs it. For users without Mandate, a hook of the team refuses calls, and a personal one does nothing.
- */
-export function createProjectHookCommand(client: AgentClient, kind: HookKind, owner?: HookOwner): string {
-  const own = owner === undefined ? '' : `${quoteForShell(owner.dataFolder)} `;
-  const folders = `${own}"$MANDATE_DATA" "$named" "\${XDG_DATA_HOME:-$HOME/.local/share}/mandate" "$HOME/Library/Application Support/mandate"`;
-  const loop = `read -r named 2>/dev/null <"$HOME/${DATA_FOLDER_FILE}"; for data in ${folders}; do`;
-  const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${client}`;
-  if (kind === 'event') return `${loop} ${run} event; done; exit 0`;
-  const isOtherUser = owner === undefined ? '' : `[ "$HOME" != ${quoteForShell(owner.home)} ] || `;
-  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${isOtherUser}${printRefusal(client, NOT_SET_UP)}`;
-}
-
-/** Returns a command that does nothing if the client reads another file with the hook. The shell expands `file`. */
-export function yieldToHookIn(file: string, command: string): string {
-  return `grep -qs /${HOOK_FOLDER}/hook "${file}" && exit 0; ${command}`;
-}
-
 /** Returns the branches of a shell's `case` for the clients that have a command. */
 function listBranches(createCommand: (row: CodingClient, client: AgentClient) => string | undefined): string {
   return CLIENT_IDS.flatMap((client) => {
@@ -114,6 +49,7 @@ function listBranches(createCommand: (row: CodingClient, client: AgentClient) =>
 
 // Some clients run the call when a hook fails or prints nothing, so the script always prints an answer.
 function createHookScript(node: string): string {
+  const atTerminal = CLIENT_IDS.filter((client) => CODING_CLIENTS[client].attended === 'with a terminal');
   return `#!/bin/sh
 # Written by "mandate init". Asks Mandate about a call of a coding agent. Without a quick answer, a program takes over.
 # With "event", it reports the end of a turn or a session instead, and never fails.
@@ -144,7 +80,7 @@ team=
 if [ -n "$team" ] || { read -r _ pid <"$folder/server.conf" && kill -0 "$pid"; } 2>/dev/null; then
   # Only Claude Code says whether a person sits at its terminal.
   case "$*$CLAUDE_CODE_SESSION_ATTENDED" in
-    'codex event' | 'gemini event' | 'copilot event')
+    ${atTerminal.map((client) => `'${client} event'`).join(' | ')})
       case $(ps -o tty= -p "$PPID") in *[0-9]*) export CLAUDE_CODE_SESSION_ATTENDED=1 ;; esac ;;
   esac 2>/dev/null
   answer=

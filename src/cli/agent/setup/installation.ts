@@ -1,9 +1,9 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import type { Addition } from '../../../adapters/shared/json-hooks.ts';
 import { RULES_FILE } from '../../../config/agent-rules.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { readSettings } from './client-settings.ts';
-import type { Addition } from './json-hooks.ts';
 
 /** A file that `init` writes. `before` is undefined when it does not exist yet. */
 export interface FileChange {

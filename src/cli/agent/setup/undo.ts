@@ -2,12 +2,12 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { RULES_FILE } from '../../../config/agent-rules.ts';
+import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { CLIENTS } from '../../../judge/hook/message.ts';
+import { containsMandateHook } from '../../../judge/hook/folder.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
-import { containsMandateHook } from './client-folders.ts';
 import { hasSharedHook, hasTeamHook, listHookFiles, readSettings } from './client-settings.ts';
 import type { HookFile, SetupFolders } from './client-settings.ts';
 import { readInstallation, saveInstallation } from './installation.ts';
@@ -22,7 +22,7 @@ export function undoInstallation(folders: SetupFolders): void {
   const projects = installation.projects.filter((each) => each !== project);
   // A project that is missing may be on a disk that comes back, so it stays in the record.
   const others = projects.filter((each) => existsSync(each));
-  const hookFiles = CLIENTS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
+  const hookFiles = CLIENT_IDS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
   for (const each of [...hookFiles, rules]) {
     const { file, isUsers } = each;

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { readLocalTime } from '../../../../src/activities/agent/coding/clients/codex.ts';
+import { readLocalTime } from '../../../../src/adapters/codex/task.ts';
 
 const NOW = new Date(2027, 0, 1, 9, 30);
 

@@ -1,8 +1,12 @@
 import { existsSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import Database from 'libsql';
+import type Libsql from 'libsql';
+import { CODE_FOLDER } from '../../code-folder.ts';
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import { locate } from '../../files/client-places.ts';
 import { readHookCall } from '../../judge/hook/message.ts';
-import type { PastCall } from './past-call.ts';
+import type { PastCall, ReadSessions } from '../shared/sessions.ts';
 
 const CALLS = `
   SELECT part.session_id AS session, part.id, part.data ->> '$.tool' AS tool, part.data -> '$.state.input' AS input,
@@ -19,23 +23,24 @@ interface CallRow {
   readonly folder: string;
 }
 
-/** Returns the calls of each session that opencode has recorded since a time. opencode keeps them in a database. */
-export function readOpencodeSessions(home: string, sinceMs: number): readonly (readonly PastCall[])[] {
-  const file = join(home, '.local', 'share', 'opencode', 'opencode.db');
+export const sessions: ReadSessions = ({ home, env, sinceMs }) => {
+  const file = join(locate(CODING_CLIENTS.opencode.dataFolder, env, home), 'opencode.db');
   if (!existsSync(file)) return [];
-  const sessions = new Map<string, PastCall[]>();
+  // Loaded on demand, because most commands that use an adapter read no sessions.
+  const Database = createRequire(CODE_FOLDER)('libsql') as typeof Libsql;
+  const calls = new Map<string, PastCall[]>();
   const database = new Database(file, { readonly: true });
   try {
     for (const { session, id, tool, input, folder } of database.prepare(CALLS).all(sinceMs) as CallRow[]) {
       const message = { tool_name: tool, tool_input: JSON.parse(input ?? '{}') as unknown, cwd: folder };
       const call = { ...readHookCall('opencode', JSON.stringify(message)), id };
-      sessions.set(session, [...(sessions.get(session) ?? []), call]);
+      calls.set(session, [...(calls.get(session) ?? []), call]);
     }
-    return [...sessions.values()];
+    return [...calls.values()];
   } catch {
     // Other versions of opencode may have other tables.
     return [];
   } finally {
     database.close();
   }
-}
+};

@@ -1,9 +1,10 @@
 import path from 'node:path';
 import { z } from 'zod';
-import { quoteForShell } from '../../../../policy/plain-text.ts';
-import { HOOK_SECONDS } from '../client.ts';
-import type { Client, ClientEvent, Env, Problem } from '../client.ts';
-import { mirrorFolder, readSettings, replaceFile, userFolder } from './user-files.ts';
+import { getClientFolder } from '../../files/client-places.ts';
+import { quoteForShell } from '../../policy/plain-text.ts';
+import { HOOK_SECONDS } from '../shared/task.ts';
+import type { ClientEvent, Problem, TaskAdapter } from '../shared/task.ts';
+import { mirrorFolder, readSettings, replaceFile } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('init'), session_id: z.string() }),
@@ -38,31 +39,13 @@ const EXIT_CODES = new Map<number | null, Problem['cause']>([
   [173, 'usage limit'],
 ]);
 
-const folderOf = (env: Env): string => path.join(userFolder(env, 'GEMINI_CLI_HOME'), '.gemini');
 const readFrom = (folder: string): z.infer<typeof Settings> =>
   Settings.parse(readSettings(path.join(folder, 'settings.json')));
 
-export const gemini: Client = {
-  name: 'Gemini CLI',
-  program: 'gemini',
-  package: '@google/gemini-cli',
-  loginCommand: 'gemini',
-  reportsUsd: false,
-  variables: ['GEMINI_*', 'GOOGLE_API_KEY', 'GOOGLE_CLOUD_*', 'GOOGLE_GENAI_*', 'GOOGLE_GEMINI_*', 'GOOGLE_VERTEX_*'],
-  hosts: [
-    'generativelanguage.googleapis.com',
-    'cloudcode-pa.googleapis.com',
-    'oauth2.googleapis.com',
-    'www.googleapis.com',
-    'aiplatform.googleapis.com',
-  ],
-  planTools:
-    /^(?:read_file|read_many_files|list_directory|glob|grep_search|search_file_content|write_todos|update_topic)$/,
-  listSettings: (env) => [path.join(folderOf(env), '.env')],
-
+export const task: TaskAdapter = {
   async hasLogin(env) {
     if (LOGIN_VARIABLES.some((name) => env[name])) return true;
-    return readFrom(folderOf(env)).security?.auth?.selectedType !== undefined;
+    return readFrom(getClientFolder('gemini', env)).security?.auth?.selectedType !== undefined;
   },
 
   refuseProject(tree) {
@@ -72,7 +55,7 @@ export const gemini: Client = {
   },
 
   async start({ env, home, hookScript, session, isPlan }) {
-    const own = folderOf(env);
+    const own = getClientFolder('gemini', env);
     const mirror = path.join(home, '.gemini');
     await mirrorFolder(own, mirror, {
       link: /^(?:\.env|oauth_creds\.json|google_accounts\.json|GEMINI\.md|policies)$/,

@@ -1,12 +1,13 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
-import { readOptionalText } from '../../../../files/read-file.ts';
-import { quoteForShell } from '../../../../policy/plain-text.ts';
-import { HOOK_SECONDS } from '../client.ts';
-import type { Client, ClientEvent, ClientTurn, Env, Problem } from '../client.ts';
-import { listCodexHooks } from './codex-hooks.ts';
-import { mirrorFolder, userFolder } from './user-files.ts';
+import { getClientFolder } from '../../files/client-places.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+import { quoteForShell } from '../../policy/plain-text.ts';
+import { HOOK_SECONDS } from '../shared/task.ts';
+import type { ClientEvent, ClientTurn, Problem, TaskAdapter } from '../shared/task.ts';
+import { listCodexHooks } from './list-hooks.ts';
+import { mirrorFolder } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('thread.started'), thread_id: z.string() }),
@@ -29,22 +30,9 @@ const Line = z.discriminatedUnion('type', [
 const ANSWER_MS = 60_000;
 const CALLS = ['command_execution', 'file_change', 'mcp_tool_call'];
 
-const folderOf = (env: Env): string => userFolder(env, 'CODEX_HOME', '.codex');
-
-export const codex: Client = {
-  name: 'Codex',
-  program: 'codex',
-  package: '@openai/codex',
-  loginCommand: 'codex login',
-  reportsUsd: false,
-  variables: ['OPENAI_*', 'CODEX_HOME', 'CODEX_API_KEY'],
-  hosts: ['api.openai.com', 'auth.openai.com', 'chatgpt.com'],
-  // Codex reads files with its shell, which a sandbox keeps read-only.
-  planTools: /^(?:Bash|view_image|update_plan)$/,
-  listSettings: (env) => [path.join(folderOf(env), 'config.toml')],
-
+export const task: TaskAdapter = {
   async hasLogin(env, succeeds) {
-    const settings = readOptionalText(path.join(folderOf(env), 'config.toml'));
+    const settings = readOptionalText(path.join(getClientFolder('codex', env), 'config.toml'));
     const hasOwnProvider =
       /^\s*model_provider\s*=/m.test(settings) && !/requires_openai_auth\s*=\s*true/.test(settings);
     return Boolean(env['CODEX_API_KEY']) || hasOwnProvider || succeeds(['login', 'status']);
@@ -53,7 +41,7 @@ export const codex: Client = {
   async start(turn) {
     const { env, home, session, isPlan, isSandboxed } = turn;
     const mirror = path.join(home, 'codex');
-    await mirrorFolder(folderOf(env), mirror, {
+    await mirrorFolder(getClientFolder('codex', env), mirror, {
       link: /^(?:auth\.json|AGENTS.*\.md|rules|\.env)$/,
       copy: /config\.toml$/,
     });
@@ -68,7 +56,7 @@ export const codex: Client = {
     return {
       args: ['exec', ...(session === undefined ? [] : ['resume', session]), '--json', ...asOptions(settings), '-'],
       env: { CODEX_HOME: mirror },
-      write: [mirror, path.join(folderOf(env), 'auth.json')],
+      write: [mirror, path.join(getClientFolder('codex', env), 'auth.json')],
     };
   },
 

@@ -1,10 +1,10 @@
 import { mkdir } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
-import { quoteForShell } from '../../../../policy/plain-text.ts';
-import { causeOfStatus, HOOK_SECONDS } from '../client.ts';
-import type { Client, ClientEvent, Env } from '../client.ts';
-import { userFolder } from './user-files.ts';
+import { getClientFolder } from '../../files/client-places.ts';
+import { quoteForShell } from '../../policy/plain-text.ts';
+import { causeOfStatus, HOOK_SECONDS } from '../shared/task.ts';
+import type { ClientEvent, TaskAdapter } from '../shared/task.ts';
 
 const Tokens = z.object({
   input_tokens: z.number().catch(0),
@@ -49,25 +49,7 @@ const READING = 'Read,Grep,Glob';
 const WRITING = 'Bash,Edit,Write';
 const STATE_FOLDERS = ['projects', 'session-env'];
 
-const folderOf = (env: Env): string => userFolder(env, 'CLAUDE_CONFIG_DIR', '.claude');
-
-export const claude: Client = {
-  name: 'Claude Code',
-  program: 'claude',
-  package: '@anthropic-ai/claude-code',
-  loginCommand: 'claude auth login',
-  reportsUsd: true,
-  variables: [
-    'ANTHROPIC_*',
-    'CLAUDE_CONFIG_DIR',
-    'CLAUDE_CODE_OAUTH_TOKEN',
-    'CLAUDE_CODE_USE_*',
-    'CLAUDE_CODE_DISABLE_*',
-    'DISABLE_*',
-  ],
-  hosts: ['api.anthropic.com', 'platform.claude.com', 'console.anthropic.com'],
-  planTools: /^(?:Read|Grep|Glob)$/,
-  listSettings: (env) => [path.join(folderOf(env), 'settings.json')],
+export const task: TaskAdapter = {
   hasLogin: (_env, succeeds) => succeeds(['auth', 'status']),
 
   async start({ env, hookScript, session, isPlan, isSandboxed, usd }) {
@@ -83,7 +65,7 @@ export const claude: Client = {
       // Its own sandbox does not start inside another.
       ...(isSandboxed && { sandbox: { enabled: false } }),
     };
-    const state = STATE_FOLDERS.map((name) => path.join(folderOf(env), name));
+    const state = STATE_FOLDERS.map((name) => path.join(getClientFolder('claude', env), name));
     if (isSandboxed) await Promise.all(state.map((folder) => mkdir(folder, { recursive: true, mode: 0o700 })));
     const tools = isPlan
       ? ['--permission-mode', 'plan', '--tools', READING]
@@ -98,7 +80,7 @@ export const claude: Client = {
         ...(session === undefined ? [] : ['--resume', session]),
       ],
       env: {},
-      write: [...state, path.join(folderOf(env), '.credentials.json')],
+      write: [...state, path.join(getClientFolder('claude', env), '.credentials.json')],
     };
   },
 

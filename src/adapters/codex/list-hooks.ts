@@ -1,6 +1,6 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
-import type { Env } from '../client.ts';
+import type { Env } from '../../files/client-places.ts';
 
 const LIST_ID = 2;
 

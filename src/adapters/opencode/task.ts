@@ -2,9 +2,12 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
-import { causeOfStatus } from '../client.ts';
-import type { Client, ClientEvent, Env } from '../client.ts';
-import { mirrorFolder, userFolder } from './user-files.ts';
+import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import type { Place } from '../../contract/coding-clients.ts';
+import { locate } from '../../files/client-places.ts';
+import { causeOfStatus } from '../shared/task.ts';
+import type { ClientEvent, TaskAdapter } from '../shared/task.ts';
+import { mirrorFolder } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('step_start'), sessionID: z.string() }),
@@ -31,44 +34,10 @@ const Line = z.discriminatedUnion('type', [
 
 // A shorter wait is left to opencode.
 const LONG_WAIT_MS = 120_000;
-const SETTINGS = ['opencode.json', 'opencode.jsonc', 'config.json'];
+const { folder: CONFIG, dataFolder: DATA } = CODING_CLIENTS.opencode;
+const STATE: Place = { path: '.local/state/opencode', variables: { XDG_STATE_HOME: '.local/state' } };
 
-const configOf = (env: Env): string => path.join(userFolder(env, 'XDG_CONFIG_HOME', '.config'), 'opencode');
-const dataOf = (env: Env): string => path.join(userFolder(env, 'XDG_DATA_HOME', '.local', 'share'), 'opencode');
-const stateOf = (env: Env): string => path.join(userFolder(env, 'XDG_STATE_HOME', '.local', 'state'), 'opencode');
-
-export const opencode: Client = {
-  name: 'opencode',
-  program: 'opencode',
-  package: 'opencode-ai',
-  loginCommand: 'opencode auth login',
-  reportsUsd: true,
-  variables: [
-    'OPENCODE_API_KEY',
-    'OPENCODE_DISABLE_*',
-    'XDG_CONFIG_HOME',
-    'XDG_DATA_HOME',
-    'XDG_STATE_HOME',
-    'ANTHROPIC_API_KEY',
-    'OPENAI_API_KEY',
-    'OPENROUTER_API_KEY',
-    'GEMINI_API_KEY',
-  ],
-  hosts: [
-    'opencode.ai',
-    '*.opencode.ai',
-    'models.dev',
-    'api.anthropic.com',
-    'api.openai.com',
-    'auth.openai.com',
-    'chatgpt.com',
-    'generativelanguage.googleapis.com',
-    'openrouter.ai',
-    'api.githubcopilot.com',
-  ],
-  // Its own agent `plan` would run shell commands that write.
-  planTools: /^(?:read|list|glob|grep|todowrite|todoread|lsp|skill)$/,
-  listSettings: (env) => SETTINGS.map((name) => path.join(configOf(env), name)),
+export const task: TaskAdapter = {
   // It has models that need no login.
   hasLogin: () => Promise.resolve(true),
 
@@ -80,12 +49,12 @@ export const opencode: Client = {
   async start({ env, tree, home, hookScript, session, isPlan }) {
     const [config = '', data = '', state = ''] = ['config', 'data', 'state'].map((name) => path.join(home, name));
     const mirrors = [config, data, state].map((folder) => path.join(folder, 'opencode'));
-    await mirrorFolder(configOf(env), path.join(config, 'opencode'), {
+    await mirrorFolder(locate(CONFIG, env), path.join(config, 'opencode'), {
       link: /^(?:AGENTS\.md|agents?|skills?)$/,
       copy: /^(?:opencode|config)\.jsonc?$/,
     });
-    await mirrorFolder(dataOf(env), path.join(data, 'opencode'), { link: /^auth\.json$/ });
-    await mirrorFolder(stateOf(env), path.join(state, 'opencode'), { link: /^$/, copy: /^model\.json$/ });
+    await mirrorFolder(locate(DATA, env), path.join(data, 'opencode'), { link: /^auth\.json$/ });
+    await mirrorFolder(locate(STATE, env), path.join(state, 'opencode'), { link: /^$/, copy: /^model\.json$/ });
     const plugin = path.join(home, 'mandate.js');
     await mkdir(home, { recursive: true });
     await writeFile(plugin, createPlugin(hookScript));
@@ -109,7 +78,7 @@ export const opencode: Client = {
           share: 'disabled',
         }),
       },
-      write: [...mirrors, path.join(dataOf(env), 'auth.json')],
+      write: [...mirrors, path.join(locate(DATA, env), 'auth.json')],
       read: [plugin],
     };
   },

@@ -1,8 +1,18 @@
-import { getHookProgram } from './hook-script.ts';
+import { getUserHookFile } from '../../files/client-places.ts';
+import { createHookCommand, getHookProgram } from '../shared/hook-command.ts';
+import { createOwnFile } from '../shared/hook.ts';
+import type { HookAdapter } from '../shared/hook.ts';
+
+export const hook: HookAdapter = {
+  listFiles({ home, dataFolder }) {
+    const file = getUserHookFile('opencode', process.env, home);
+    return [createOwnFile(file, createHookCommand(dataFolder, 'opencode', 'call'), createPlugin(dataFolder))];
+  },
+};
 
 /** Returns the plugin for opencode 1 and 2, which have no hook commands. The plugin runs the same program. */
-export function createOpencodePlugin(dataFolder: string, platform = process.platform): string {
-  const { program, script } = getHookProgram(dataFolder, platform);
+function createPlugin(dataFolder: string): string {
+  const { program, script } = getHookProgram(dataFolder, process.platform);
   return `// Written by "mandate init". Asks Mandate about each call of a tool.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';

@@ -1,15 +1,8 @@
 import { copyFile, mkdir, readdir, rm, symlink, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { constants } from 'node:fs';
 import { parse } from 'jsonc-parser';
-import { readOptionalText } from '../../../../files/read-file.ts';
-import type { Env } from '../client.ts';
-
-/** Returns the folder that a variable names, or else a folder in the user's home. */
-export function userFolder(env: Env, variable: string, ...inHome: readonly string[]): string {
-  return env[variable] || path.join(env['HOME'] ?? homedir(), ...inHome);
-}
+import { readOptionalText } from '../../files/read-file.ts';
 
 /** Returns the settings in a JSON file that may have comments, or an empty object. */
 export function readSettings(file: string): unknown {

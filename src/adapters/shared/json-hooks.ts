@@ -1,6 +1,6 @@
 import { applyEdits, findNodeAtLocation, getNodeValue, modify, parseTree } from 'jsonc-parser';
 import type { FormattingOptions, JSONPath, Node, ParseError } from 'jsonc-parser';
-import { containsMandateHook } from './client-folders.ts';
+import { containsMandateHook } from '../../judge/hook/folder.ts';
 
 /** The text of a file before and after the hook was added. `before` is null for a new file. */
 export interface Addition {

@@ -1,0 +1,13 @@
+import { createUserFile } from '../shared/hook.ts';
+import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+
+const HOOKS: JsonHooks = {
+  isFlat: true,
+  hooks: [
+    { event: 'preToolUse', entry: { timeout: 900, failClosed: true } },
+    { event: 'stop', entry: { timeout: 180 } },
+    { event: 'sessionEnd', entry: { timeout: 10 } },
+  ],
+};
+
+export const hook: HookAdapter = { listFiles: (folders) => [createUserFile('cursor', HOOKS, folders)] };

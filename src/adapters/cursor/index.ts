@@ -1,0 +1,1 @@
+export { hook } from './hook.ts';

@@ -1,0 +1,33 @@
+import { join } from 'node:path';
+import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { createProjectHookCommand, yieldToHookIn } from '../shared/hook-command.ts';
+import type { HookKind } from '../shared/hook-command.ts';
+import { allBut, createJsonFile, createUserFile, hasSharedHook, readSettings, STATUS } from '../shared/hook.ts';
+import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+
+const HOOKS: JsonHooks = {
+  hooks: [
+    {
+      event: 'BeforeTool',
+      matcher: allBut('read_file|read_many_files|list_directory|glob|grep_search|write_todos|ask_user'),
+      entry: { timeout: 3_600_000, name: STATUS },
+    },
+    { event: 'AfterAgent', entry: { timeout: 180_000 } },
+    { event: 'SessionEnd', entry: { timeout: 10_000 } },
+  ],
+};
+
+export const hook: HookAdapter = {
+  listFiles(folders) {
+    const users = createUserFile('gemini', HOOKS, folders);
+    const inProject = join(folders.project, '.gemini', 'settings.json');
+    if (inProject === users.file) return [users];
+    // Gemini CLI reads this file only in its own folder. Earlier versions of Mandate wrote personal hooks there.
+    const text = readSettings(inProject) ?? '';
+    if (!folders.isShared && !containsMandateHook(text)) return [users];
+    const owner = folders.isShared || hasSharedHook(text) ? undefined : folders;
+    const createFallback = (kind: HookKind): string =>
+      yieldToHookIn('${GEMINI_CLI_HOME:-$HOME}/.gemini/settings.json', createProjectHookCommand('gemini', kind, owner));
+    return [users, createJsonFile(HOOKS, inProject, createFallback)];
+  },
+};

@@ -1,0 +1,16 @@
+import { mapTexts } from '../../contract/mcp.ts';
+import { readCommon, withEnv } from '../shared/mcp.ts';
+import type { McpAdapter } from '../shared/mcp.ts';
+
+export const mcp: McpAdapter = {
+  read(entry) {
+    if (JSON.stringify(entry).includes('{file:')) throw new Error('its settings insert a file; use {env:NAME} instead');
+    const [command, ...args] = [entry['command']].flat();
+    const launch = readCommon(
+      { ...entry, command, args, env: entry['environment'] },
+      /\/sse\/?(?:\?|$)/.test(String(entry['url'])),
+    );
+    return mapTexts(launch, (text) => text.replaceAll(/\{env:(\w+)\}/g, '${$1:-}'));
+  },
+  write: ({ words, env }) => ({ type: 'local', command: words, ...withEnv('environment', env) }),
+};

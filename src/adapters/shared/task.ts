@@ -1,0 +1,69 @@
+import type { Usage } from '../../contract/agent/usage.ts';
+import type { Env } from '../../files/client-places.ts';
+
+/** How to start one turn of a client in a task, and how to read what it prints. */
+export interface TaskAdapter {
+  /** Returns false if the client certainly has no login. `succeeds` runs the client with arguments. */
+  hasLogin(env: Env, succeeds: (args: readonly string[]) => Promise<boolean>): Promise<boolean>;
+  /** Returns why a version cannot be governed. */
+  refuseVersion?(version: string): string | undefined;
+  /** Returns why the settings in a clone would turn the hook off. */
+  refuseProject?(tree: string): string | undefined;
+  start(turn: ClientTurn): Promise<ClientStart>;
+  /** Returns the reader for the lines of one process. */
+  createReader(): (line: unknown) => readonly ClientEvent[];
+  /** Returns the problem that an exit code or the error output stands for. */
+  explainExit(code: number | null, log: string): Problem['cause'];
+}
+
+export interface ClientTurn {
+  /** The client's program with its first arguments. */
+  readonly command: readonly string[];
+  readonly env: Env;
+  readonly tree: string;
+  /** A folder for the client's own files, which lasts for the stage. The agent cannot write it, only what `write` names. */
+  readonly home: string;
+  /** The script that asks Mandate about a call. */
+  readonly hookScript: string;
+  readonly session: string | undefined;
+  readonly isPlan: boolean;
+  readonly isSandboxed: boolean;
+  /** What is left of the budget. */
+  readonly usd: number | undefined;
+}
+
+export interface ClientStart {
+  readonly args: readonly string[];
+  readonly env: Readonly<Record<string, string>>;
+  /** What the client writes besides the clone: its sessions and its login. */
+  readonly write: readonly string[];
+  /** Hidden files that it must read. */
+  readonly read?: readonly string[];
+}
+
+export interface Problem {
+  readonly message: string;
+  readonly cause?: 'login' | 'usage limit' | 'outage' | 'lost session' | 'budget' | undefined;
+  /** When a usage limit ends. */
+  readonly untilMs?: number | undefined;
+}
+
+export type ClientEvent =
+  | { readonly type: 'session'; readonly id: string }
+  | { readonly type: 'message'; readonly text: string }
+  /** A call has run. */
+  | { readonly type: 'executed' }
+  /** `isTotal` marks amounts since the start of the session. */
+  | { readonly type: 'usage'; readonly used: Partial<Omit<Usage, 'calls'>>; readonly isTotal?: true }
+  | { readonly type: 'finished' }
+  /** With `isWaiting`, the client would wait instead of ending. */
+  | { readonly type: 'failed'; readonly problem: Problem; readonly isWaiting?: true };
+
+/** Clients let a call run if its hook takes longer. */
+export const HOOK_SECONDS = 86_400;
+
+/** Returns the problem that a provider's HTTP status stands for. */
+export function causeOfStatus(status: number | null | undefined): Problem['cause'] {
+  if ((status ?? 0) >= 500) return 'outage';
+  return status === 401 ? 'login' : status === 429 ? 'usage limit' : undefined;
+}
