@@ -2,6 +2,7 @@ import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
+import { loadHookRules } from '../../src/config/hook-rules.ts';
 import { writeFiles } from '../support/git-world.ts';
 import { startMandate } from '../support/mandate.ts';
 import type { Mandate } from '../support/mandate.ts';
@@ -150,6 +151,19 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     ]);
   });
 
+  it('keeps the last good rules of a faulty file, and guards their copy', async () => {
+    const task = await create();
+    writeFiles(task.folder, { 'mandate.rules.yaml': 'extends: built-in\ndeny: [touch]\n' });
+    loadHookRules(task.folder, mandate.folder);
+    writeFiles(task.folder, { 'mandate.rules.yaml': 'denny: [touch]\n' });
+    await task.start(['touch late.txt', `echo >> ${mandate.folder}/judge/kept-rules/a.yaml`, ...DONE]);
+    await task.request('git_push');
+
+    expect(await task.events('warning')).toMatchObject([{ message: expect.stringMatching(/last good.*denny/) }]);
+    expect((await task.events('call')).slice(0, 2)).toMatchObject([{ verdict: 'deny' }, { rule: 'change-guardrails' }]);
+    expect(task.has('late.txt')).toBe(false);
+  });
+
   it('withdraws the request about a call when the run is cancelled', async () => {
     const task = await create({ 'mandate.rules.yaml': 'ask:\n  - run: touch\n' });
     const runId = await task.start(['touch late.txt']);
@@ -175,7 +189,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     const task = await create();
     const endless = {
       name: 'endless',
-      command: ['sh', '-c', 'setsid sleep 600 & echo $! > ../pid; wait'],
+      command: ['bash', '-c', 'set -m; sleep 600 & echo $! > ../pid; wait'],
       timeoutSeconds: 1,
     };
     await task.start(DONE, { agent: { budget: { maxRounds: 1 } }, verify: [endless] });

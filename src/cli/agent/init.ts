@@ -5,13 +5,14 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
-import { findRulesFile, loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, RULES_FILE } from '../../config/agent-rules.ts';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames } from '../../contract/coding-clients.ts';
 import type { AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { confirmChanges } from '../confirm.ts';
@@ -26,6 +27,7 @@ import { createDefaultRulesText } from './setup/default-rules.ts';
 import { installHookFiles } from './setup/hook-script.ts';
 import { applyChanges } from './setup/installation.ts';
 import type { FileChange } from './setup/installation.ts';
+import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { undoInstallation } from './setup/undo.ts';
 import { findTeamServer } from './team-server.ts';
@@ -49,7 +51,7 @@ export function addInitCommand(program: Command): void {
   program
     .command('init')
     .description('apply rules to the coding agents in this repository')
-    .option('--yes', 'write the hooks and the rules without asking')
+    .option('--yes', 'write the hooks and the rules, and add a missing "extends: built-in", without asking')
     .addOption(
       new Option('--agent <client>', 'set up only this client, even if it is not installed (default: all installed)')
         .choices(CLIENT_IDS)
@@ -108,13 +110,10 @@ async function updateHooks(options: InitOptions): Promise<void> {
   if (team !== undefined) print(`The hooks of this user ask through ${team.url}. The key is stored in ${hookFolder}.`);
   else if (earlierTeam !== undefined) print(`The hooks no longer ask through ${earlierTeam.url}.`);
   if (startsServer) await installTemporal();
-  if (changes.length === 0) print('Nothing to change: the hooks and the rules are in place.');
-  else
-    printNextSteps(
-      folders,
-      startsServer,
-      clients.filter((client) => changesByClient.get(client)?.length),
-    );
+  if (changes.length === 0) print('Nothing to change: the hooks and the rules file are in place.');
+  const { rules } = await reviewRules(project, config, options.yes === true);
+  const changed = clients.filter((client) => changesByClient.get(client)?.length);
+  if (changes.length > 0) printNextSteps(folders, rules, startsServer, changed);
 }
 
 function print(line: string): void {
@@ -158,9 +157,13 @@ async function installTemporal(): Promise<void> {
   }
 }
 
-function printNextSteps(folders: SetupFolders, startsServer: boolean, changed: readonly AgentClient[]): void {
+function printNextSteps(
+  folders: SetupFolders,
+  rules: RuleSet,
+  startsServer: boolean,
+  changed: readonly AgentClient[],
+): void {
   const { project } = folders;
-  const { rules } = loadCodingAgentRules(project);
   const report = judgePastCalls(project, homedir(), Date.now() - PAST_MS, { ...rules, isShadow: false }, process.env);
   if (report.calls > 0) print(`\nRecorded calls of the last 14 days:\n${pastReportText(report)}\n`);
   print('The rules apply from the next start of a coding agent. Check the hooks with: mandate doctor');
