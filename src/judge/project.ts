@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { existsSync, lstatSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readRegularFile } from '../files/read-file.ts';
@@ -11,7 +11,7 @@ const MAX_FILE_BYTES = 200_000;
 
 /** Returns the nearest folder that is a repository or has a rules file, or else the folder itself. */
 export function findProjectFolder(folder: string): string {
-  const isProject = (each: string): boolean => existsSync(join(each, RULES_FILE)) || readRepository(each) !== undefined;
+  const isProject = (each: string): boolean => hasRulesFile(each) || readRepository(each) !== undefined;
   // Some people keep their home folder in git, which does not make it the project of every folder.
   const found = listParents(folder).find(isProject);
   return found === undefined || found === homedir() ? resolve(folder) : found;
@@ -23,11 +23,20 @@ export function findProjectFolder(folder: string): string {
  */
 export function findRulesFile(folder: string): string | undefined {
   for (const each of listParents(folder)) {
-    if (existsSync(join(each, RULES_FILE))) return join(each, RULES_FILE);
+    if (hasRulesFile(each)) return join(each, RULES_FILE);
     const main = readRepository(each)?.main;
-    if (main !== undefined && existsSync(join(main, RULES_FILE))) return join(main, RULES_FILE);
+    if (main !== undefined && hasRulesFile(main)) return join(main, RULES_FILE);
   }
   return undefined;
+}
+
+/** A link whose target is gone counts, so that it is reported as unreadable and not taken for no rules. */
+function hasRulesFile(folder: string): boolean {
+  try {
+    return lstatSync(join(folder, RULES_FILE), { throwIfNoEntry: false }) !== undefined;
+  } catch {
+    return false;
+  }
 }
 
 /** Returns the nearest checkout at or above a path. */

@@ -1,4 +1,4 @@
-import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
 import { loadHookRules } from '../../src/config/hook-rules.ts';
@@ -34,6 +34,10 @@ it('keeps it while the file is unreadable, but not once it is deleted', () => {
   rmSync(join(project, 'mandate.rules.yaml'));
   expect(load()).toEqual({ first: 'built-in', isFaulty: false, isKept: false });
 
+  symlinkSync('gone.yaml', join(project, 'mandate.rules.yaml'));
+  expect(load()).toEqual({ first: 'make one', isFaulty: true, isKept: true });
+
+  rmSync(join(project, 'mandate.rules.yaml'));
   mkdirSync(join(project, 'mandate.rules.yaml'));
   expect(load()).toEqual({ first: 'make one', isFaulty: true, isKept: true });
 });

@@ -63,6 +63,20 @@ describe.each(CLIENT_IDS)('the row of %s', (client) => {
   });
 });
 
+it('guards a moved folder among temporary files, unlike the settings of a scratch project', () => {
+  const file = '/tmp/work/.gemini/settings.json';
+
+  expect(edit(file, CONTEXT)).toBe('');
+  expect(edit(file, addMoves(CONTEXT, { GEMINI_CLI_HOME: '/tmp/work' }))).toBe('change-guardrails');
+});
+
+it.each(['memories/a.md', 'AGENTS.md'])('lets an agent rewrite %s in a moved folder, as in the usual one', (name) => {
+  const command = `echo a > /home/ana/work/${name}`;
+
+  expect(run(command, CONTEXT)).toBe('delete-outside-project');
+  expect(run(command, addMoves(CONTEXT, { CODEX_HOME: '/home/ana/work' }))).toBe('');
+});
+
 it('guards the folder behind a link', () => {
   const root = createFolder();
   mkdirSync(join(root, 'real'));

@@ -1,4 +1,4 @@
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { replaceFile } from '../../files/replace-file.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
@@ -22,7 +22,8 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
   const file = findRulesFile(project);
   const cache = join(hookFolder, RULES_CACHE);
   if (file === undefined) return { rules: DEFAULT_RULES };
-  const { size, ctimeMs, ino } = statSync(file);
+  // A link whose target is gone has no entry in the cache, like each faulty file.
+  const { size, ctimeMs, ino } = existsSync(file) ? statSync(file) : {};
   const source = [file, size, ctimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
   const cached = readCache(cache);
   if (cached?.source === source) {

@@ -2,7 +2,6 @@ import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { Context } from '../context.ts';
 import { containsMandateHook } from '../hook/folder.ts';
 import { listUsualPaths } from '../hook/moves.ts';
-import type { MovedContext } from '../hook/moves.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
@@ -24,13 +23,10 @@ const MCP_SETTINGS = CLIENTS.flatMap(({ mcp }) => mcp?.files ?? []);
 const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
 
 /** Returns a match for a file that limits agents, such as hook settings. */
-export function findGuardrailFile(
-  path: string,
-  { readFile, home = '', moves = [] }: Partial<MovedContext>,
-): RuleMatch | undefined {
+export function findGuardrailFile(path: string, context: Context): RuleMatch | undefined {
   const holds = (name: string | undefined, isGuarded: (text: string) => boolean): boolean =>
-    name !== undefined && path.endsWith(`/${name}`) && isGuarded(readFile?.(path) ?? '');
-  const paths = listUsualPaths(path, { home, moves });
+    name !== undefined && path.endsWith(`/${name}`) && isGuarded(context.readFile?.(path) ?? '');
+  const paths = listUsualPaths(path, context);
   const [, what] = FILES.find(([pattern]) => paths.some((each) => pattern.test(each))) ?? [];
   if (what !== undefined) return ruleMatch('change-guardrails', `changes ${what}`);
   if (MCP_SETTINGS.some((name) => holds(name, (text) => STARTS_GATEWAY.test(text))))

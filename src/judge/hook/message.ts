@@ -3,7 +3,6 @@ import type { AgentClient } from '../../contract/coding-clients.ts';
 import { isKnownTool } from '../tools.ts';
 import type { ToolCall } from '../tools.ts';
 
-export { CLIENT_IDS as CLIENTS } from '../../contract/coding-clients.ts';
 export type { AgentClient };
 
 /** The client and the session that send a message. */

@@ -9,18 +9,12 @@ import type { Context } from '../context.ts';
 import { toPosixPath } from '../local-context.ts';
 import { replacePlaceholders } from '../shell/marks.ts';
 
-/** A context that knows where variables have moved the settings of clients and Mandate's data. */
-export interface MovedContext extends Context {
-  /** Each path that a variable names, with the usual path below the home folder. */
-  readonly moves?: readonly (readonly [path: string, usual: string])[];
-}
-
 const DATA = '.local/share/mandate';
 const PLACES: readonly Place[] = [...CLIENT_PLACES, { path: DATA, variables: { MANDATE_DATA: DATA } }];
 const REPLACED = new Map(PLACES.flatMap(({ variables }) => Object.entries(variables)));
 
 /** Adds the places that the variables of some environments name. */
-export function addMoves(context: Context, ...environments: readonly Env[]): MovedContext {
+export function addMoves(context: Context, ...environments: readonly Env[]): Context {
   const moves = PLACES.flatMap((place) =>
     environments
       .flatMap((env) => listMovedPaths(place, env))
@@ -32,7 +26,7 @@ export function addMoves(context: Context, ...environments: readonly Env[]): Mov
 }
 
 /** Returns what a path would be if no variable had moved it. Several variables can name one folder. */
-export function listUsualPaths(path: string, { home, moves = [] }: Pick<MovedContext, 'home' | 'moves'>): string[] {
+export function listUsualPaths(path: string, { home, moves = [] }: Pick<Context, 'home' | 'moves'>): string[] {
   const lower = `${path.toLowerCase()}/`;
   const moved = moves.filter(([from]) => lower.startsWith(`${from.toLowerCase()}/`));
   return [

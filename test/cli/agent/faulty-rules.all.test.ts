@@ -1,3 +1,4 @@
+import { rmSync, symlinkSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
@@ -69,6 +70,23 @@ it('applies the built-in rules to a file that was never good, and says so', asyn
   expect(await home.init()).toContain('mandate.rules.yaml has mistakes, so the built-in rules apply');
   expect(await home.call('make deploy')).toContain('"additionalContext":"The rules file has mistakes, so the built-in');
   expect(await home.call('git push --force origin main')).toContain('rewrite-shared-branch');
+});
+
+it('keeps the last good rules when the file becomes a link to nothing', async () => {
+  const home = new HookHome('.claude');
+  home.write(RULES, 'extends: built-in\ndeny: [make deploy]\n');
+  await home.init();
+  rmSync(home.path(RULES));
+  symlinkSync('gone.yaml', home.path(RULES));
+
+  expect(await home.call('make deploy')).toMatch(new RegExp(`"deny".*${KEPT}`));
+});
+
+it('reports a dead line with its file and number in mandate init', async () => {
+  const home = new HookHome('.claude');
+  home.write(RULES, 'extends: built-in\ndeny: [make]\nallow: [make test]\n');
+
+  expect(await home.init()).toMatch(/^mandate\.rules\.yaml:3: /m);
 });
 
 describe('mandate init with a rules file that lacks the built-in rules', () => {

@@ -7,6 +7,7 @@ import { errorMessage } from '../../../contract/text.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { nameFallback } from '../../../judge/hook/faults.ts';
 import type { HookRules } from '../../../judge/hook/faults.ts';
+import { lintRules } from '../../../judge/lint.ts';
 import { describeRulesOff } from '../../../judge/rule-set.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { confirmChanges } from '../../confirm.ts';
@@ -32,7 +33,10 @@ export async function reviewRules(project: string, config: Config, isConfirmed: 
     print(off);
     await offerBuiltInRules(file, name, given.text ?? '', isConfirmed);
   }
-  return loadHookRules(project, config.dataFolder);
+  const loaded = loadHookRules(project, config.dataFolder);
+  const findings = lintRules(loaded.rules, { tools: new Map(), people: [], groups: [] });
+  print(...findings.map(({ line, message }) => `${name}${line === undefined ? '' : `:${line}`}: ${message}`));
+  return loaded;
 }
 
 /** Appends the line, so that comments and the numbers of lines stay as they are. */
