@@ -1,11 +1,8 @@
 import { inject } from 'vitest';
 import { openMandate } from './open-mandate.ts';
 import type { Mandate, MandateOptions } from './open-mandate.ts';
-import { reuseWorkflowThreads } from './reused-threads.ts';
 
 export type { Mandate } from './open-mandate.ts';
-
-reuseWorkflowThreads();
 
 /**
  * Starts Mandate on the shared Temporal server. By default it uses the namespace of this test file, because parallel

@@ -1,4 +1,3 @@
-import type { AsyncLocalStorage } from 'node:async_hooks';
 import { mkdtemp, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
@@ -125,7 +124,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
       await mandate.rest();
       // Includes workflows that the workers started in the meantime, and those that were listed late.
       await terminateOpen(client);
-      await closeNative(nativeConnection);
+      await nativeConnection.close();
       await connection.close();
       await store.close();
       await rm(folder, { recursive: true, force: true });
@@ -133,12 +132,6 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   };
   await mandate.work(options.roles);
   return mandate;
-}
-
-/** Closes a worker's connection. The SDK leaves its `AsyncLocalStorage` on, which would slow each later promise. */
-export async function closeNative(connection: NativeConnection): Promise<void> {
-  await connection.close();
-  (connection as unknown as { callContextStorage: AsyncLocalStorage<unknown> }).callContextStorage.disable();
 }
 
 /** Terminates open workflows, so that the workers of the next file do not continue them. */
