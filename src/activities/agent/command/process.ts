@@ -5,6 +5,7 @@ import { stat } from 'node:fs/promises';
 import type { Readable, Writable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { setAwakeTimeout } from '../../../lib/awake.ts';
+import { isProgramMissing } from '../../../lib/find-program.ts';
 import type { AgentUser } from '../agent-user.ts';
 import { listDescendants, PROGRAM_MARK, signalEach, startWatchdog } from './descendants.ts';
 
@@ -63,7 +64,7 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   try {
     await once(child, 'spawn');
   } catch (error) {
-    const failure = explainSpawnError(error, program, options.env.PATH);
+    const failure = await explainSpawnError(error, program, options.env.PATH);
     if (failure !== undefined) return failure;
     throw error;
   }
@@ -162,10 +163,14 @@ async function validateFolder(cwd: string): Promise<StartFailure | undefined> {
 }
 
 /** Explains an error of `spawn`, or returns undefined if it is not about the program. */
-function explainSpawnError(error: unknown, program: string, path: string | undefined): StartFailure | undefined {
+async function explainSpawnError(
+  error: unknown,
+  program: string,
+  path: string | undefined,
+): Promise<StartFailure | undefined> {
   const code = error instanceof Error && 'code' in error ? error.code : undefined;
   const searched = program.includes('/') ? '' : ` in the PATH "${path ?? ''}"`;
-  if (code === 'ENOENT' || code === 'ENOTDIR') {
+  if (await isProgramMissing(code, program, path)) {
     return {
       failure: 'program_missing',
       message:
