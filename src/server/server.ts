@@ -13,6 +13,9 @@ export interface PageServer {
 }
 
 const ANSWERED_WITHIN_MS = 1_000;
+// Clients close an idle connection first, and proxies usually after a minute. With Node's five seconds, a busy server
+// closes connections on which the next request is already waiting.
+const KEEP_ALIVE_MS = 120_000;
 
 /** Starts the server. Port 0 selects a free port. */
 export async function startPageServer(options: ServerOptions, host: string, port: number): Promise<PageServer> {
@@ -31,7 +34,8 @@ export async function startPageServer(options: ServerOptions, host: string, port
 
 export async function listenOnPort(app: Pick<Hono, 'fetch'>, host: string, port: number): Promise<PageServer> {
   const server = await new Promise<ReturnType<typeof serve>>((resolve, reject) => {
-    const starting = serve({ fetch: app.fetch, hostname: host, port }, () => resolve(starting));
+    const serverOptions = { keepAliveTimeout: KEEP_ALIVE_MS };
+    const starting = serve({ fetch: app.fetch, hostname: host, port, serverOptions }, () => resolve(starting));
     starting.once('error', reject);
   });
   const address = server.address() as AddressInfo;
