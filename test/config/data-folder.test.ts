@@ -71,6 +71,6 @@ describe('a data folder', () => {
     await mkdir(folder, { recursive: true });
     await chmod(folder, 0o500);
 
-    await expect(prepare()).rejects.toThrow(/EACCES.*; set MANDATE_DATA/);
+    await expect(prepare()).rejects.toThrow(/cannot be used: EACCES/);
   });
 });

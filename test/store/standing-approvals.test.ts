@@ -110,15 +110,17 @@ describeOnEachDatabase('mandates', (fresh) => {
       const { id } = await grantIn(executor, aMandate({ expiresAt: LATER }));
       await openRequest(executor, aClaim({ draftId: `draft-${at}` }));
       const acknowledged = { before: false };
+      const claiming = sleep(at % 3).then(async () => ({
+        wasAcknowledged: acknowledged.before,
+        claimed: await claim(executor, `draft-${at}`, id),
+      }));
       const withdrawing = (async () => {
-        // From at once to long after the claim, on any machine.
-        await sleep(at * 5);
+        // From at once to after the claim.
+        await (at === 23 ? claiming : sleep(at * 5));
         await withdraw(operator, id);
         acknowledged.before = true;
       })();
-      await sleep(at % 3);
-      const wasAcknowledged = acknowledged.before;
-      const claimed = await claim(executor, `draft-${at}`, id);
+      const { wasAcknowledged, claimed } = await claiming;
       await withdrawing;
 
       const didWin = claimed !== 'changed' && claimed.claimed;

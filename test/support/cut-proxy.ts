@@ -6,6 +6,8 @@ export interface CutProxy {
   /** Closes all connections and rejects new ones until `mend`. */
   cut(): void;
   mend(): void;
+  /** Keeps back what connected clients send, until the returned function is called. Answers still reach them. */
+  hold(): () => void;
   close(): Promise<void>;
 }
 
@@ -13,10 +15,12 @@ export interface CutProxy {
 export async function startCutProxy(target: string): Promise<CutProxy> {
   const { hostname, port } = new URL(`tcp://${target}`);
   const open = new Set<Socket>();
+  const upstreams = new WeakSet<Socket>();
   let isCut = false;
   const server = createServer((client) => {
     if (isCut) return client.destroy();
     const upstream = connect(Number(port), hostname);
+    upstreams.add(upstream);
     for (const [one, other] of [
       [client, upstream],
       [upstream, client],
@@ -42,6 +46,13 @@ export async function startCutProxy(target: string): Promise<CutProxy> {
     address: `127.0.0.1:${typeof own === 'object' && own !== null ? own.port : 0}`,
     cut,
     mend: () => void (isCut = false),
+    hold() {
+      const held = [...open].filter((socket) => upstreams.has(socket));
+      for (const socket of held) socket.cork();
+      return () => {
+        for (const socket of held) socket.uncork();
+      };
+    },
     async close() {
       cut();
       server.close();

@@ -42,6 +42,8 @@ export interface FakeSlack {
   /** All messages in their current state. */
   readonly messages: SlackMessage[];
   readonly connections: number;
+  /** The number of all connections so far, including closed ones. */
+  readonly opened: number;
   /** Presses a button, and returns whether the app acknowledged it. */
   press(message: SlackMessage, label: string, user: string): Promise<boolean>;
   /** The payload of a press, as Slack also posts it to a public address. */
@@ -127,9 +129,11 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
     response.setHeader('content-type', 'application/json; charset=utf-8');
     response.end(JSON.stringify(answer(request.url?.slice(1) ?? '', args)));
   };
+  let opened = 0;
   const server = createServer((request, response) => void respond(request, response));
   acceptSockets(server, (client) => {
     clients.add(client);
+    opened += 1;
     client.send(JSON.stringify({ type: 'hello', num_connections: clients.size, connection_info: { app_id: 'A1' } }));
     return {
       onText(received) {
@@ -150,6 +154,9 @@ export async function startFakeSlack(accounts: Readonly<Record<string, string>>)
     env: { MANDATE_SLACK_URL: url, MANDATE_SLACK_BOT_TOKEN: 'xoxb-test', MANDATE_SLACK_APP_TOKEN: 'xapp-test' },
     get connections() {
       return clients.size;
+    },
+    get opened() {
+      return opened;
     },
     pressPayload({ channel, ts, blocks }, label, user) {
       const button = blocks.flatMap(({ elements = [] }) => elements).find((each) => each.text.text === label);

@@ -13,6 +13,7 @@ interface ResolutionCase {
   };
 }
 
+const NEVER_MS = 3_600_000;
 const ASKED = { tool: 'act', intervention: 'BLOCK', confidence: 'HIGH', reason: 'it is new', unsupported: [] } as const;
 
 test.concurrent.each(casesOf('handler-resolution') as readonly [string, ResolutionCase][])(
@@ -20,7 +21,9 @@ test.concurrent.each(casesOf('handler-resolution') as readonly [string, Resoluti
   async (_name, each) => {
     const lines: string[] = [];
     const plugIns = each.plugins.map(({ name, module, load }) => ({ name, module: addressOf(module, load) }));
-    const handlers = createHandlers(plugIns, (line) => lines.push(line));
+    // Only a module that never loads may reach the time limit.
+    const limitMs = each.plugins.some(({ load }) => load === 'never') ? undefined : NEVER_MS;
+    const handlers = createHandlers(plugIns, (line) => lines.push(line), limitMs);
 
     const resolved = [];
     for (const name of each.resolve) resolved.push(await resolve(handlers, name));

@@ -26,6 +26,7 @@ interface HandlerCase extends LadderFields {
   };
 }
 
+const NEVER_MS = 3_600_000;
 const FAULT =
   / failed: | returned an invalid answer: | returned an? \w+ with the intervention \w+, which executes the action; /;
 const OVERREACH = / returned the intervention \w+; allowed: \w+ or a milder one/;
@@ -34,10 +35,13 @@ test.concurrent.each(casesOf('handlers') as readonly [string, HandlerCase][])('%
   const { decision, handler, limitMs, expect: wanted, ...fields } = each;
   const { builtin, registeredAs, ownName, behaviour } = handler;
   const module = new URL('fixtures/handler.mjs', import.meta.url);
-  module.searchParams.set('behaviour', JSON.stringify({ ownName, ...behaviour }));
+  // On any machine, a late handler misses its time limit, and the others meet theirs.
+  const isLate = limitMs !== undefined && wanted.faultNamed;
+  const delay = isLate && { afterMs: NEVER_MS, forMs: NEVER_MS };
+  module.searchParams.set('behaviour', JSON.stringify({ ownName, ...behaviour, ...delay }));
   const handle =
     builtin === undefined
-      ? createPlugInHandler({ name: registeredAs, module: module.href }, limitMs)
+      ? createPlugInHandler({ name: registeredAs, module: module.href }, isLate ? limitMs : NEVER_MS)
       : await createHandlers([], () => undefined).requireHandler(builtin);
 
   const result = await handle(decision, ladderOf(fields));

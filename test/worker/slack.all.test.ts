@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createSlackChannel } from '../../src/activities/notification/slack/channel.ts';
 import { createMandate } from '../../src/client.ts';
@@ -184,14 +183,14 @@ describe.each([
     await messageIn(toAna, (each) => each.ts === after.ts && !hasButtons(each));
   });
 
-  it('connects again at once when Slack ends a connection, and leaves none open', async () => {
+  it('connects again when Slack ends a connection, and leaves none open', async () => {
     const { handle, messageIn } = await askInSlack();
     const message = await messageIn(toAna, hasButtons);
 
+    const { opened } = slack;
     slack.refreshConnections();
-    await sleep(2_000);
+    await until('a single new connection', () => slack.opened > opened && slack.connections === 1);
 
-    expect(slack.connections).toBe(1);
     expect(await slack.press(message, 'Approve', 'UANA')).toBe(true);
     expect(await handle.result()).toMatchObject({ status: 'approved' });
   });

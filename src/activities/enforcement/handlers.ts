@@ -26,8 +26,8 @@ export interface Handlers {
  * Loads the built-in handlers and the plug-ins. Logs one line for each plug-in that fails to load or whose name is
  * taken.
  */
-export function createHandlers(plugIns: readonly PlugIn[], warn: (line: string) => void): Handlers {
-  const loaded = loadPlugIns(plugIns, warn);
+export function createHandlers(plugIns: readonly PlugIn[], warn: (line: string) => void, limitMs = LIMIT_MS): Handlers {
+  const loaded = loadPlugIns(plugIns, warn, limitMs);
   return {
     async requireHandler(name) {
       if (isBuiltInHandler(name)) {
@@ -36,7 +36,7 @@ export function createHandlers(plugIns: readonly PlugIn[], warn: (line: string) 
       }
       const usable = await loaded;
       const plugIn = usable.get(name);
-      if (plugIn !== undefined) return createPlugInHandler(plugIn);
+      if (plugIn !== undefined) return createPlugInHandler(plugIn, limitMs);
       const known = [...Object.keys(BUILT_IN), ...usable.keys()].join(', ');
       throw new UnknownHandler(`Unknown handler ${JSON.stringify(name)}; known: ${known}`);
     },
@@ -51,8 +51,9 @@ export function createPlugInHandler({ name, module }: PlugIn, limitMs = LIMIT_MS
 async function loadPlugIns(
   plugIns: readonly PlugIn[],
   warn: (line: string) => void,
+  limitMs: number,
 ): Promise<ReadonlyMap<string, PlugIn>> {
-  const tried = await Promise.all(plugIns.map(({ module }) => runPlugInThread(module, undefined, LIMIT_MS)));
+  const tried = await Promise.all(plugIns.map(({ module }) => runPlugInThread(module, undefined, limitMs)));
   const faults = tried.map((answer) => ('fault' in answer ? answer.fault : undefined));
   const usable = new Map<string, PlugIn>();
   for (const [index, plugIn] of plugIns.entries()) {

@@ -27,12 +27,13 @@ describe.runIf(isRoot)('an agent that runs as another user', () => {
     await mandate.work();
     const script = `
       can() { "$@" >/dev/null 2>&1 && echo true || echo false; }
+      environ() { ps eww -o command= -p $PPID | grep PATH=; }
       read -r packet; workspace=\${packet#*\\"workspace\\":\\"}; workspace=\${workspace%%\\"*}
       echo made > "$workspace/made"; chmod 600 "$workspace/made"; ln -s ${secret} "$workspace/link"
       echo '{"type":"output","name":"made","path":"made"}'
       echo '{"type":"output","name":"link","path":"link"}'
       echo '{"type":"output","name":"seen","content":{"uid":'$(id -u)',"groups":"'$(id -G)'","home":"'$HOME'",
-        "environ":'$(can cat /proc/$PPID/environ)',"secret":'$(can cat ${secret})',"folder":'$(can ls ${mandate.folder})'}}' | tr -d '\\n'
+        "environ":'$(can environ)',"secret":'$(can cat ${secret})',"folder":'$(can ls ${mandate.folder})'}}' | tr -d '\\n'
       echo; echo '{"type":"done"}'`;
     const check = { name: 'it', command: ['sh', '-c', 'id -u; cat "$0"', '{{artifacts.made}}'] };
     const stage = anAgentStage([], { verify: [check], artifacts: ['made'] });

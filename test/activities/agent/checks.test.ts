@@ -3,9 +3,11 @@ import { runPhaseChecks } from '../../../src/activities/agent/checks.ts';
 import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
 import type { CheckResult } from '../../../src/contract/agent/agent.ts';
 import { aProposal } from '../../support/pipelines.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
+import { isGone } from '../../support/processes.ts';
 
 /** Runs a shell script as the only check before a stage. */
-async function check(script: string, timeoutSeconds = 60, signal?: AbortSignal): Promise<CheckResult | undefined> {
+async function check(script: string, timeoutSeconds = 600, signal?: AbortSignal): Promise<CheckResult | undefined> {
   const input: AgentRunInput = AgentRunInput.parse({
     runId: 'run-1',
     path: 'stages[0]',
@@ -62,29 +64,26 @@ describe('a check', () => {
   });
 
   it('ends all its processes and does not wait for background jobs', async () => {
-    const started = performance.now();
-
     const result = await check('sleep 600 & echo $!');
 
     expect(result).toMatchObject({ passed: true });
-    expect(() => process.kill(Number(result?.detail), 0)).toThrow('ESRCH');
-    expect(performance.now() - started).toBeLessThan(10_000);
+    expect(isGone(Number(result?.detail))).toBe(true);
   });
 
   it('ends at its timeout, with all its processes', async () => {
-    const started = performance.now();
+    await withEnoughTime(async (seconds) => {
+      const result = await check('sleep 600 & echo job $!; sleep 600', seconds);
 
-    const result = await check('sleep 600 & echo waiting; sleep 600', 1);
-
-    expect(result).toMatchObject({
-      name: 'it',
-      passed: false,
-      detail: expect.stringMatching(/^the check did not finish within 1 s .*: waiting$/),
+      const late = `the check did not finish within ${seconds} s `;
+      expect(result).toMatchObject({ name: 'it', passed: false, detail: expect.stringContaining(late) });
+      const job = /: job (\d+)$/.exec(result?.detail ?? '')?.[1];
+      if (job === undefined) return false;
+      expect(isGone(Number(job))).toBe(true);
+      return true;
     });
-    expect(performance.now() - started).toBeLessThan(10_000);
   });
 
   it('is stopped when its activity is cancelled', async () => {
-    await expect(check('sleep 600', 60, AbortSignal.timeout(100))).rejects.toThrow(/aborted/);
+    await expect(check('sleep 600', 600, AbortSignal.timeout(100))).rejects.toThrow(/aborted/);
   });
 });

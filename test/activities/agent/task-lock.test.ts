@@ -1,4 +1,4 @@
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { getNextAgentStep } from '../../../src/activities/agent/agent-record.ts';
 import { withTaskLock } from '../../../src/activities/agent/task-lock.ts';
 import type { AgentWork } from '../../../src/activities/agent/turn/agent-work.ts';
@@ -7,6 +7,7 @@ import { describeOnSqlite } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
 const ID = 'agent/run-1/work';
+const EXPIRE = "update locks set until = '2000-01-01T00:00:00.000Z'";
 const WORK: AgentWork = { signal: new AbortController().signal, hasWaited: false, setWaiting: () => undefined };
 
 describeOnSqlite('an agent whose stage names a task', (fresh) => {
@@ -21,8 +22,8 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
   }
 
   it('is retried until no other agent has the task, and reports the wait once', async () => {
-    const { store, agent, deps } = await opened(300);
-    await store.locks.acquire({ task: 'release', holder: 'another', seconds: 1 });
+    const { database, store, agent, deps } = await opened(300);
+    await store.locks.acquire({ task: 'release', holder: 'another', seconds: 3_600 });
     const waited: boolean[] = [];
     const setWaiting = (isWaiting: boolean): void => void waited.push(isWaiting);
     const attempt = (hasWaited: boolean): Promise<unknown> =>
@@ -33,7 +34,8 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
     );
     await expect(attempt(true)).rejects.toMatchObject({ category: 'BENIGN', nextRetryDelay: 2_000 });
     expect(waited).toEqual([true, true]);
-    const next = await vi.waitFor(() => attempt(true), 5_000);
+    await database.execute(EXPIRE);
+    const next = await attempt(true);
 
     expect(next).toEqual({ do: 'finish' });
     expect(await store.ledger.listEntries({ run: 'run-1', type: 'agent.waits' })).toMatchObject([
@@ -53,11 +55,13 @@ describeOnSqlite('an agent whose stage names a task', (fresh) => {
   });
 
   it("keeps the task beyond the lock's duration while it works", async () => {
-    const { store, agent, deps } = await opened(0.5);
-    const began = performance.now();
+    const { database, store, agent, deps } = await opened(3_000);
+    onTestFinished(() => void vi.useRealTimers());
     let holder = '';
     await withTaskLock(ID, agent, deps, WORK, async () => {
-      await until('more than its time', () => performance.now() - began > 1_500);
+      await database.execute(EXPIRE);
+      vi.setSystemTime(Date.now() + 3_000_000);
+      await until('the renewal', async () => (await database.query("select 1 from locks where until > '2001'"))[0]);
       holder = await store.locks.acquire({ task: 'release', holder: 'another', seconds: 300 });
       return { do: 'finish' };
     });

@@ -14,7 +14,7 @@ import { BAD_LOGIN, usageLimit } from './refusals.ts';
 import { ANA, createTask, FIX, TEST } from './task.ts';
 
 const SLOW = 'echo started >> started.txt; sleep 600';
-const SLEEP = /^sleep\0/;
+const SLEEP = /^sleep /;
 const DONE = [FIX, { say: 'Round the total' }];
 const PLAN = { plan: { agent: true, approval: ANA } } as const;
 

@@ -1,5 +1,5 @@
 import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { onTestFinished, vi } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
@@ -9,7 +9,7 @@ import type { JsonObject } from '../../../src/contract/json.ts';
 import type { CodingAdapter } from '../../../src/contract/run/pipeline.ts';
 import { createGitWorld, writeFiles } from '../../support/git-world.ts';
 import type { Mandate } from '../../support/mandate.ts';
-import { isGone } from '../../support/processes.ts';
+import { listProcessesIn } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { CODING_AGENTS } from './coding-agents.ts';
 import { startModel } from './model.ts';
@@ -181,15 +181,4 @@ export async function createTask(
         .map(({ pid }) => pid),
     has: (name: string) => existsSync(path.join(tree(), name)),
   };
-}
-
-function listProcessesIn(folder: string): { pid: number; command: string }[] {
-  return readdirSync('/proc').flatMap((pid) => {
-    try {
-      const isInside = /^\d+$/.test(pid) && readlinkSync(`/proc/${pid}/cwd`) === folder && !isGone(Number(pid));
-      return isInside ? [{ pid: Number(pid), command: readFileSync(`/proc/${pid}/cmdline`, 'utf8') }] : [];
-    } catch {
-      return [];
-    }
-  });
 }

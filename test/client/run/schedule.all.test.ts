@@ -1,4 +1,4 @@
-import { msToTs, tsToMs } from '@temporalio/common/lib/time.js';
+import proto from '@temporalio/proto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import type { Mandate as Client, ScheduleView } from '../../../src/client.ts';
@@ -72,11 +72,14 @@ async function runsAround(name: string, time: number, hours: number): Promise<st
   const { startTime } = await there.client.workflowService.listScheduleMatchingTimes({
     namespace: there.client.options.namespace,
     scheduleId: scheduleId(name),
-    startTime: msToTs(time - hours * 3_600_000),
-    endTime: msToTs(time + hours * 3_600_000),
+    startTime: toTimestamp(time - hours * 3_600_000),
+    endTime: toTimestamp(time + hours * 3_600_000),
   });
-  return startTime.map((each) => new Date(tsToMs(each)).toISOString());
+  return startTime.map(({ seconds }) => new Date(Number(seconds) * 1_000).toISOString());
 }
+
+const toTimestamp = (ms: number): proto.google.protobuf.ITimestamp =>
+  proto.google.protobuf.Timestamp.fromObject({ seconds: Math.floor(ms / 1_000) });
 
 it('runs once a day at a local time that is skipped or repeated by a clock change', async () => {
   const changes = listClockChanges('America/New_York', new Date(), 2);

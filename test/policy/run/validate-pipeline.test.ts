@@ -175,12 +175,13 @@ describe('a pipeline', () => {
 
   it('with ten thousand stages is rejected immediately', () => {
     const branches = Array.from({ length: 100 }, () => Array.from({ length: 100 }, aGate));
-    const begunAt = performance.now();
+    const began = process.cpuUsage();
 
     expect(faultsOf(admit({ kind: 'parallel', name: 'side', branches }))).toEqual([
       'pipeline.stages: a pipeline must have at most 500 stages, including nested stages, given 10001',
     ]);
-    expect(performance.now() - begunAt).toBeLessThan(10_000);
+    // Processor time, since the machine may be busy.
+    expect(process.cpuUsage(began).user).toBeLessThan(10_000_000);
   });
 
   it('is rejected for an unclosed template in a default', () => {

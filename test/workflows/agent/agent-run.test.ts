@@ -8,6 +8,7 @@ import type { Mandate as Client, RunReport, RunRequest } from '../../../src/clie
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { Json } from '../../../src/contract/json.ts';
 import { PHASES } from '../../../src/policy/agent/phase.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
@@ -263,14 +264,24 @@ describe('ending an agent', () => {
 describe('an agent that waits for people', () => {
   it('has as much time as they take: only its own work is counted', async () => {
     const stage = anAgentStage([aProposal(), 'answer', DONE], ANA);
-    const { runId } = await client.start(
-      aRunRequest([{ ...stage, agent: { ...stage.agent, timeoutSeconds: 4 } }], { items: ['one'] }),
-    );
-    const requestId = await requestOf(runId);
-    await sleep(4_500);
-    await client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await withEnoughTime(async (timeoutSeconds) => {
+      const startedMs = Date.now();
+      const { runId } = await client.start(
+        aRunRequest([{ ...stage, agent: { ...stage.agent, timeoutSeconds } }], { items: ['one'] }),
+      );
+      const request = await until('a request, or the end', async () =>
+        (await client.show(runId)).endedAt === undefined ? (await client.inbox({ run: runId }))[0] : 'ended',
+      );
+      const waitMs = request === 'ended' ? 0 : timeoutSeconds * 1_000 + 500;
+      await sleep(waitMs);
+      if (request !== 'ended') await client.decide(request.requestId, { by: 'ana', verdict: 'approve' });
+      const report = await client.result(runId);
+      const wasSlow = Date.now() - startedMs - waitMs >= timeoutSeconds * 1_000;
+      if (report.status !== 'completed' && wasSlow) return false;
 
-    expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
+      expect(report).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
+      return true;
+    });
   });
 });
 

@@ -1,4 +1,3 @@
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate, proveDecision } from '../../../src/client.ts';
 import type { Mandate as MandateClient } from '../../../src/client.ts';
@@ -7,6 +6,7 @@ import { requestIdOf } from '../../../src/contract/ids.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
 import { aRequest, ask, decideWith, eventsOf, signalRaw } from '../../support/ask.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -80,23 +80,31 @@ describe('while no worker is there', () => {
   });
 
   it('an objection that came before the deadline ends what silence would have approved; one after it does not', async () => {
-    const open = (): ReturnType<typeof ask> => ask(mandate.client, { timeoutSeconds: 4, onTimeout: 'approve' });
-    const [inTime, late, withdrawn] = await Promise.all([open(), open(), open()]);
-    const items = await Promise.all(
-      [inTime, late, withdrawn].map((each) => client.request(requestIdOf(each.workflowId))),
-    );
-    const objection = { by: 'ana', reason: 'no' };
-    await mandate.rest();
+    await withEnoughTime(async (timeoutSeconds) => {
+      const open = (): ReturnType<typeof ask> => ask(mandate.client, { timeoutSeconds, onTimeout: 'approve' });
+      const [inTime, late, withdrawn] = await Promise.all([open(), open(), open()]);
+      const items = await Promise.all(
+        [inTime, late, withdrawn].map((each) => client.request(requestIdOf(each.workflowId))),
+      );
+      const deadlines = items.map(({ deadline }) => Date.parse(deadline));
+      const objection = { by: 'ana', reason: 'no' };
+      await mandate.rest();
 
-    await Promise.all([inTime.signal('reject', objection), withdrawn.cancel()]);
-    const last = Math.max(...items.map(({ deadline }) => Date.parse(deadline)));
-    await sleep(last - Date.now() + 50);
-    await late.signal('reject', objection);
-    await mandate.work(['worker']);
+      const sent = await Promise.allSettled([inTime.signal('reject', objection), withdrawn.cancel()]);
+      if (Date.now() >= Math.min(...deadlines)) {
+        await mandate.work(['worker']);
+        return false;
+      }
+      expect(sent).toMatchObject([{ status: 'fulfilled' }, { status: 'fulfilled' }]);
+      await until('the deadlines', () => Date.now() > Math.max(...deadlines));
+      await late.signal('reject', objection);
+      await mandate.work(['worker']);
 
-    expect(await inTime.result()).toMatchObject({ status: 'rejected', decisions: [{ by: 'ana' }] });
-    expect(await withdrawn.result()).toMatchObject({ status: 'cancelled' });
-    expect(await late.result()).toMatchObject({ status: 'expired', default: 'approve', decisions: [] });
+      expect(await inTime.result()).toMatchObject({ status: 'rejected', decisions: [{ by: 'ana' }] });
+      expect(await withdrawn.result()).toMatchObject({ status: 'cancelled' });
+      expect(await late.result()).toMatchObject({ status: 'expired', default: 'approve', decisions: [] });
+      return true;
+    });
   });
 });
 

@@ -1,10 +1,12 @@
-import { setTimeout as sleep } from 'node:timers/promises';
-import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { Client as TemporalClient, Connection } from '@temporalio/client';
+import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import type { Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
+import { startCutProxy } from '../../support/cut-proxy.ts';
+import type { CutProxy } from '../../support/cut-proxy.ts';
 import { startImpatientServer } from '../../support/impatient-server.ts';
 import type { OwnServer } from '../../support/impatient-server.ts';
 import { openMandate } from '../../support/open-mandate.ts';
@@ -14,19 +16,20 @@ import { until } from '../../support/until.ts';
 
 // In production 4,096 events.
 const SUGGESTED_AT = 60;
-// The time without messages before a run continues as new.
-const QUIET_MS = 1_000;
 
 let server: OwnServer;
+let proxy: CutProxy;
 let mandate: Mandate;
 let client: Client;
 beforeAll(async () => {
   server = await startImpatientServer(inject('temporalBinary'), SUGGESTED_AT);
-  mandate = await openMandate({ address: server.address, namespace: 'default', bundle: inject('workflowBundle') });
+  proxy = await startCutProxy(server.address);
+  mandate = await openMandate({ address: proxy.address, namespace: 'default', bundle: inject('workflowBundle') });
   client = createMandate(mandate.client);
 });
 afterAll(async () => {
   await mandate.stop();
+  await proxy.close();
   await server.stop();
 });
 
@@ -93,20 +96,37 @@ it('continues in a new history also when only requests have reported to it', asy
 
 it('loses no order that comes while it changes from one history to the next', async () => {
   const { runId } = await client.start(aRunRequest([aGate()]));
-  const run = mandate.client.workflow.getHandle(runWorkflowId(runId));
-  const { runId: first } = await run.describe();
-  let sent = 0;
-  while (sent < SUGGESTED_AT || (await run.describe()).runId === first) {
-    await run.signal(sent % 2 === 0 ? 'pause' : 'resume', 'gus');
-    sent += 1;
-    // Each order is sent a little later than the one before, until one arrives exactly during the change.
-    if (sent >= SUGGESTED_AT) await sleep(QUIET_MS - 100 + 20 * (sent - SUGGESTED_AT));
-  }
+  // The order must pass while the worker's answers are held.
+  const connection = await Connection.connect({ address: server.address });
+  onTestFinished(() => connection.close());
+  const { workflow } = new TemporalClient({ connection });
+
+  await until('an order during the change', async () => {
+    const { runId: execution } = await workflow.getHandle(runWorkflowId(runId)).describe();
+    const run = workflow.getHandle(runWorkflowId(runId), execution);
+    /** Waits until the history ends with an event. Returns false if the run has continued as new before. */
+    async function reaches(
+      event: 'timerStartedEventAttributes' | 'workflowTaskStartedEventAttributes',
+    ): Promise<boolean> {
+      const last = await until(event, async () => {
+        const found = (await run.fetchHistory()).events?.at(-1);
+        return (found?.[event] ?? found?.workflowExecutionContinuedAsNewEventAttributes) ? found : undefined;
+      });
+      return Boolean(last[event]);
+    }
+    await Promise.allSettled(Array.from({ length: SUGGESTED_AT }, (_, nobody) => run.signal('pause', { nobody })));
+    // After this timer, the run's next step continues it as new.
+    if (!(await reaches('timerStartedEventAttributes'))) return false;
+    const release = proxy.hold();
+    const isHeld = await reaches('workflowTaskStartedEventAttributes');
+    if (isHeld) await run.signal('pause', 'gus');
+    release();
+    return isHeld;
+  });
   await client.operate(runId, { order: 'cancel', by: 'gus' });
 
   expect((await client.result(runId)).status).toBe('cancelled');
-  const each = [Math.ceil(sent / 2), Math.floor(sent / 2)];
-  expect([await typesOf(runId, 'run.paused'), await typesOf(runId, 'run.resumed')]).toEqual(each);
+  expect(await typesOf(runId, 'run.paused')).toBe(1);
 });
 
 it('still ends the adopted stages when it is revoked', async () => {

@@ -1,8 +1,8 @@
-import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, describe, expect, it, vi } from 'vitest';
 import { aDecision, aPacket, program, runAgent, sh } from '../../../support/agents/run-agent.ts';
+import { isGone } from '../../../support/processes.ts';
 
 const DONE = `echo '{"type":"done"}'`;
 const PROPOSE = `echo '{"type":"proposal","id":"p","action":{"kind":"ledger_done","target":{"item":"a"},"payload":{}}}'`;
@@ -332,7 +332,7 @@ describe('a program that does not end', () => {
 
     expect(turn.outcome.status).toBe('cancelled');
     expect(Object.keys(pids)).toEqual(['agent', 'child']);
-    expect(Object.values(pids).some(isAlive)).toBe(false);
+    expect(Object.values(pids).every(isGone)).toBe(true);
   });
 
   it('does not leave background processes behind', async () => {
@@ -343,7 +343,7 @@ describe('a program that does not end', () => {
     const [event] = turn.events;
     expect(turn.outcome.status).toBe('done');
     expect(event).toMatchObject({ type: 'output', content: expect.any(Number) });
-    expect(event?.type === 'output' && isAlive(Number(event.content))).toBe(false);
+    expect(event?.type === 'output' && !isGone(Number(event.content))).toBe(false);
   });
 
   it('is killed when it ignores SIGTERM', async () => {
@@ -411,7 +411,7 @@ describe('a program that does not end', () => {
 
     const [event] = turn.events;
     const pid = event?.type === 'output' ? Number(event.content) : Number.NaN;
-    const stays = isAlive(pid);
+    const stays = !isGone(pid);
     process.kill(pid);
     expect(turn.outcome).toMatchObject({ failure: 'ended_without_done' });
     expect(stays).toBe(true);
@@ -424,10 +424,4 @@ function deferred(): { promise: Promise<void>; resolve: () => void } {
     resolve = done;
   });
   return { promise, resolve };
-}
-
-/** Returns whether a process runs. A zombie still has its id. */
-function isAlive(pid: number): boolean {
-  const ps = spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' });
-  return ps.stdout.trim() !== '' && !ps.stdout.trim().startsWith('Z');
 }

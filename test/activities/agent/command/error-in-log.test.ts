@@ -113,10 +113,11 @@ describe("the error in a program's log", () => {
   });
 
   it('is found quickly in any output', () => {
-    const started = performance.now();
+    const started = process.cpuUsage();
     for (const part of ['Error', ' ', '^', 'a:1:in ', '"', '\n ', 'x.', "thread '", '    at x\n']) {
       excerptLog(part.repeat(65_536 / part.length));
     }
-    expect(performance.now() - started).toBeLessThan(5_000);
+    // Processor time, since the machine may be busy.
+    expect(process.cpuUsage(started).user).toBeLessThan(5_000_000);
   });
 });

@@ -134,11 +134,12 @@ describe('reports obstacles before it consumes or changes anything', () => {
 
   // The system asks for the rights of who started the process, and root has all of them.
   it.skipIf(process.getuid?.() === 0)('a folder that may not be written to', async () => {
-    await mkdir(path.join(registry, 'notes'), { recursive: true, mode: 0o555 });
+    await mkdir(path.join(registry, 'notes'), { recursive: true });
+    await chmod(path.join(registry, 'notes'), 0o555);
 
     const obstacle = await publishArtifact.check(context());
 
-    expect(obstacle).toMatch(/this process cannot write to .*notes\/notes; change its owner or permissions\.$/);
+    expect(obstacle).toMatch(/the executor cannot write to the folder .*notes\/notes; change the owner/);
   });
 });
 

@@ -23,10 +23,11 @@ it.each([
 });
 
 it('counts a hostile text in a moment', () => {
-  const began = performance.now();
+  const began = process.cpuUsage();
 
   countMastodonCharacters(`https://a.org/${'(a'.repeat(20_000)}!`);
   countMastodonCharacters(`@a${'.a'.repeat(50_000)}@`);
 
-  expect(performance.now() - began).toBeLessThan(30_000);
+  // Processor time, since the machine may be busy.
+  expect(process.cpuUsage(began).user).toBeLessThan(30_000_000);
 });
