@@ -1,3 +1,5 @@
+import { realpathSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { defineConfig } from 'vitest/config';
 
 // The name of a file gives its tier. A file without one of these suffixes is in `npm test`.
@@ -10,8 +12,8 @@ const CLIENTS = 'test/**/*.clients.test.ts';
 // Everything with the real coding agents. CI runs only those of them that are long tests.
 const AGENTS = 'test/agents/**/*.test.ts';
 
-const TEMPORAL_SETUP = 'test/support/temporal-setup.ts';
-const SERVER_SETUP = [TEMPORAL_SETUP, 'test/support/postgres-notice.ts'];
+const COMMON_SETUP = ['test/support/temporal-setup.ts', 'test/support/sandbox-notice.ts'];
+const SERVER_SETUP = [...COMMON_SETUP, 'test/support/postgres-notice.ts'];
 // These may install system packages, which `npm test` and `npm run test:all` never do.
 const PROGRAM_SETUP = [
   'test/support/dovecot-notice.ts',
@@ -28,7 +30,8 @@ const PATIENT = { globalSetup: [...SERVER_SETUP, ...PROGRAM_SETUP], testTimeout:
 // `npm test` narrows the project of `npm run test:all`, because a second project would load the libraries again.
 const CORE = {
   exclude: [ALL, LONG, CLIENTS],
-  globalSetup: [TEMPORAL_SETUP, 'test/support/tier-notice.ts'],
+  // Set-ups end in reverse order, so the first one prints the last lines.
+  globalSetup: ['test/support/tier-notice.ts', ...COMMON_SETUP],
   provide: { isSqliteOnly: true },
 };
 
@@ -40,6 +43,8 @@ export default defineConfig(({ mode }) => ({
     // To load Temporal and the schemas takes seconds, more than most files need for their tests: a process does it once
     // for all its files. A file leaves behind no workers, no fake clock and no settings.
     isolate: false,
+    // On macOS, the temporary folder is behind a link, and programs report the real paths.
+    env: { TMPDIR: realpathSync(tmpdir()) },
     // For a machine that is busy with other work; what hangs is found out all the same.
     testTimeout: 300_000,
     hookTimeout: 300_000,

@@ -153,3 +153,12 @@ function createSpec(runId: string, folder: string): AgentRunInput {
   const input = { runId, path: 'stages[0]', stage, requester: 'gus', inputs: {}, artifacts: [] };
   return AgentRunInput.parse({ ...input, baseDirectory: folder });
 }
+
+/** Approves the push of a delivery that has started, and returns its result. */
+export async function approved<T>(world: DeliveryWorld, delivery: Promise<T>, proposal = 'push-1'): Promise<T> {
+  await (await world.requestOf(proposal)).handle.signal('approve', 'ana');
+  return delivery;
+}
+
+export const postsOf = ({ github }: DeliveryWorld): number =>
+  github.requests.filter(({ method }) => method === 'POST').length;

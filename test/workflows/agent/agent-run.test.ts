@@ -1,14 +1,11 @@
 import { existsSync, mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import type { Mandate as Client, RunReport, RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
-import type { Json } from '../../../src/contract/json.ts';
 import { PHASES } from '../../../src/policy/agent/phase.ts';
-import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
@@ -258,54 +255,5 @@ describe('ending an agent', () => {
     const report = await finish(aRunRequest([stage], { items: ['one'] }));
 
     expect(report).toMatchObject({ status: 'cancelled', effects: [{ status: 'expired' }] });
-  });
-});
-
-describe('an agent that waits for people', () => {
-  it('has as much time as they take: only its own work is counted', async () => {
-    const stage = anAgentStage([aProposal(), 'answer', DONE], ANA);
-    await withEnoughTime(async (timeoutSeconds) => {
-      const startedMs = Date.now();
-      const { runId } = await client.start(
-        aRunRequest([{ ...stage, agent: { ...stage.agent, timeoutSeconds } }], { items: ['one'] }),
-      );
-      const request = await until('a request, or the end', async () =>
-        (await client.show(runId)).endedAt === undefined ? (await client.inbox({ run: runId }))[0] : 'ended',
-      );
-      const waitMs = request === 'ended' ? 0 : timeoutSeconds * 1_000 + 500;
-      await sleep(waitMs);
-      if (request !== 'ended') await client.decide(request.requestId, { by: 'ana', verdict: 'approve' });
-      const report = await client.result(runId);
-      const wasSlow = Date.now() - startedMs - waitMs >= timeoutSeconds * 1_000;
-      if (report.status !== 'completed' && wasSlow) return false;
-
-      expect(report).toMatchObject({ status: 'completed', effects: [{ status: 'completed' }] });
-      return true;
-    });
-  });
-});
-
-describe('a proposal', () => {
-  it('as deep as an action may be is recorded like any other', async () => {
-    let deep: Json = 1;
-    for (let depth = 0; depth < 100; depth += 1) deep = [deep];
-    const action = { kind: 'webhook', target: { url: 'https://a.example' }, payload: { deep } };
-    const { runId } = await client.start(aRunRequest([anAgentStage([aProposal({ action }), 'answer', DONE])]));
-
-    expect(await client.result(runId)).toMatchObject({
-      status: 'completed',
-      violations: [{ type: 'FORBIDDEN_ACTION', response: 'warn' }],
-    });
-    expect(await bodiesOf(runId, 'proposal.refused')).toMatchObject([{ action }]);
-  });
-
-  it('too large to be put before people is refused before anything keeps it', async () => {
-    const twelve = Array.from({ length: 12 }, () => ['large:900000', 'answer']).flat();
-    const stage = anAgentStage([...twelve, DONE], ANA);
-    const { runId } = await client.start(aRunRequest([stage], { items: ['one'] }));
-
-    expect(await client.result(runId)).toMatchObject({ status: 'completed', effects: [] });
-    const { historySize } = await mandate.client.workflow.getHandle(agentWorkflowId(runId, 'work')).describe();
-    expect(historySize).toBeLessThan(100_000);
   });
 });

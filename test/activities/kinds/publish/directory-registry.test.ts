@@ -1,6 +1,7 @@
 import { chmod, mkdir, readdir, readFile, symlink, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
+import { createDirectoryRegistry } from '../../../../src/activities/kinds/publish/directory-registry.ts';
 import { publishArtifact } from '../../../../src/activities/kinds/publish/publish-artifact.ts';
 import { openPublishing } from '../../../support/publishing.ts';
 import type { Publishing } from '../../../support/publishing.ts';
@@ -147,9 +148,11 @@ it('a publication that may not be written has certainly not happened', async () 
   await mkdir(path.join(registry, 'notes'), { recursive: true });
   await chmod(path.join(registry, 'notes'), 0o555);
   await chmod(publishing.folder, 0o755);
-  const given = { ...context(), artifacts: { ...publishing.artifacts, read: async () => Buffer.from('bytes') } };
+  const folder = createDirectoryRegistry(path.dirname(registry), 'directory:notes');
+  const publication = { name: 'notes', version: '1.0.0', digest, file: 'package.tgz', draftId: 'draft-1' };
 
-  const acted = await unprivileged(() => publishArtifact.execute(given));
+  // Past the check of the permissions, as if they had changed since.
+  const acted = await unprivileged(() => folder.publish({ ...publication, bytes: Buffer.from('bytes') }));
 
   expect(acted).toEqual({ failed: expect.stringMatching(/^Nothing was published to directory:notes: EACCES/) });
   expect(await filesIn(registry)).toEqual(['notes']);
