@@ -3,7 +3,7 @@ import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
 import { withdrawDeniedCall } from '../activities/agent/calls/ask-people.ts';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
-import { explainStop } from '../activities/agent/calls/explain.ts';
+import { explainPause, explainStop } from '../activities/agent/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';
 import { MandateError } from '../client/error.ts';
 import { loadHookRules } from '../config/hook-rules.ts';
@@ -89,7 +89,8 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
 
   const answerCall = async (call: HookCall, hook: Hook, adopted?: JudgedCall): Promise<Answer> => {
     if (isCheckCall(call)) return formatRefusalAnswer(hook.client, CHECK_ANSWER);
-    const status = await readSessionStatus(toSessionId(call));
+    const { client, agent = client, tool } = call;
+    const status = await readSessionStatus(toSessionId(call), { agent, tool });
     if (status === undefined) return UNAVAILABLE;
     if (adopted === undefined) options.onCall?.(call);
     const deny = async (decision: Omit<HookDecision, 'verdict'>, answer: string): Promise<string> => {
@@ -100,9 +101,11 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       });
       return formatRefusalAnswer(hook.client, answer);
     };
-    // Revoking a client also stops its sessions on other machines.
-    const stop = status.stop ?? (adopted && (await readSessionStatus(`${call.client}/`))?.stop);
+    // Revoking or pausing a client also holds its sessions on other machines.
+    const ofClient = adopted && (await readSessionStatus(`${client}/`, { agent: client, tool }));
+    const [stop, pause] = [status.stop ?? ofClient?.stop, status.pause ?? ofClient?.pause];
     if (stop !== undefined) return deny({ rule: 'stopped', because: stop.reason }, explainStop(stop));
+    if (pause !== undefined) return deny({ rule: 'paused', because: pause.reason }, explainPause(pause));
     const judged = adopted ?? (await judgeCallInProject(call, options.dataFolder, hook.variables));
     const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.

@@ -71,6 +71,7 @@ async function takeNewDecisions(sessionId: string, decided: readonly string[], s
     if (state.question === undefined) return '';
     const result = toApprovalResult(state, state.question);
     const { draft } = state;
+    if (draft?.call?.isWithdrawn) return `Request ${state.requestId} was withdrawn, because the rules have changed.`;
     const isClaimed = draft?.begunAtMs !== undefined && result.action.payload[ALLOWED_FOR] === ONE_CALL;
     return describeDecision(result, sessionId, draft ? isClaimed : await store.usedApprovals.isUsed(result.requestId));
   });

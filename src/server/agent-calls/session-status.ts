@@ -1,4 +1,4 @@
-import type { SessionStatus } from '../../store/agent/agent-sessions.ts';
+import type { AgentTool, SessionStatus } from '../../store/agent/agent-sessions.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
 import type { Store } from '../../store/open.ts';
 
@@ -8,7 +8,7 @@ import type { Store } from '../../store/open.ts';
  */
 export function createStatusReader({
   agentSessions,
-}: Pick<Store, 'agentSessions'>): (sessionId: string) => Promise<SessionStatus | undefined> {
+}: Pick<Store, 'agentSessions'>): (sessionId: string, call?: AgentTool) => Promise<SessionStatus | undefined> {
   let isAvailable = true;
 
   const awaitDatabase = async (): Promise<void> => {
@@ -20,10 +20,10 @@ export function createStatusReader({
     }
   };
 
-  return async (sessionId) => {
+  return async (sessionId, call) => {
     if (!isAvailable) return undefined;
     try {
-      return await agentSessions.getStatus(sessionId);
+      return await agentSessions.getStatus(sessionId, call);
     } catch (error) {
       if (!(error instanceof StoreUnavailable)) throw error;
       if (isAvailable) {

@@ -51,18 +51,18 @@ export async function read<Method extends RequestMethod>(
 }
 
 /**
- * Counts a reading call in its session. Returns false instead if its tool is paused. Throws {@link NotRead} during a
+ * Counts a reading call in its session. Returns false instead if its tool or its agent is paused. Throws {@link NotRead} during a
  * global stop, or if the agent is revoked.
  */
 export async function admitReading({ session, agent }: Exchange, tool?: string): Promise<boolean> {
   const { store, allowedCalls } = session.gateway;
   const sessionId = `${agent}/${session.id}`;
-  const { stop, isPaused } = await store.agentSessions.getStatus(
+  const { stop, pause } = await store.agentSessions.getStatus(
     sessionId,
     tool === undefined ? undefined : { agent, tool },
   );
   if (stop !== undefined) throw new NotRead(explainStop(stop));
-  if (isPaused) return false;
+  if (pause !== undefined) return false;
   allowedCalls.count({ sessionId, folder: session.folder });
   return true;
 }

@@ -5,7 +5,8 @@ import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { findToolPauses } from '../../policy/pause.ts';
+import { findToolPauses, pauseKey } from '../../policy/pause.ts';
+import type { PauseTarget } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { IS_TOOL_PAUSE } from '../run/stops.ts';
@@ -31,7 +32,8 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
 export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
   readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
-  /** Set if a pause names the given tool. */
+  /** The pause that names the given agent or tool. */
+  readonly pause?: { readonly target: PauseTarget; readonly by: string | null; readonly reason: string };
   readonly isPaused?: true;
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
@@ -116,7 +118,7 @@ export function createCodingAgentSessions(database: Database) {
       );
     },
 
-    getStatus: (sessionId: string, call?: AgentTool | readonly string[]): Promise<SessionStatus> =>
+    getStatus: (sessionId: string, call?: AgentTool): Promise<SessionStatus> =>
       database.read((db) => readSessionStatus(db, sessionId, call)),
 
     /** Saves that a call waits for a request. The wait ends by itself at `waitsUntil`, in case this process dies. */
@@ -239,10 +241,13 @@ export interface AgentTool {
 async function readSessionStatus(
   db: Kysely<Tables>,
   sessionId: string,
-  call: AgentTool | readonly string[] | undefined,
+  call: AgentTool | undefined,
 ): Promise<SessionStatus> {
+  const whole = call && ({ scope: 'agent', agent: call.agent } as const);
   const pauses =
-    call === undefined ? sql`` : sql`union all select 'pause', what, null, null from pauses where ${IS_TOOL_PAUSE}`;
+    whole === undefined
+      ? sql``
+      : sql`union all select 'pause', what, "by", reason from pauses where what = ${pauseKey(whole)} or ${IS_TOOL_PAUSE}`;
   const client = sessionId.slice(0, sessionId.indexOf('/'));
   const { rows } = await sql<StatusRow>`
     select 'stop' as kind, ${EVERYTHING} as id, "by", reason from pauses where what = 'runs'
@@ -253,14 +258,15 @@ async function readSessionStatus(
     ${pauses}`.execute(db);
   const stop = rows.find(({ kind }) => kind === 'stop');
   const keys = rows.flatMap(({ kind, id }) => (kind === 'pause' ? [id] : []));
-  const isPaused =
-    call !== undefined &&
-    ('tool' in call
-      ? findToolPauses(keys, toToolSubject(call.tool), call.agent).length > 0
-      : keys.some((key) => call.includes(key)));
+  const targets = call && whole ? [whole, ...findToolPauses(keys, toToolSubject(call.tool), call.agent)] : [];
+  const [pause] = targets.flatMap((target) =>
+    rows
+      .filter(({ kind, id }) => kind === 'pause' && id === pauseKey(target))
+      .map(({ by, reason }) => ({ target, by, reason: reason ?? '' })),
+  );
   return {
     ...(stop !== undefined && { stop: { what: stop.id, by: stop.by, reason: stop.reason ?? '' } }),
-    ...(isPaused && { isPaused }),
+    ...(pause !== undefined && { pause, isPaused: true }),
     decided: rows.flatMap(({ kind, id }) => (kind === 'decided' ? [id] : [])),
     isWaiting: rows.some(({ kind }) => kind === 'open'),
   };

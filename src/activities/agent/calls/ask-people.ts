@@ -18,7 +18,7 @@ import type { Store } from '../../../store/open.ts';
 import { readDecision } from './decision-validity.ts';
 import { toRecordedCall, toSessionId } from './describe-call.ts';
 import { findEarlierRequest } from './earlier-requests.ts';
-import { explainEnd, explainStop } from './explain.ts';
+import { explainEnd, explainPause, explainStop } from './explain.ts';
 
 export interface AskingTerms extends Omit<Connection, 'signal'> {
   /** Who decides if the rules name nobody. */
@@ -83,7 +83,7 @@ export async function askAboutCall(
   await store.agentSessions.takeRequestsToReport(sessionId, [requestId]);
   if (status === 'covered') {
     await checkKey?.();
-    return allowCovered(requestId, call, decision, deps);
+    return allowCovered({ requestId, agent }, call, decision, deps);
   }
   if (status !== 'run') return deny(await explainRefusal(answer, deps));
   // A hook never learns the outcome, so the action ends when the client gets its permission.
@@ -136,14 +136,15 @@ async function findSessionApproval(
 }
 
 async function allowCovered(
-  requestId: string,
+  { requestId, agent }: { readonly requestId: string; readonly agent: string },
   call: HookCall,
   decision: HookDecision,
   { store }: AskingDeps,
 ): Promise<HookAnswer> {
-  // Operators may have stopped the session while it waited.
-  const { stop } = await store.agentSessions.getStatus(toSessionId(call));
+  // Operators may have stopped or paused the session while it waited.
+  const { stop, pause } = await store.agentSessions.getStatus(toSessionId(call), { agent, tool: call.tool });
   if (stop !== undefined) return deny(explainStop(stop));
+  if (pause !== undefined) return deny(explainPause(pause));
   await store.agentSessions.recordCall({
     ...toRecordedCall(call, decision),
     requestId,

@@ -1,4 +1,5 @@
 import type { ApprovalResult } from '../../../contract/approval/request.ts';
+import { describeTarget, resumeCommand } from '../../../policy/pause.ts';
 import { EVERYTHING } from '../../../store/agent/agent-sessions.ts';
 import type { SessionStatus } from '../../../store/agent/agent-sessions.ts';
 
@@ -11,6 +12,11 @@ export function explainStop({ what, by, reason }: Stop): string {
   return what === EVERYTHING
     ? `${who} has stopped all agents${why}. ${next}`
     : `${who} has revoked your agent ${what}${why}. ${next}`;
+}
+
+export function explainPause({ target, by, reason }: NonNullable<SessionStatus['pause']>): string {
+  const why = reason === '' ? '' : `: ${reason}`;
+  return `Not executed: ${by ?? 'a policy'} has paused ${describeTarget(target)}${why}. Do not try to do the same in another way. An operator resumes with: ${resumeCommand(target)}`;
 }
 
 export function explainRejection({ decisions }: ApprovalResult): string {
