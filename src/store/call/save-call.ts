@@ -43,6 +43,9 @@ export async function saveCall(
     call: call.question.title,
     sessionId,
     folder,
-    ...{ rule, line, rulesVersion, because },
+    rule,
+    line,
+    rulesVersion,
+    because,
   });
 }

@@ -1,4 +1,4 @@
-import { citeRuling } from '../../../calls/ruling.ts';
+import type { Ruling } from '../../../calls/ruling.ts';
 import { truncate } from '../../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
@@ -25,14 +25,16 @@ function findText(input: HookCall['input'], ...fields: readonly string[]): strin
 
 export function toRecordedCall(
   call: HookCall,
-  decision: Parameters<typeof citeRuling>[0],
+  { rule, line, source, because }: Pick<Ruling, 'rule' | 'line' | 'source' | 'because'>,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
     folder: call.folder,
     time: new Date().toISOString(),
     call: createCallTitle(call),
-    ...citeRuling(decision),
-    because: redactSecrets(decision.because),
+    rule,
+    line,
+    rulesVersion: source?.loaded.version,
+    because: redactSecrets(because),
   };
 }
