@@ -91,13 +91,13 @@ const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for c
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
 export function judgeCall(call: ToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
-  const judgements = judgeInTime(call, context).map((command) => judgeByFirstMatchingLine(command, call, rules));
+  const judgements = judgeInTime(call, context).map((command) => judgeByLines(command, call, rules));
   const strictest = judgements.reduce((a, b) => (rateStrictness(b) > rateStrictness(a) ? b : a), ALLOWED);
   const special = judgements.filter(({ terms, budget }) => terms !== undefined || budget !== undefined);
   const [first] = special;
   if (first === undefined) return strictest;
   // One request has one set of approvers and one budget, and no part of a call may escape its own.
-  const other = special.find(({ rule }) => rule !== first.rule);
+  const other = special.find(({ rule, terms }) => rule !== first.rule || terms !== first.terms);
   if (other === undefined) return { ...strictest, ...(first.terms && { terms: first.terms }) };
   const because = `the call also falls under rule ${other.rule}, and each has its own approvers or budget`;
   return { verdict: 'deny', rule: first.rule, because, instead: 'make a separate call for each.', isFinal: true };
@@ -139,6 +139,15 @@ function matchesLine(line: RuleLine, { words, isWrite = false }: JudgedCommand, 
   // A bare `grep` or `bash` is the program, although a client has such a tool too.
   const mayBeTool = /^mcp[_:]/i.test(tool) || /[A-Z_]/.test(line.text);
   return matchesCommand(line, words) || (mayBeTool && namesTool(line, tool));
+}
+
+/** An agent may request a denied command, which must then go to the people who would decide without the denial. */
+function judgeByLines(command: JudgedCommand, call: ToolCall, rules: RuleSet): Judgement {
+  const judgement = judgeByFirstMatchingLine(command, call, rules);
+  if (judgement.verdict !== 'deny' || !rules.lines.some(({ terms }) => terms !== undefined)) return judgement;
+  const lines = rules.lines.filter(({ verdict }) => verdict !== 'deny');
+  const { terms } = judgeByFirstMatchingLine(command, call, { ...rules, lines });
+  return { ...judgement, ...(terms && { terms }) };
 }
 
 function judgeByFirstMatchingLine(command: JudgedCommand, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {

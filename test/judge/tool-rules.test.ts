@@ -194,6 +194,15 @@ ask:
     (command) => expect(decide(command)).toMatchObject({ verdict: 'ask', terms: { quorum: 2 } }),
   );
 
+  it('keeps the approvers of a line if a denial above it is appealed', () => {
+    const denying = load('deny: [./release.sh --force]\nask: [{ run: ./release.sh, approvers: [bo, cy], quorum: 2 }]');
+    expect(decide('./release.sh --force # ask: please', denying.rules)).toMatchObject({
+      verdict: 'ask',
+      line: 1,
+      terms: { quorum: 2 },
+    });
+  });
+
   it('is denied if its parts need different approvers', () => {
     const command = './release.sh && vercel deploy --prod # ask: please';
     expect(decide(command).verdict).toBe('deny');
