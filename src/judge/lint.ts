@@ -143,8 +143,8 @@ function checkTools(line: RuleLine, { tools }: KnownNames): string[] {
     const isTool = seen.some((tool) => matchesTool(line.text, tool));
     return isTool ? [`${quote(line)} allows a program of this name; for the tool, write "tool: ${line.text}"`] : [];
   }
-  // Most bare words are programs, whose names resemble those of tools by chance.
-  if (line.kind !== 'tool' && !(line.isBare === true && line.text.includes('_'))) return [];
+  // Short bare words are programs, whose names resemble those of tools by chance.
+  if (line.kind !== 'tool' && !(line.isBare === true && line.text.length > 4)) return [];
   const isSeen = (text: string): boolean => seen.some((tool) => namesTool({ ...line, text }, tool));
   const spellings = seen.flatMap(listSpellings).flatMap((name) => [name, name.replace(/.*\//s, '')]);
   return listToolGlobs(line.text).flatMap((glob) => {
@@ -195,18 +195,9 @@ function checkApprovers(approvers: LineTerms['approvers'], { people, groups }: K
 function findMeant(name: string, known: readonly string[]): string | undefined {
   if (known.includes(name)) return undefined;
   const flatten = (text: string): string => text.toLowerCase().replaceAll(/[_-]/g, '');
-  const isShuffled = (other: string): boolean => other.split('').sort().join('') === name.split('').sort().join('');
   // Two edits also lead from `block_user` to `unblock_user`, and one from `get_user` to `set_user`.
-  const alike = known.filter(
-    (other) =>
-      other[0] === name[0] &&
-      (name.length > 7 || other.length !== name.length || isShuffled(other) || differsOnce(name, other)),
-  );
+  const alike = known.filter((other) => other[0] === name[0] || other.slice(1) === name);
   return known.find((other) => flatten(other) === flatten(name)) ?? findClosestName(name, alike);
-}
-
-function differsOnce(a: string, b: string): boolean {
-  return a.split('').filter((character, index) => character !== b[index]).length === 1;
 }
 
 function readArguments(expression: string | undefined): readonly string[] {

@@ -47,6 +47,7 @@ it.each([
   ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
   ['deny: [{ tool: bnak/* }]', /did you mean bank\/\*\?/],
   ['deny: [{ tool: deleteRepo }]', /did you mean delete_repo\?/],
+  ['deny: [refnud]', /did you mean refund\?/],
   ['deny: [delete_rpeo]', /did you mean delete_repo\?/],
   ['deny: [{ tool: pay refund }]', /did you mean pay\|refund\?/],
   ['allow: [{ tool: Refund }]', /did you mean refund\?/],

@@ -22,6 +22,9 @@ it('holds the tool bank/pay by an approval rule and by a pause that name only pa
   expect(await pay()).toContain('Waiting');
   expect(project.calls()).toEqual([]);
 
+  await world.cli.json(['pause', '--tool', 'balance', '--reason', 'audit']);
+  expect((await session.call('balance')).text).toContain('Waiting');
+
   await world.cli.json(['resume', '--tool', 'pay']);
   await until('the payment', async () => (await pay()) === 'pay ada 90 done');
   expect(project.calls()).toEqual(['pay ada 90']);

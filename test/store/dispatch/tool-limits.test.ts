@@ -1,6 +1,9 @@
 import { expect, it } from 'vitest';
+import { loadRulesText } from '../../../src/config/agent-rules.ts';
 import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import type { BudgetUse } from '../../../src/judge/rule-line.ts';
+import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import type { ClaimRequest } from '../../../src/store/dispatch/claim.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { claimDraft, settleDraft } from '../../support/claims.ts';
@@ -14,12 +17,16 @@ const BASH = { tool: 'Bash', folder: '/shop', client: 'claude' };
 function createCaller(store: Store, limits?: Limits) {
   let count = 0;
   const terms = { limits, perAgent: undefined };
-  return async (target: JsonObject, outcome: 'completed' | 'completed_with_error' = 'completed'): Promise<string> => {
+  return async (
+    target: JsonObject,
+    outcome: 'completed' | 'completed_with_error' = 'completed',
+    budget?: BudgetUse,
+  ): Promise<string> => {
     const draftId = `call-${(count += 1)}`;
     const names = { kind: 'tool_call', run: 'run-1', agent: 'support', digest: 'sha256:0' };
     const signed = { draft: { id: draftId, ...names, target, payload: {} }, signature: '' } as ClaimRequest['signed'];
     const claim = { draftId, ...names, worker: 'test', time, dueAt: time, signed };
-    const result = await claimDraft(store, claim, { ...terms, attestations: [] });
+    const result = await claimDraft(store, claim, { ...terms, attestations: [], budget });
     if (result === 'changed') return result;
     if (!result.claimed) return result.why === 'limited' ? result.answer.kind : result.why;
     await settleDraft(store, { draftId, outcome, by: 'test', time }, terms);
@@ -90,6 +97,28 @@ describeOnEachDatabase('limits of tools', (fresh) => {
       expect(await call({ tool: 'shop/repay' })).toBe('claimed');
     },
   );
+
+  it('keeps the uses of a budget whose condition is written anew', async () => {
+    const store = await openFresh(fresh);
+    const stored = {
+      name: 'tool pay when input.amount <= 100: input.amount',
+      amount: 90e6,
+      max: 100e6,
+      seconds: 3_600,
+      text: '',
+    };
+    const pay = (when: string): Promise<string> => {
+      const loaded = loadRulesText(
+        'rules.yaml',
+        `allow: [{ tool: pay, when: '${when}', budget: { sum: input.amount, max: 100, per: 1h } }]`,
+      );
+      return call({ tool: 'pay' }, 'completed', judgeTool({ tool: 'pay', input: { amount: 20 } }, loaded).budget);
+    };
+    const call = createCaller(store);
+    await call({ tool: 'pay' }, 'completed', stored);
+
+    expect([await pay('(input.amount<=100.0)'), await pay('input.amount <= 50')]).toEqual(['not_covered', 'claimed']);
+  });
 
   it('reaches the calls of hooks only by the name of their tool', async () => {
     const store = await openFresh(fresh);
