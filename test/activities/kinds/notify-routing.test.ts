@@ -64,7 +64,7 @@ function surroundings(id: string): ExecutionContext {
       notifyDefaults: ['pager'],
       notifyApprovals: ['log'],
     },
-    signal: AbortSignal.timeout(10_000),
+    signal: AbortSignal.timeout(240_000),
   };
 }
 

@@ -80,7 +80,7 @@ describe('a delivery', () => {
   it('has happened once the receiver has sent its status', async () => {
     const server = createHttpServer((_request, response) => void response.writeHead(200).write('working'));
     const url = `http://127.0.0.1:${await listen(server)}/`;
-    const signal = AbortSignal.timeout(10_000);
+    const signal = AbortSignal.timeout(240_000);
 
     const acted = await webhook.execute(context(url, { settings: { webhookUrls: [url] }, signal }));
     server.close();

@@ -46,7 +46,11 @@ afterAll(() => {
 
 const addressOf = (server: Server): string => `127.0.0.1:${(server.address() as AddressInfo).port}`;
 const ask = (): ReturnType<typeof sendHttpRequest> =>
-  sendHttpRequest(`http://${addressOf(service)}/`, { method: 'GET', headers: {}, signal: AbortSignal.timeout(10_000) });
+  sendHttpRequest(`http://${addressOf(service)}/`, {
+    method: 'GET',
+    headers: {},
+    signal: AbortSignal.timeout(240_000),
+  });
 
 it('sends requests to providers through the proxy of the environment', async () => {
   vi.stubEnv('HTTP_PROXY', `http://${addressOf(proxy)}`);

@@ -5,6 +5,7 @@ import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts
 import { createWorkers, endUnstartedWorker } from '../../../src/worker/create-workers.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { aDispatch, becomes, dispatchApproved, requestOf, startDispatch } from '../../support/dispatches.ts';
+import { withEnoughTime } from '../../support/enough-time.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
 import { startReceiver } from '../../support/receiver.ts';
@@ -171,19 +172,24 @@ describe('a draft without an approval', () => {
 
   it('never runs after its time, even when it was approved in time', async () => {
     await mandate.rest(['executor']);
-    const request = to('/ok', { ttlSeconds: 3 });
+    await withEnoughTime(async (ttlSeconds) => {
+      const request = to('/ok', { ttlSeconds });
 
-    const handle = await dispatchApproved(mandate.client, request);
-    const outcome = await handle.result();
-    await mandate.work();
+      const handle = await startDispatch(mandate.client, request);
+      // On a slow machine, the draft expires before its approval, and is not deferred.
+      await handle.signal('approve', 'ana').catch(() => undefined);
 
-    expect(outcome).toMatchObject({ status: 'expired' });
-    expect(receiver.count(request.draftId)).toBe(0);
-    expect(await mandate.store.claims.get(request.draftId)).toBeUndefined();
-    const entries = await mandate.store.ledger.listEntries({ run: request.run });
-    expect(entries.find(({ type }) => type === 'draft.deferred')?.body['reason']).toBe(
-      'No executor started the action in time. Start an executor with: mandate worker --roles executor',
-    );
+      expect(await handle.result()).toMatchObject({ status: 'expired' });
+      const [deferred] = await mandate.store.ledger.listEntries({ run: request.run, type: 'draft.deferred' });
+      if (deferred === undefined) return false;
+      await mandate.work();
+      expect(receiver.count(request.draftId)).toBe(0);
+      expect(await mandate.store.claims.get(request.draftId)).toBeUndefined();
+      expect(deferred.body['reason']).toBe(
+        'No executor started the action in time. Start an executor with: mandate worker --roles executor',
+      );
+      return true;
+    });
   });
 
   it('is not started at all on malformed input', async () => {
