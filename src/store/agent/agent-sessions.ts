@@ -34,7 +34,6 @@ export interface SessionStatus {
   readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
   /** The pause that names the given agent or tool. */
   readonly pause?: { readonly target: PauseTarget; readonly by: string | null; readonly reason: string };
-  readonly isPaused?: true;
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
   /** Whether other requests of the session are still open. */
@@ -266,7 +265,7 @@ async function readSessionStatus(
   );
   return {
     ...(stop !== undefined && { stop: { what: stop.id, by: stop.by, reason: stop.reason ?? '' } }),
-    ...(pause !== undefined && { pause, isPaused: true }),
+    ...(pause !== undefined && { pause }),
     decided: rows.flatMap(({ kind, id }) => (kind === 'decided' ? [id] : [])),
     isWaiting: rows.some(({ kind }) => kind === 'open'),
   };

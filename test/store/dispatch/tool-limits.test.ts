@@ -86,9 +86,9 @@ describeOnEachDatabase('limits of tools', (fresh) => {
       const store = await openFresh(fresh);
       const call = createCaller(store);
       const isPaused = async (agent: string) =>
-        (await store.agentSessions.getStatus('a/1', { agent, tool: 'bank/pay' })).isPaused;
+        (await store.agentSessions.getStatus('a/1', { agent, tool: 'bank/pay' })).pause !== undefined;
       await store.pauses.pause({ scope: 'tool', tool, agent: 'other' }, ORDER);
-      expect([await isPaused('other'), await isPaused('support')]).toEqual([true, undefined]);
+      expect([await isPaused('other'), await isPaused('support')]).toEqual([true, false]);
       expect(await call({ tool: 'bank/pay' })).toBe('claimed');
       await store.pauses.pause({ scope: 'tool', tool }, ORDER);
 
