@@ -23,6 +23,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   // Plain libraries, which know nothing of runs, requests and actions.
   lib: [/^@temporalio\/(worker|workflow)$/],
   store: [TEMPORAL],
+  rules: [TEMPORAL],
   activities: [/^@temporalio\/(worker|workflow)$/],
   // It imports only types from the activities.
   workflows: [NODE, 'store', 'activities'],
@@ -131,6 +132,7 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
+  if (/^config\/(?:agent-rules|rule-line|yaml|yaml-errors|decode-text)\.ts$/.test(file)) return 'rules';
   const name = file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
   // The gate uses activities, and those of coding agents use the gate.
   return name === 'calls' ? 'activities' : name;

@@ -3,6 +3,7 @@ import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../contra
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
+import { storeProjectRules } from '../rules/project.ts';
 import { askPeople } from './ask.ts';
 import { createCall } from './call.ts';
 import type { Call, Connection, Entrance } from './call.ts';
@@ -73,6 +74,7 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
     for (let progress: Progress = {}; ;) {
       const facts = await readFacts(call, progress, deps);
       const step = nextCallStep(call, facts, Date.now());
+      if ('ruling' in step && step.ruling.source !== undefined) await storeProjectRules(step.ruling.source, deps.store);
       const result = await takeStep(step, call, wait, deps);
       if (result !== 'changed' && 'status' in result) return result;
       progress = remember(progress, step, result);

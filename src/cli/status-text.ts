@@ -33,7 +33,11 @@ export interface Status extends Activity {
     readonly isShadow: boolean;
     readonly faults?: string;
     readonly isKept?: true;
+    /** Names the built-in rules that the file leaves out, if a hook follows it. */
+    readonly off?: string;
   };
+  /** The agents with a key, and where their rules come from. */
+  readonly agents: readonly { readonly agent: string; readonly rules: string }[];
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
 }
 
@@ -54,6 +58,7 @@ export function statusText(status: Status): string {
   const problems = clients.flatMap(({ client, problem }) =>
     problem === undefined ? [] : [`${displayNameOfCodingAgent(client)}: ${problem}`],
   );
+  const agents = status.agents.map(({ agent, rules }) => `${agent}: ${rules}`);
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
     ['page', page],
@@ -65,6 +70,8 @@ export function statusText(status: Status): string {
     ...(team !== undefined && server === 'stopped' ? [] : local),
     ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
     ['rules', describeRules(status.rules)],
+    ['', status.rules.off],
+    ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
     [
       'under rules',
       names.length === 0

@@ -13,8 +13,9 @@ import { findDevServer } from '../dev/environment.ts';
 import { containsMandateHook } from '../judge/hook/folder.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { DEFAULT_RULES } from '../judge/rule-set.ts';
+import { DEFAULT_RULES, describeRulesOff } from '../judge/rule-set.ts';
 import type { RuleSet } from '../judge/rule-set.ts';
+import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
@@ -27,6 +28,7 @@ import { resolveCurrentPerson } from './approval/inbox.ts';
 import { EXIT } from './errors.ts';
 import { listOutages } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
+import { readRulesInForce } from './rules/agent-rules.ts';
 import { findRunningPageServer } from './setup/running-server.ts';
 import type { RunningServer } from './setup/running-server.ts';
 import { statusText } from './status-text.ts';
@@ -55,6 +57,7 @@ export function addStatusCommand(program: Command): void {
         outages: await listOutages(config, { page: running?.page, globalStop }),
         ...activity,
         ...readRules(config),
+        agents: await listAgentRules(config),
         ...omitUndefined({ team }),
       };
       printAnswer(json, status, () => statusText(status));
@@ -105,6 +108,12 @@ function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
   return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < WORKING_MS;
 }
 
+/** Returns none if the rules cannot be read, because `error` then names the cause. */
+async function listAgentRules(config: Config): Promise<Status['agents']> {
+  const inForce = await readRulesInForce(config).catch(() => undefined);
+  return inForce?.agents.map(({ agent, source }) => ({ agent, rules: describeSource(source) })) ?? [];
+}
+
 function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
   const [folder, home] = [process.cwd(), homedir()];
   const project = findProjectFolder(folder);
@@ -120,7 +129,8 @@ function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
     hasHook: problem === undefined,
     ...omitUndefined({ problem: isAbsent && !wantsHooks ? undefined : problem }),
   }));
-  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults, isKept }) }, clients };
+  const off = hooks.some(({ place }) => place !== undefined) ? describeRulesOff(rules) : undefined;
+  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults, isKept, off }) }, clients };
 }
 
 interface Hook {

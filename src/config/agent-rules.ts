@@ -1,6 +1,4 @@
 import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { describeReadError, readRegularFile, RefusedFile } from '../files/read-file.ts';
 import { withConditions } from '../judge/conditions.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
@@ -93,24 +91,6 @@ function parseWaitSeconds(value: unknown): number | undefined {
 /** Returns the rules that apply in a folder, or the default rules if the file is missing or invalid. */
 export function loadCodingAgentRules(folder: string): LoadedRules {
   return loadRulesFile(findRulesFile(folder));
-}
-
-/** Where a server looks for its rules. */
-interface RulesSettings {
-  readonly rulesFile: string | undefined;
-  readonly dataFolder: string;
-}
-
-/** Returns the server's rules file: `MANDATE_RULES`, the nearest one to its folder, or the one in its data folder. */
-export function findToolRulesFile({ rulesFile, dataFolder }: RulesSettings): string | undefined {
-  const inData = join(dataFolder, RULES_FILE);
-  return rulesFile ?? findRulesFile(process.cwd()) ?? (existsSync(inData) ? inData : undefined);
-}
-
-/** Returns the server's rules for the calls of agents with a key, as the file is now. */
-export function loadToolRules(settings: RulesSettings): LoadedRules {
-  const file = findToolRulesFile(settings);
-  return file === undefined ? { rules: DEFAULT_RULES, isMissing: true } : loadRulesFile(file);
 }
 
 /** Returns the rules of a file as it is now. Without a file, or with `faults`, these are the default rules. */

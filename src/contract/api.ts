@@ -21,6 +21,7 @@ import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/r
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
 import { PeriodReport } from './period-report.ts';
+import { SeenNames, RulesView } from './rules.ts';
 import { GlobalStopView } from './global-stop.ts';
 import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
 import type { OrderRow } from './orders.ts';
@@ -289,6 +290,15 @@ export const OPERATIONS = {
   pauses: defineGet('/pauses', {
     what: 'list all pauses, with the command that ends each pause and the work that is still running',
     answer: z.array(PauseView).readonly(),
+  }),
+
+  rules: defineGet('/rules', {
+    what: 'show the rules of the agents with a key: their sources, versions and texts',
+    answer: RulesView,
+  }),
+  seenNames: defineGet('/rules/names', {
+    what: 'list the tools, arguments, people and groups against which rules are checked for typing errors',
+    answer: SeenNames,
   }),
 
   ledger: defineGet('/ledger', {

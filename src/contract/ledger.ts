@@ -82,6 +82,8 @@ export const LedgerEntryType = z.enum([
   'call.denied',
   'call.asked',
   'call.approved',
+  'rules.stored',
+  'rules.removed',
   'mail.refused',
   'message.refused',
   'data.pruned',

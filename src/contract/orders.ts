@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import { KnownId } from './approval/principal.ts';
+import { MAX_RULES_BYTES } from './rules.ts';
 import { RunOrderAnswer } from './run/order.ts';
 import type { IncomingOrder } from './run/order.ts';
 import { Line, PrincipalId, Reason, Text, Title } from './text.ts';
@@ -111,6 +112,23 @@ export const ORDERS = {
     signed: { limits: true },
     answer: PauseAnswer,
     unapplied: { changed: false, goesOn: NONE },
+    operators: true,
+  },
+
+  /** Stores the `text` of a rules file for one agent or for all, on all servers. `undo` removes it again. */
+  orderRules: {
+    path: '/rules/orders',
+    what: 'apply a rules file for one agent or for all, or undo that',
+    fields: {
+      order: z.enum(['apply', 'undo']),
+      reason: Reason.exactOptional(),
+      agent: Id.exactOptional(),
+      /** The name of the file, for messages. */
+      file: Line.min(1).max(1_000).exactOptional(),
+      text: Text.max(MAX_RULES_BYTES).exactOptional(),
+    },
+    signed: { rules: true },
+    answer: Answer.extend({ version: z.string().exactOptional() }).meta({ id: 'RulesAnswer' }),
     operators: true,
   },
 } as const satisfies Readonly<Record<string, OrderRow>>;

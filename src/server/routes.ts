@@ -65,7 +65,7 @@ export interface ServerOptions extends Roles {
   /** Accepts calls from the hooks of coding agents. Default: off. */
   readonly agentCalls?: AgentCallSettings | undefined;
   /** Returns the current rules for the calls of agents with a key. Default: no rules file. */
-  readonly loadRules?: () => LoadedRules;
+  readonly loadRules?: (agent: string) => Promise<LoadedRules>;
   /** The Temporal server that `/ready` and the status page check. */
   readonly temporal?: Dependencies['temporal'];
   readonly traces?: Pick<Traces, 'traceRequest'> | undefined;

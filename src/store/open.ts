@@ -38,6 +38,7 @@ import { createGlobalStops } from './run/global-stop.ts';
 import { createToolCalls } from './call/tool-calls.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
+import { createRules } from './agent/rules.ts';
 import { createRoster } from './agent/roster.ts';
 import { createTimelines } from './agent/timeline.ts';
 import { createTrust } from './agent/trust.ts';
@@ -104,6 +105,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     requestPages: createRequestPageQueries(database),
     notifications,
     routes: createNotificationRoutes(database),
+    rules: createRules(database),
     runs: createRuns(database),
     githubRuns: createGithubRuns(database),
     calls: createCallAttemptLog(database),

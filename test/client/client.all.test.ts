@@ -43,6 +43,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   orderAll: [[NOTHING], 'InvalidInput'],
   orderPause: [[NOTHING], 'InvalidInput'],
   orderLimits: [[NOTHING], 'InvalidInput'],
+  orderRules: [[NOTHING], 'InvalidInput'],
   pause: [[NOTHING], 'InvalidInput'],
   resume: [[{ scope: 'run', run: 'gone' }, { by: 'ada' }], 'UnknownRun'],
   pauses: [[], []],

@@ -2,7 +2,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { loadToolRules, parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { loadRulesFile, parseCodingAgentRules } from '../../src/config/agent-rules.ts';
 import { decideCall, explainDenial } from '../../src/judge/hook/decide.ts';
 import type { Decision } from '../../src/judge/hook/decide.ts';
 import type { LoadedRules, RuleSet } from '../../src/judge/rule-set.ts';
@@ -134,21 +134,11 @@ describe('a call of a tool', () => {
     expect(refuseEdit({ tool: 'refund', input: { amount: before } }, { amount }, SHOP) === undefined).toBe(isAllowed);
   });
 
-  it('says if the server has no rules file, and not if its file is empty', () => {
-    const dataFolder = mkdtempSync(join(tmpdir(), 'mandate-rules-'));
-    onTestFinished(() => rmSync(dataFolder, { recursive: true }));
-    const judge = () => judgeTool({ tool: 'pay', input: {} }, loadToolRules({ rulesFile: undefined, dataFolder }));
-
-    expect(judge()).toMatchObject({ verdict: 'unmatched', because: expect.stringContaining('no rules file') });
-    writeFileSync(join(dataFolder, 'mandate.rules.yaml'), '');
-    expect(judge()).toMatchObject({ verdict: 'unmatched', because: expect.stringContaining('no line') });
-  });
-
   it('follows changes of the file, and is denied while the file is missing or faulty', () => {
     const dataFolder = mkdtempSync(join(tmpdir(), 'mandate-rules-'));
     onTestFinished(() => rmSync(dataFolder, { recursive: true }));
     const rulesFile = join(dataFolder, 'team.yaml');
-    const judge = () => judgeTool({ tool: 'pay', input: {} }, loadToolRules({ rulesFile, dataFolder }));
+    const judge = () => judgeTool({ tool: 'pay', input: {} }, loadRulesFile(rulesFile));
 
     expect(judge()).toMatchObject({ verdict: 'deny', because: expect.stringContaining(rulesFile) });
     writeFileSync(rulesFile, 'allow: [{ tool: pay }]');

@@ -1,11 +1,12 @@
 import { createCalls } from '../../src/calls/gate.ts';
 import type { Calls } from '../../src/calls/gate.ts';
-import { loadToolRules } from '../../src/config/agent-rules.ts';
+import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 
 /** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
 export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
   const { client, config, store } = mandate;
+  const rules = createAgentRules(store, rulesFile);
   return createCalls({
     ...config,
     client,
@@ -13,6 +14,7 @@ export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'stor
     user: 'ana',
     trustNamespace: config.trustNamespace ?? false,
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
-    loadRules: rulesFile === undefined ? undefined : async () => loadToolRules({ ...config, rulesFile }),
+    loadRules: rules.load,
+    loadAppliedRules: rules.loadApplied,
   });
 }

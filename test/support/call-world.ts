@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import type { Calls } from '../../src/calls/gate.ts';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
-import { loadToolRules } from '../../src/config/agent-rules.ts';
 import { CallAnswer, OutcomeAnswer } from '../../src/contract/call/call.ts';
 import type { CallOutcome, ToolCallInput } from '../../src/contract/call/call.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
@@ -62,13 +61,13 @@ export class CallWorld {
 
   /** Starts the server, at the same address after `stopServer`. */
   async startServer(): Promise<void> {
-    const { mandate, client, calls, rulesFile } = this;
+    const { mandate, client, calls } = this;
     const options: ServerOptions = {
       store: mandate.store,
       mandate: client,
       cancelStandingApproval: () => Promise.resolve(undefined),
       operators: undefined,
-      loadRules: () => loadToolRules({ ...mandate.config, rulesFile }),
+      loadRules: calls.loadRules,
       log: () => undefined,
       calls,
       ...this.options,

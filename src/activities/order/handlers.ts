@@ -1,4 +1,5 @@
 import type { OrderName } from '../../contract/orders.ts';
+import { applyRules } from './apply-rules.ts';
 import { askAgain } from './ask-again.ts';
 import type { OrderHandler } from './handler.ts';
 import { changePause, orderAll } from './pause.ts';
@@ -21,4 +22,5 @@ export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {
     },
     isDirect: () => true,
   },
+  orderRules: { apply: applyRules, isDirect: () => true },
 };

@@ -1,38 +1,63 @@
-import { findToolRulesFile, loadToolRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { RULES_FILE } from '../../config/agent-rules.ts';
 import { readConfig } from '../../config/config.ts';
+import { findClosestName } from '../../contract/closest-name.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
-import { printAnswer } from '../output.ts';
+import { abbreviateNameList, printAnswer } from '../output.ts';
+import { findSourceOfNewKey, readRulesInForce } from '../rules/agent-rules.ts';
+import type { LoadedSource, RulesInForce } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
 
 const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;
 
-/** Prints what a server in this folder and environment would do with a call of a tool. */
-export function printToolJudgement(tool: string, inputText: string, json: boolean): void {
-  const config = readConfig(process.env);
-  const loaded = loadToolRules(config);
+interface ToolOptions {
+  readonly tool: string;
+  /** Default: an agent whose key is created in this folder. */
+  readonly agent: string | undefined;
+  readonly json: boolean;
+}
+
+/** Prints what the server would do with an agent's call of a tool. */
+export async function printToolJudgement(inputText: string, { tool, agent, json }: ToolOptions): Promise<void> {
+  const inForce = await readRulesInForce(readConfig(process.env));
+  const source = agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent);
+  const loaded = source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true };
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const judgement = judgeTool({ tool, input: parseInput(inputText) }, loaded);
-  const { verdict, rule, because, budget, terms } = judgement;
+  const { verdict, rule, line, because, budget, terms } = judgement;
+  const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
+  const names = abbreviateNameList(others.map((each) => each.agent));
   const asked = verdict === 'deny' || (verdict === 'allow' && budget === undefined) ? {} : terms;
   const rows: [string, string | undefined][] = [
     ['result', `${RESULTS[verdict]}: ${because}`],
-    ['rule', rule || undefined],
+    ['rule', rule === '' ? undefined : `${rule}${line === undefined ? '' : ` (line ${line})`}`],
     ['budget', budget && `${budget.text}; beyond that, a person decides`],
     ['approvers', asked.approvers && `${asked.quorum ?? 1} of ${approversText(asked.approvers)}`],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
-    ['file', findToolRulesFile(config) ?? 'none'],
+    ['file', describeSource(source)],
+    ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
   ];
-  printAnswer(json, judgement, () =>
+  printAnswer(json, { ...judgement, source: describeSource(source) }, () =>
     formatTwoColumns(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | undefined {
+  const found = agents.find(({ agent }) => agent === name);
+  if (found !== undefined) return found.source;
+  const allowed = agents.map(({ agent }) => agent);
+  const meant = findClosestName(name, allowed);
+  const hint = meant === undefined ? 'List agents with: mandate keys' : `Did you mean ${meant}?`;
+  throw invalidInput(`No agent with a key is named ${name}.`, { field: 'agent', given: name, allowed, hint });
 }
 
 function parseInput(text: string): JsonObject {

@@ -9,6 +9,7 @@ import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { ExpectedCall } from '../../judge/corpus.ts';
+import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../judge/rule-set.ts';
 import type { Judgement } from '../../judge/rule-set.ts';
@@ -22,6 +23,7 @@ interface JudgeOptions {
   readonly corpus?: string;
   readonly past?: string;
   readonly tool?: string;
+  readonly agent?: string;
   readonly json?: boolean;
 }
 
@@ -31,6 +33,7 @@ export function addJudgeCommand(program: Command): void {
     .description('test a command against the rules for coding agents')
     .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
     .option('--tool <name>', 'test a call of this tool by an agent with a key (default: none)')
+    .option('--agent <name>', "with --tool, use this agent's rules (default: those of a key created here)")
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
     .option('--past <time>', 'test the rules with the recorded sessions of the last days, such as 14d (default: none)')
     .option('--json', 'print JSON: {verdict, rule, because}')
@@ -51,21 +54,26 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
   return isSurplus && process.argv[3]?.startsWith('-') === false;
 }
 
-function printJudgements(command: string | undefined, { corpus, past, tool, json = false }: JudgeOptions): void {
+async function printJudgements(command: string | undefined, options: JudgeOptions): Promise<void> {
+  const { corpus, past, tool, agent, json = false } = options;
   if ([tool ?? command, corpus, past].filter((each) => each !== undefined).length !== 1) {
     throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,
     });
   }
   if (tool !== undefined) {
-    printToolJudgement(tool, command ?? '{}', json);
+    await printToolJudgement(command ?? '{}', { tool, agent, json });
     return;
   }
+  if (agent !== undefined)
+    throw usageError('--agent needs --tool.', {
+      hint: `For example: mandate judge --agent ${agent} --tool refund '{}'`,
+    });
   if (corpus !== undefined) {
     scoreCorpus(corpus, json);
     return;
   }
-  const context = createLocalContext(process.cwd());
+  const context = addMoves(createLocalContext(process.cwd()), process.env);
   const { rules, faults } = loadCodingAgentRules(context.project);
   if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
   const off = describeRulesOff(rules);

@@ -4,13 +4,16 @@ import { readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import type { Principal, TokenRecord } from '../../contract/approval/principal.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
-import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { describeSource } from '../../policy/rule-source.ts';
 import type { Store } from '../../store/open.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { parseTokenLabel, parseTokenLifetimeMs } from '../approval/tokens.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { formatTable, printAnswer, printToStderr } from '../output.ts';
+import { readRulesInForce } from '../rules/agent-rules.ts';
+import { chooseKeyRules } from '../rules/key-rules.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { formatLocalTime } from '../times.ts';
 import { pickId } from '../ids.ts';
@@ -24,6 +27,7 @@ const AS = 'act as this user if MANDATE_TOKEN is not set (default: your login na
 interface Options {
   readonly label?: string;
   readonly expires?: string;
+  readonly rules?: string;
   readonly as?: string;
   readonly json?: boolean;
 }
@@ -33,20 +37,24 @@ export function addKeysCommands(program: Command): void {
   keys
     .command('list', { isDefault: true })
     .description('list agent keys, without their secrets')
-    .option('--json', 'print one JSON document: [{id, agent, label, createdAt, expiresAt, revokedAt, state}]')
+    .option('--json', 'print one JSON document: [{id, agent, label, createdAt, expiresAt, revokedAt, state, rules}]')
     .addHelpText('after', '\nExample:\n  mandate keys')
     .action(printKeys);
   keys
     .command('create')
     .description('create a key and show it once')
     .argument('<name>', 'name of the agent, which is added if it is new')
+    .option(
+      '--rules <file>',
+      "judge the agent's calls by this rules file (default: its earlier file, or this folder's)",
+    )
     .option('--label <text>', 'show this purpose in the list of keys (default: none)')
     .option(
       '--expires <time>',
       `expire the key after a time such as 30d; at most ${MAX_TOKEN_LIFE_DAYS}d (default: never)`,
     )
     .option('--as <user>', AS)
-    .option('--json', 'print one JSON document: {key, url, id, agent, label, expiresAt}')
+    .option('--json', 'print one JSON document: {key, url, id, agent, label, expiresAt, rules}')
     .addHelpText(
       'after',
       '\nExamples:\n  export $(mandate keys create support)\n  mandate keys create ana-laptop --expires 90d --json\n\nA key can ask about calls and report their outcomes. It cannot decide, sign in or read requests.',
@@ -71,15 +79,18 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
   }
   const label = parseTokenLabel(options.label ?? '');
   const expiresAt = expires === undefined ? null : new Date(Date.now() + parseTokenLifetimeMs(expires)).toISOString();
+  const config = readConfig(process.env);
   const { key, id, publicKey } = createAgentKey();
-  const issued = await withStore(async (store) => {
+  const { issued, rules } = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'keys create', store);
+    const rules = await chooseKeyRules(agent, options.rules, config);
     const changer = { by, time: new Date().toISOString() };
     await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);
-    return store.tokens.issueToAgent(
-      { id, principal: agent, label, publicKey, expiresAt: expiresAt ?? NEVER },
-      changer,
-    );
+    const token = { id, principal: agent, label, publicKey, expiresAt: expiresAt ?? NEVER };
+    const issued = await store.tokens.issueToAgent(token, changer);
+    // The key cannot be used before it is printed.
+    if (issued === 'issued' && rules.remembered !== undefined) await store.rules.save(rules.remembered, changer);
+    return { issued, rules };
   });
   if (issued === 'not_an_agent') {
     const hint = `Choose another name, such as: mandate keys create ${agent}-laptop`;
@@ -91,8 +102,10 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
   }
   if (issued !== 'issued')
     throw new CommandError('Failed', 'The random id of the key is in use. Run the command again.');
-  const url = await findServerUrl(readConfig(process.env));
-  printAnswer(json, { key, url, id, agent, label, expiresAt }, () => `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}`);
+  const url = await findServerUrl(config);
+  const answer = { key, url, id, agent, label, expiresAt, rules: describeSource(rules.inForce) };
+  printAnswer(json, answer, () => `MANDATE_URL=${url}\nMANDATE_AGENT_KEY=${key}`);
+  for (const note of rules.notes.slice(json ? 1 : 0)) printToStderr(escapeControls(note));
   if (!json)
     printToStderr(
       `The key is not shown again. Set both variables for ${agent}. To revoke it: mandate keys revoke ${id}`,
@@ -126,15 +139,29 @@ function getKeyState({ revokedAt, expiresAt }: TokenRecord, { disabledAt }: Prin
 }
 
 async function printKeys({ json = false }: Options): Promise<void> {
-  const keys = await withStore(listKeys);
-  printAnswer(json, keys, () =>
-    formatTable(
-      ['id', 'agent', 'label', 'created', 'expires', 'state'],
-      keys.map(({ id, agent, label, createdAt, expiresAt, state }) => {
-        return [id, agent, label, formatLocalTime(createdAt), expiresAt ? formatLocalTime(expiresAt) : 'never', state];
-      }),
-      'No agent keys found. Create a key with: mandate keys create NAME',
-    ),
+  const listed = await withStore(listKeys);
+  const { agents } = await readRulesInForce(readConfig(process.env));
+  const rules = new Map(agents.map(({ agent, source }) => [agent, describeSource(source)]));
+  const keys = listed.map((key) => ({ ...key, rules: rules.get(key.agent) ?? null }));
+  const sources = [...rules].map(([agent, text]) => `\n${escapeControls(`Rules of ${agent}: ${text}`)}`);
+  printAnswer(
+    json,
+    keys,
+    () =>
+      formatTable(
+        ['id', 'agent', 'label', 'created', 'expires', 'state'],
+        keys.map(({ id, agent, label, createdAt, expiresAt, state }) => {
+          return [
+            id,
+            agent,
+            label,
+            formatLocalTime(createdAt),
+            expiresAt ? formatLocalTime(expiresAt) : 'never',
+            state,
+          ];
+        }),
+        'No agent keys found. Create a key with: mandate keys create NAME',
+      ) + (sources.length === 0 ? '' : `\n${sources.join('')}`),
   );
 }
 

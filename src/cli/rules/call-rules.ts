@@ -1,29 +1,32 @@
-import {
-  findRulesFile,
-  findToolRulesFile,
-  loadCodingAgentRules,
-  loadToolRules,
-  RULES_FILE,
-} from '../../config/agent-rules.ts';
+import { basename } from 'node:path';
+import { findRulesFile, RULES_FILE } from '../../config/agent-rules.ts';
 import type { Config } from '../../config/config.ts';
+import { loadHookRules } from '../../config/hook-rules.ts';
+import type { HookRules } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, describeLine, toApprovers } from '../../judge/rule-line.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
 import { RULES } from '../../judge/rules.ts';
 import type { RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { colors } from '../output.ts';
+import { describeSource } from '../../policy/rule-source.ts';
+import { abbreviateNameList, colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { wrapList, wrapText } from '../wrap-text.ts';
+import { findSourceOfNewKey, readRulesInForce } from './agent-rules.ts';
+import type { LoadedSource } from './agent-rules.ts';
+import { prepareFindings } from './findings.ts';
 
 /** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */
 type Scope = 'project' | 'tools';
 
 /** The rules of one file, as they apply. */
-interface CallRules {
+interface FileRules {
+  readonly version: string | undefined;
+  /** Set if the file has mistakes, and the lines are those of its last good version. */
+  readonly isKept: true | undefined;
   readonly appliesTo: readonly Scope[];
   readonly file: string | null;
   readonly mode: 'enforce' | 'shadow';
@@ -34,20 +37,60 @@ interface CallRules {
   readonly lines: readonly (RuleLine & { readonly builtIn: boolean })[];
 }
 
-/** Returns the rules of this project, and those for tools if a server started here would read another file. */
-export function listCallRules(config: Config): CallRules[] {
-  const project = findProjectFolder(process.cwd());
-  const [file, toolFile] = [findRulesFile(project), findToolRulesFile(config)];
-  const loaded = loadCodingAgentRules(project);
-  if (file === toolFile) return [toCallRules(['project', 'tools'], file, loaded)];
-  return [toCallRules(['project'], file, loaded), toCallRules(['tools'], toolFile, loadToolRules(config))];
+interface CallRules extends FileRules {
+  /** Where the rules of agents come from, if it is not this project's file. */
+  readonly source: string | undefined;
+  /** The agents with a key that have these rules. */
+  readonly agents: readonly string[];
+  readonly warnings: readonly string[];
 }
 
-function toCallRules(appliesTo: readonly Scope[], file: string | undefined, { rules, faults }: LoadedRules): CallRules {
+/** Returns the rules of this project, those that a key from this folder gets, and those of the other agents. */
+export async function listCallRules(config: Config): Promise<CallRules[]> {
+  const project = findProjectFolder(process.cwd());
+  const file = findRulesFile(project);
+  const [inForce, listFindings] = await Promise.all([readRulesInForce(config), prepareFindings(config)]);
+  const isProjects = (source: LoadedSource | undefined): boolean =>
+    source?.kind !== 'applied' && (source?.file ?? undefined) === file;
+  const describe = (appliesTo: readonly Scope[], source: LoadedSource | undefined): CallRules => {
+    const isProject = appliesTo.includes('project');
+    const loaded = isProject ? loadHookRules(project, config.dataFolder) : (source?.loaded ?? { rules: DEFAULT_RULES });
+    const name = isProject ? file : (source?.file ?? undefined);
+    const agents = inForce.agents.filter((each) => (isProject ? isProjects(each.source) : isSame(each.source, source)));
+    return {
+      ...toCallRules(appliesTo, name, loaded),
+      source: isProject ? undefined : describeSource(source),
+      agents: agents.map(({ agent }) => agent),
+      warnings: listFindings(basename(name ?? RULES_FILE), loaded),
+    };
+  };
+  const sources = [findSourceOfNewKey(inForce), ...inForce.agents.map(({ source }) => source)];
+  const others = sources.filter(
+    (source, index) => !isProjects(source) && sources.findIndex((each) => isSame(each, source)) === index,
+  );
+  return [
+    describe(sources.some(isProjects) ? ['project', 'tools'] : ['project'], undefined),
+    ...others.map((source) => describe(['tools'], source)),
+  ];
+}
+
+/** Returns whether two agents follow the same file, or the same applied rules. */
+function isSame(one: LoadedSource | undefined, other: LoadedSource | undefined): boolean {
+  const isApplied = one?.kind === 'applied' || other?.kind === 'applied';
+  return isApplied ? one === other : (one?.file ?? null) === (other?.file ?? null);
+}
+
+function toCallRules(
+  appliesTo: readonly Scope[],
+  file: string | undefined,
+  { rules, faults, version, isKept }: HookRules,
+): FileRules {
   const isProject = appliesTo.includes('project');
   return {
     appliesTo,
     file: file ?? null,
+    version,
+    isKept,
     mode: isProject && rules.isShadow ? 'shadow' : 'enforce',
     waitSeconds: rules.waitSeconds,
     approvers: rules.approvers ?? [],
@@ -80,25 +123,26 @@ const UNMATCHED = {
   ],
   tools: [['ask', 'tools of your own agents']],
 } as const;
-const WITH_MISTAKES = {
-  project: 'coding agents have only the built-in rules, and wrapped MCP servers run no tool',
-  tools: 'the tools of your own agents are denied',
-} as const;
 
-function formatFile(
-  { appliesTo, file, mode, approvers, mistakes, note, lines }: CallRules,
-  isDetailed: boolean,
-): string {
+function describeMistakes({ appliesTo, isKept }: CallRules): string {
+  const consequences = {
+    project: `coding agents have ${isKept ? 'its last good version' : 'only the built-in rules'}, and wrapped MCP servers run no tool`,
+    tools: 'the tools of your own agents are denied',
+  };
+  return `Until you correct the file, ${appliesTo.map((scope) => consequences[scope]).join('; ')}.`;
+}
+
+function formatFile(rules: CallRules, isDetailed: boolean): string {
+  const { appliesTo, file, mode, approvers, mistakes, warnings, agents, note, lines } = rules;
   const title = appliesTo.length === 1 ? TITLES[appliesTo[0] ?? 'project'] : 'calls';
-  const source = file === null ? `no ${RULES_FILE} here; create one with: mandate init` : escapeControls(file);
+  const source = escapeControls(rules.source ?? file ?? `no ${RULES_FILE} here; create one with: mandate init`);
   const [own, builtIn] = [lines.filter((line) => !line.builtIn), lines.filter((line) => line.builtIn)];
   const unmatched = appliesTo.flatMap((scope) =>
     UNMATCHED[scope].map(([verdict, text]) => formatLabel(verdict) + text),
   );
   const notes = [
-    mistakes.length === 0
-      ? 'The first matching line decides.'
-      : `Until you correct the file, ${appliesTo.map((scope) => WITH_MISTAKES[scope]).join('; ')}.`,
+    mistakes.length === 0 ? 'The first matching line decides.' : describeMistakes(rules),
+    agents.length > 0 && `Agents with these rules: ${abbreviateNameList(agents)}.`,
     mode === 'shadow' && 'The mode is shadow: the calls of coding agents are recorded, and none is stopped.',
     approvers.length > 0 && `Unless a line names others, the approvers are ${approversText(toApprovers(approvers))}.`,
     note,
@@ -106,6 +150,7 @@ function formatFile(
   return [
     `${colors.bold(`Rules for ${title}`)}: ${source}`,
     ...mistakes.map((text) => `  ${colors.red('mistake')}  ${escapeControls(text)}`),
+    ...warnings.map((text) => `  ${colors.yellow('warning')}  ${escapeControls(text)}`),
     ...own.flatMap(formatLine),
     ...(builtIn.length === 0 ? [] : ['Built-in rules']),
     ...(isDetailed ? builtIn.flatMap(formatLine) : listNames(builtIn)),

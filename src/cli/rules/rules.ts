@@ -33,7 +33,7 @@ Examples:
 
 async function printRules({ calls = false, json = false }: RulesOptions): Promise<void> {
   const config = readConfig(process.env);
-  const callRules = listCallRules(config);
+  const callRules = await listCallRules(config);
   if (calls) return printAnswer(json, callRules, () => formatCallRules(callRules, true));
   const approvalRules = await listApprovalRules(config);
   return printAnswer(json, approvalRules, () =>

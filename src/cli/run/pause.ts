@@ -14,12 +14,15 @@ import { parseReason } from '../dispatch/pause-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
-import { printAnswer } from '../output.ts';
+import { printAnswer, printToStderr } from '../output.ts';
 import { NOTES } from './operate.ts';
 import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';
 
 type Change = 'pause' | 'resume';
+
+const REACH =
+  'A hook that does not reach this server, such as on another machine, still runs the calls that it allows.';
 
 /** Pauses or resumes a target. All commands that do so call this. */
 export function changePause(
@@ -109,6 +112,7 @@ function addTargetCommand(program: Command, change: Change, description: string)
         ),
       };
       printOrderAnswer(options.json, { ...(run === undefined ? target : { runId: run }), ...answer, ...rest });
+      if (change === 'pause' && run === undefined && isTaken(answer) && !options.json) printToStderr(REACH);
     });
 }
 

@@ -23,6 +23,7 @@ import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { withOptionalStore, findMissingStorePath } from '../access/store.ts';
 import { checkProject } from '../agent/check-hooks.ts';
 import { listOutages } from '../operations/outages.ts';
+import { checkRules } from '../rules/doctor-rules.ts';
 import { findRunningPageServer } from './running-server.ts';
 import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-channels.ts';
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
@@ -71,6 +72,7 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     await runCheck('sign-in', () => checkSignIn(config)),
     await runCheck('trust', () => checkTokens(config, env)),
     ...(config.token === undefined ? [] : [await runCheck('token', () => checkToken(config))]),
+    ...(await checkRules(config)),
     ...(await checkProject(config.dataFolder)),
   ];
 }

@@ -1,4 +1,5 @@
 import { once } from 'node:events';
+import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
@@ -8,8 +9,8 @@ import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { findEnvironment } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';
+import type { AgentRules } from '../../rules/agent-rules.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -110,7 +111,6 @@ export async function startApproverPage(
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
     const { importLocalCalls } = await import('../agent/local-calls.ts');
-    const { loadToolRules } = await import('../../config/agent-rules.ts');
     const metrics =
       config.metrics &&
       (await (await import('../operations/page-metrics.ts')).startPageMetrics(config, environment, store));
@@ -118,12 +118,13 @@ export async function startApproverPage(
     const { createCalls } = await import('../../calls/gate.ts');
     const { guardAgainstLoss } = await import('../../activities/recovery/compare.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
-    const loadRules = (): LoadedRules => loadToolRules(config);
+    const rules = await followRules(config, store);
     const calls = createCalls({
       ...config,
       client,
       store,
-      loadRules: async () => loadRules(),
+      loadRules: rules.load,
+      loadAppliedRules: rules.loadApplied,
       user,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
@@ -137,7 +138,7 @@ export async function startApproverPage(
       temporal: environment,
       onServed: metrics?.onServed,
       traces: (await loadExtensions(config)).traces,
-      loadRules,
+      loadRules: rules.load,
       calls,
       mcp,
       agentCalls: {
@@ -184,6 +185,17 @@ export async function startApproverPage(
     await close();
     throw error;
   }
+}
+
+async function followRules({ rulesFile, dataFolder }: Config, store: Store): Promise<AgentRules> {
+  const { createAgentRules } = await import('../../rules/agent-rules.ts');
+  const { findFallbackFile } = await import('../../rules/fallback.ts');
+  // A server in the background runs in the data folder.
+  const isInBackground = process.cwd() === (await realpath(dataFolder).catch(() => undefined));
+  const startedIn = isInBackground ? process.env['MANDATE_STARTED_IN'] : process.cwd();
+  const rules = createAgentRules(store, rulesFile);
+  await rules.announce(await findFallbackFile({ rulesFile, dataFolder, startedIn }, store));
+  return rules;
 }
 
 /** Returns whether decisions count without proof. */

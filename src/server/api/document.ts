@@ -15,6 +15,7 @@ import { JsonObject } from '../../contract/json.ts';
 import * as ledger from '../../contract/ledger.ts';
 import * as order from '../../contract/run/order.ts';
 import * as pipeline from '../../contract/run/pipeline.ts';
+import * as rules from '../../contract/rules.ts';
 import * as run from '../../contract/run/run.ts';
 import * as pause from '../../contract/pause.ts';
 import * as globalStop from '../../contract/global-stop.ts';
@@ -36,6 +37,7 @@ const MODULES = [
   ledger,
   order,
   pipeline,
+  rules,
   run,
   pause,
   globalStop,

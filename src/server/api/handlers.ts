@@ -10,6 +10,7 @@ import type { AgentOperationName, AnswerOf, InputOf, OPERATIONS, OperationName, 
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { readSeenNames, readRulesView } from '../../rules/view.ts';
 import { mapOrders } from '../../contract/orders.ts';
 import type { Order, OrderName } from '../../contract/orders.ts';
 import { isEnded } from '../../policy/approval/state.ts';
@@ -186,6 +187,8 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
 
     limits: ({ input }) => reads.readLimits(input),
     pauses: () => reads.readPauses(),
+    rules: () => readRulesView(store),
+    seenNames: () => readSeenNames(store),
 
     async ledger({ input: { after, limit, ...filters } }) {
       const rows = await store.ledger.listEntries({ ...filters, afterPosition: after, limit: limit + 1 });

@@ -22,7 +22,9 @@ export interface Suggestion extends Pick<Habit, 'approvers' | 'count'> {
   /** The latest request. */
   readonly requestId: string;
   readonly line: string;
-  /** The name of the folder with the rules file. Undefined for the server's file. */
+  /** Set for the rules of an agent with a key. */
+  readonly agent: string | undefined;
+  /** The name of the folder with the rules file, for other calls. */
   readonly project: string | undefined;
   /** Whether the file is missing or empty, so that the line alone would turn the built-in rules off. */
   readonly isFirstLine: boolean;
@@ -39,15 +41,21 @@ export async function suggestRules(sources: Sources): Promise<Suggestion[]> {
   const habits = await sources.store.overview.listHabits({ minCount: MIN_APPROVALS, limit: MAX_JUDGED });
   const found: Suggestion[] = [];
   for (const habit of habits.sort((one, other) => other.count - one.count)) {
-    const next = suggestRule(habit, sources);
-    if (next === undefined || found.some(({ line, project }) => line === next.line && project === next.project))
-      continue;
+    const next = await suggestRule(habit, sources);
+    if (next === undefined || found.some((each) => isSameSuggestion(each, next))) continue;
     if (found.push(next) === MAX_SHOWN) break;
   }
   return found;
 }
 
-function suggestRule({ state, ...habit }: Habit, { approvalRules = {}, loadRules }: Sources): Suggestion | undefined {
+function isSameSuggestion(one: Suggestion, other: Suggestion): boolean {
+  return one.line === other.line && one.agent === other.agent && one.project === other.project;
+}
+
+async function suggestRule(
+  { state, ...habit }: Habit,
+  { approvalRules = {}, loadRules }: Sources,
+): Promise<Suggestion | undefined> {
   const { requestId, question, draft } = state;
   const call = readRepeatedCall(state);
   if (call === undefined || question === undefined || draft?.call?.concern !== undefined) return undefined;
@@ -59,7 +67,8 @@ function suggestRule({ state, ...habit }: Habit, { approvalRules = {}, loadRules
   // Earlier releases gave the calls of hooks another kind and no client.
   const asToday = { kind: TOOL_CALL, target: { ...action.target, ...(isFromHook && { client: '' }) } };
   if (!minimumRuleForCall(approvalRules, asToday).allowNone) return undefined;
-  const loaded = folder === '' ? loadRules?.() : loadCodingAgentRules(findProjectFolder(folder));
+  const agent = folder === '' ? draft?.request.agent : undefined;
+  const loaded = folder === '' ? await loadRules?.(agent ?? '') : loadCodingAgentRules(findProjectFolder(folder));
   const line = createAllowLine(call);
   // People approve a denied call only if its agent has asked with a reason.
   const mayBeDenied = isFromHook && question.subject.context['reason'] !== undefined;
@@ -69,6 +78,7 @@ function suggestRule({ state, ...habit }: Habit, { approvalRules = {}, loadRules
     title: call.command ?? question.subject.title,
     requestId,
     line,
+    agent,
     project: folder === '' ? undefined : nameProject(findProjectFolder(folder)),
     isFirstLine: loaded.rules === DEFAULT_RULES,
   };

@@ -24,14 +24,15 @@ export function Suggestions({ suggestions }: { readonly suggestions: readonly Su
   );
 }
 
-function Item({ approvers, count, title, requestId, line, project, isFirstLine }: Suggestion): Html {
+function Item({ approvers, count, title, requestId, line, agent, project, isFirstLine }: Suggestion): Html {
   const others = approvers.length - MAX_NAMES + 1;
   const names = others < 2 ? approvers : [...approvers.slice(0, MAX_NAMES - 1), `${others} others`];
   const file = (
     <>
-      {project === undefined && "the server's "}
       <code>{RULES_FILE}</code>
-      {project !== undefined && <> of {escapeMisleadingCharacters(project)}</>}
+      {' of '}
+      {agent !== undefined && 'the agent '}
+      {escapeMisleadingCharacters(agent ?? project ?? '')}
     </>
   );
   return (

@@ -95,6 +95,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'data.pruned': ['Old data was removed'],
   'data.exported': ['{by} exported data'],
   'rules.changed': ['The rules were changed'],
+  'rules.stored': ['The rules in {file} were stored'],
+  'rules.removed': ['The rules in {file} no longer apply'],
   'limit.near': ['A limit is nearly reached', 'unknown'],
   'limit.eased': ['A limit has room again'],
   'pause.lasting': ['A pause is still in effect', 'unknown'],

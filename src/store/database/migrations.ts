@@ -24,6 +24,7 @@ import { partialMessages } from './migrations/0024-partial-messages.ts';
 import { toolCalls } from './migrations/0026-tool-calls.ts';
 import { operations } from './migrations/0030-operations.ts';
 import { overview } from './migrations/0031-overview.ts';
+import { rules } from './migrations/0032-rules.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -64,4 +65,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0026_tool_calls': { ...toolCalls, worksFrom: '0012_compatibility' },
   '0030_operations': { ...operations, worksFrom: '0012_compatibility' },
   '0031_overview': { ...overview, worksFrom: '0012_compatibility' },
+  // Older programs would ignore the stored rules.
+  '0032_rules': rules,
 };

@@ -2,6 +2,7 @@ import type { Principal } from '../../contract/approval/principal.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RouteName } from '../../contract/notification.ts';
+import type { RuleSource } from '../../contract/rules.ts';
 import type { RunStatus } from '../../contract/run/run.ts';
 
 /** Types of workflows whose results are rows of the database, and the copy of a tool call's claim. */
@@ -584,6 +585,26 @@ export const TABLES = {
     revokedAt: asNullable(text),
     revokedBy: asNullable(text),
     revokedBecause: asNullable(text),
+  },
+
+  /** Each text of a rules file that has applied, under its digest. */
+  rule_versions: {
+    version: asKey(text),
+    /** A JSON string, because PostgreSQL cannot store NUL characters. */
+    text,
+  },
+
+  /** Where rules come from: see {@link RuleSource}. */
+  rule_sources: {
+    owner: asKey(text),
+    kind: asKey(textOf<RuleSource['kind']>()),
+    file: asNullable(text),
+    folder: asNullable(text),
+    version: asNullable(text),
+    faults: asNullable(text),
+    by: asNullable(text),
+    since: text,
+    revision: whole,
   },
 
   /** Tasks and the workflow ids of the agents that hold them. */

@@ -79,7 +79,9 @@ describe('a suggested rule', () => {
     for (let count = 0; count < 3; count += 1)
       await client.decide((await restart(2)).id ?? '', { by: 'ana', verdict: 'approve' });
     const read = (options: Partial<ServerOptions> = {}) =>
-      readSuggestions(new PageWorld(mandate.store, { loadRules: () => loadCodingAgentRules(folder), ...options }));
+      readSuggestions(
+        new PageWorld(mandate.store, { loadRules: async () => loadCodingAgentRules(folder), ...options }),
+      );
 
     expect(await read({ approvalRules: MinimumApprovalRules.parse({ 'tool:restart': {} }) })).toEqual([]);
     const [suggestion] = await read();

@@ -1,0 +1,86 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { findRulesFile, loadRulesText, RULES_FILE } from '../../config/agent-rules.ts';
+import { isNoServerConfigured } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
+import { ALL_AGENTS } from '../../contract/rules.ts';
+import type { RulesView } from '../../contract/rules.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import { chooseSource, findSource } from '../../policy/rule-source.ts';
+import { createSource, readInto, readSourceFile } from '../../rules/source-file.ts';
+import { readRulesView } from '../../rules/view.ts';
+import type { SourceChange } from '../../store/agent/rules.ts';
+import { getApiAccessRequiringToken } from '../access/api.ts';
+import { withOptionalStore } from '../access/store.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
+
+/** A source with its rules. */
+export interface LoadedSource extends SourceChange {
+  readonly by: string | null;
+  readonly isGone: boolean;
+  readonly loaded: LoadedRules;
+}
+
+/** The rules by which the server judges the agents with a key. */
+export interface RulesInForce {
+  readonly sources: readonly LoadedSource[];
+  readonly agents: readonly { readonly agent: string; readonly source: LoadedSource | undefined }[];
+}
+
+const NO_AGENTS: RulesView = { agents: [], sources: [], texts: {} };
+// No agent has this name.
+const NEW_AGENT = '';
+const FALLBACK = { owner: ALL_AGENTS, kind: 'file' } as const;
+
+/** Reads the rules over the API or from the database. Without a running server, this shell's settings count. */
+export async function readRulesInForce(config: Config): Promise<RulesInForce> {
+  const api = getApiAccessRequiringToken(config);
+  const { agents, texts, ...view } =
+    api === undefined
+      ? ((await withOptionalStore(config, readRulesView)) ?? NO_AGENTS)
+      : await (await import('../../client/api-client.ts')).createApiCaller(api)('rules', {});
+  const stored = view.sources.map((source) => loadSource({ ...source, text: texts[source.version ?? ''] }));
+  const sources = (await isServerStopped(config)) ? withOwnSettings(stored, config) : stored;
+  return { sources, agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })) };
+}
+
+/** Returns the source that a new agent gets from a key which is created in this folder. */
+export function findSourceHere({ sources }: RulesInForce, agent: string): LoadedSource {
+  const own = findRulesFile(process.cwd());
+  if (own !== undefined) return loadFile(agent, 'file', own);
+  const fallback = findSource(sources, FALLBACK);
+  const source = { ...createSource(agent, 'file', fallback?.file ?? null), folder: process.cwd() };
+  return loadSource(readSourceFile(source) ?? source);
+}
+
+/** Returns the source that would judge a new agent whose key is created in this folder. */
+export function findSourceOfNewKey(inForce: RulesInForce): LoadedSource | undefined {
+  return chooseSource([findSourceHere(inForce, NEW_AGENT), ...inForce.sources], NEW_AGENT);
+}
+
+export function loadFile(owner: string, kind: SourceChange['kind'], file: string): LoadedSource {
+  return loadSource(readInto(createSource(owner, kind, file), file));
+}
+
+function loadSource(source: SourceChange & Partial<LoadedSource>): LoadedSource {
+  const { faults, text } = source;
+  const without = faults === null ? { isMissing: true as const } : { faults };
+  const loaded = faults === null && text !== undefined ? loadRulesText(RULES_FILE, text) : undefined;
+  return { by: null, isGone: false, ...source, loaded: loaded ?? { rules: DEFAULT_RULES, ...without } };
+}
+
+async function isServerStopped({ dataFolder }: Config): Promise<boolean> {
+  return isNoServerConfigured(process.env) && (await findRunningPageServer(dataFolder, { wakes: false })) === undefined;
+}
+
+/** Replaces what the last server has recorded about itself. */
+function withOwnSettings(sources: readonly LoadedSource[], { rulesFile, dataFolder }: Config): LoadedSource[] {
+  const inData = join(dataFolder, RULES_FILE);
+  const fallback = rulesFile ?? (existsSync(inData) ? inData : undefined);
+  return [
+    ...sources.filter(({ owner, kind }) => owner !== ALL_AGENTS || kind === 'applied'),
+    ...(rulesFile === undefined ? [] : [loadFile(ALL_AGENTS, 'setting', rulesFile)]),
+    ...(fallback === undefined ? [] : [loadFile(ALL_AGENTS, 'file', fallback)]),
+  ];
+}

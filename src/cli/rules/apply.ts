@@ -1,0 +1,177 @@
+import { basename } from 'node:path';
+import type { Command } from 'commander';
+import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
+import { loadRulesText, RULES_FILE } from '../../config/agent-rules.ts';
+import { readConfig } from '../../config/config.ts';
+import { decodeTextFile } from '../../config/decode-text.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { isTaken } from '../../contract/orders.ts';
+import type { OrderFields } from '../../contract/orders.ts';
+import { ALL_AGENTS, MAX_RULES_BYTES } from '../../contract/rules.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { readUserFile, RefusedFile } from '../../files/read-file.ts';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { chooseSource, describeSource } from '../../policy/rule-source.ts';
+import { parseReason } from '../dispatch/pause-text.ts';
+import { invalidInput, usageError } from '../errors.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
+import type { OrderOptions } from '../order.ts';
+import { abbreviateNameList, colors, printAnswer, printToStderr } from '../output.ts';
+import { readRulesInForce } from './agent-rules.ts';
+import type { RulesInForce } from './agent-rules.ts';
+import { prepareFindings } from './findings.ts';
+
+interface ApplyOptions extends OrderOptions {
+  readonly agent?: string;
+  readonly undo?: true;
+  readonly dryRun?: true;
+}
+
+const REACH =
+  "Hooks, tasks and the MCP servers that a client starts keep their project's file. These rules do not reach a call that a hook allows.";
+
+export function addApplyCommand(program: Command): void {
+  const command = program
+    .command('apply')
+    .description('apply a rules file to agents, on all servers')
+    .argument('[file]', 'the rules file, or - for standard input')
+    .option('--agent <name>', 'apply the rules only for this agent (default: all agents)')
+    .option('--undo', 'remove the applied rules, so that the earlier source counts again')
+    .option('--dry-run', 'show the difference and the warnings, and store nothing');
+  addOrderOptions(command)
+    .option('--json', 'print one JSON document: {outcome, message, version?, difference?, warnings?}')
+    .addHelpText(
+      'after',
+      `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file has mistakes, 3 refused`,
+    )
+    .action(async (file: string | undefined, options: ApplyOptions) => {
+      if (options.undo === undefined && file !== undefined) return applyFile(file, options);
+      if (options.undo === undefined || file !== undefined || options.dryRun)
+        throw usageError('"mandate apply" needs either a file or only --undo.', {
+          hint: `For example: mandate apply ${RULES_FILE}`,
+        });
+      await sendOrder({ order: 'undo' }, options);
+      if (!options.json && !process.exitCode) await printSources(options.agent);
+    });
+}
+
+async function applyFile(given: string, options: ApplyOptions): Promise<void> {
+  const { agent, json = false } = options;
+  const file = given === '-' ? RULES_FILE : basename(given);
+  const text = await readText(given);
+  const loaded = loadRulesText(file, text);
+  if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: 'file', hint: 'Nothing was applied.' });
+  const config = readConfig(process.env);
+  const inForce = await readRulesInForce(config);
+  const listFindings = await prepareFindings(config);
+  const warnings = [
+    ...listFindings(file, loaded),
+    ...listUnreachedLines(file, loaded.rules),
+    ...(agent === undefined ? listExemptAgents(inForce) : []),
+  ];
+  const difference = describeDifference(inForce, agent, text);
+  if (!json) {
+    if (difference !== '') process.stdout.write(`${colorDifference(difference)}\n\n`);
+    for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
+  }
+  if (options.dryRun) {
+    const message = 'Nothing was applied, because of --dry-run.';
+    printAnswer(json, { outcome: 'unchanged', message, difference, warnings }, () => message);
+    return;
+  }
+  await sendOrder({ order: 'apply', file, text }, options, { difference, warnings });
+  if (!json && !process.exitCode) printToStderr(REACH);
+}
+
+async function sendOrder(order: OrderFields<'orderRules'>, options: ApplyOptions, shown: object = {}): Promise<void> {
+  const { agent, reason, as, json } = options;
+  const fields = { ...order, ...omitUndefined({ agent, reason: reason === undefined ? reason : parseReason(reason) }) };
+  const answer = await giveOrder('apply', as, (orders) => orders.orderRules(fields));
+  if (answer.outcome === 'Invalid') throw invalidInput(answer.message);
+  printOrderAnswer(json, answer, { ...answer, ...(isTaken(answer) && shown) });
+}
+
+async function readText(file: string): Promise<string> {
+  try {
+    const bytes = file === '-' ? await readStandardInput() : readUserFile(file);
+    if (bytes.length > MAX_RULES_BYTES) throw new RefusedFile(`is larger than ${MAX_RULES_BYTES / 1_000} KB`);
+    const text = decodeTextFile(bytes);
+    // A failed command before a pipe must not remove all rules.
+    if (text.trim() === '') throw new RefusedFile('is empty');
+    return text;
+  } catch (cause) {
+    const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';
+    const problem = isMissing ? ' does not exist' : `${cause instanceof RefusedFile ? '' : ':'} ${errorMessage(cause)}`;
+    const details = { field: 'file', given: file, hint: 'Nothing was applied.', cause };
+    throw invalidInput(`${file === '-' ? 'Standard input' : file}${problem}.`, details);
+  }
+}
+
+/** Stops reading above the limit. */
+async function readStandardInput(): Promise<Buffer> {
+  let bytes = Buffer.alloc(0);
+  for await (const chunk of process.stdin) {
+    bytes = Buffer.concat([bytes, chunk as Buffer]);
+    if (bytes.length > MAX_RULES_BYTES) break;
+  }
+  return bytes;
+}
+
+/** Names the restrictions that only a hook could enforce completely. */
+function listUnreachedLines(file: string, { lines }: RuleSet): string[] {
+  return lines
+    .filter((each) => each.verdict !== 'allow' && each.kind !== 'tool' && !DEFAULT_RULES.lines.includes(each))
+    .flatMap(({ line, text }) =>
+      line === undefined
+        ? []
+        : `${file}:${line}: "${text}" holds only for calls that a hook sends to this server for approval; add it to the project's ${RULES_FILE} too`,
+    );
+}
+
+function listExemptAgents({ agents }: RulesInForce): string[] {
+  return agents.flatMap(({ agent, source }) =>
+    source?.kind === 'applied' && source.owner === agent
+      ? `${agent} keeps the rules that were applied for it; remove them with: mandate apply --undo --agent ${agent}`
+      : [],
+  );
+}
+
+/** Compares the text with each set of rules that it replaces. */
+function describeDifference({ agents, sources }: RulesInForce, only: string | undefined, text: string): string {
+  const affected = agents.filter(({ agent, source }) =>
+    only === undefined ? source?.kind !== 'applied' || source.owner !== agent : agent === only,
+  );
+  const before = affected.length > 0 ? affected.map(({ source }) => source) : [chooseSource(sources, ALL_AGENTS)];
+  return [...new Set(before)]
+    .filter((source) => source?.text !== text)
+    .map((source) => {
+      const names = affected.filter((each) => each.source === source).map(({ agent }) => agent);
+      const patch = createTwoFilesPatch('', '', toLines(source?.text ?? ''), toLines(text), undefined, undefined, {
+        headerOptions: OMIT_HEADERS,
+      });
+      return `Rules of ${abbreviateNameList(names) || (only ?? 'all agents')} until now: ${describeSource(source)}\n${patch.trimEnd()}`;
+    })
+    .join('\n\n');
+}
+
+/** Hides differences in line ends. */
+function toLines(text: string): string {
+  return text === '' ? '' : `${text.replaceAll('\r\n', '\n').trimEnd()}\n`;
+}
+
+function colorDifference(difference: string): string {
+  const paint = { '+': colors.green, '-': colors.red, '@': colors.dim } as Record<string, (text: string) => string>;
+  return difference
+    .split('\n')
+    .map((line) => (paint[line.charAt(0)] ?? String)(escapeControls(line)))
+    .join('\n');
+}
+
+async function printSources(only: string | undefined): Promise<void> {
+  const { agents } = await readRulesInForce(readConfig(process.env));
+  for (const { agent, source } of agents) {
+    if ((only ?? agent) === agent) printToStderr(escapeControls(`Rules of ${agent}: ${describeSource(source)}`));
+  }
+}

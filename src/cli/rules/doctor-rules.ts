@@ -1,0 +1,48 @@
+import { findRulesFile, loadRulesFile } from '../../config/agent-rules.ts';
+import type { Config } from '../../config/config.ts';
+import { describeSource } from '../../policy/rule-source.ts';
+import { abbreviateNameList } from '../output.ts';
+import { failureWithFix, passedCheck, warningWithFix } from '../setup/diagnosis.ts';
+import type { CheckOutcome, Diagnosis } from '../setup/diagnosis.ts';
+import { readRulesInForce } from './agent-rules.ts';
+import type { LoadedSource, RulesInForce } from './agent-rules.ts';
+import { prepareFindings } from './findings.ts';
+
+/** Checks the rules of each agent with a key, and the lines of these files and of this project's. */
+export async function checkRules(config: Config): Promise<Diagnosis[]> {
+  // The check of the database reports why it cannot be read.
+  const { agents } = await readRulesInForce(config).catch(() => ({ agents: [] }));
+  const here = findRulesFile(process.cwd());
+  const listFindings = await prepareFindings(config);
+  const findings = new Set([
+    ...(here === undefined ? [] : listFindings(here, loadRulesFile(here))),
+    ...agents.flatMap(({ source }) => (source?.file ? listFindings(source.file, source.loaded) : [])),
+  ]);
+  return [
+    ...agents.map(({ agent, source }) => ({ check: `rules of ${agent}`, ...checkSource(agent, source) })),
+    ...(here === undefined ? [] : checkFileIsUsed(here, agents)),
+    ...[...findings].map((detail): Diagnosis => ({ check: 'rule', status: 'warn', detail })),
+  ];
+}
+
+function checkSource(agent: string, source: LoadedSource | undefined): CheckOutcome {
+  const detail = describeSource(source);
+  const give = `mandate apply FILE --agent ${agent}`;
+  if (source?.faults)
+    return failureWithFix(`${detail}: ${source.faults.replaceAll('\n', '; ')}`, `correct ${source.file}`);
+  if (source?.isGone && source.file !== null)
+    return warningWithFix(detail, `if the file has moved, run: mandate keys create ${agent} --rules FILE, or: ${give}`);
+  // The key of a laptop's hooks needs no rules on the server.
+  return passedCheck(source?.version ? detail : `${detail}; give it rules with: ${give}`);
+}
+
+/** Warns if this project's file has lines for the tools of an agent, and all agents have other rules. */
+function checkFileIsUsed(file: string, agents: RulesInForce['agents']): Diagnosis[] {
+  const { rules, version } = loadRulesFile(file);
+  const isForAgents = rules.lines.some(({ kind, text }) => kind === 'tool' && !/\/|^mcp__|^[A-Z]/.test(text));
+  if (!isForAgents || agents.length === 0 || agents.some(({ source }) => source?.version === version)) return [];
+  const names = abbreviateNameList(agents.map(({ agent }) => agent));
+  const detail = `${file} applies to no agent with a key; ${names} ${agents.length === 1 ? 'has' : 'have'} other rules`;
+  const todo = `if this project uses govern, run "mandate keys create NAME --rules ${file}", or: mandate apply ${file} --agent NAME`;
+  return [{ check: 'tool rules', ...warningWithFix(detail, todo) }];
+}

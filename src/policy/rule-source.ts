@@ -1,0 +1,50 @@
+import { ALL_AGENTS } from '../contract/rules.ts';
+import type { RuleSource } from '../contract/rules.ts';
+
+type Key = Pick<RuleSource, 'owner' | 'kind'>;
+type ShownSource = Omit<RuleSource, 'since' | 'revision'> & { readonly isGone: boolean };
+
+export function findSource<Source extends Key>(sources: readonly Source[], { owner, kind }: Key): Source | undefined {
+  return sources.find((each) => each.owner === owner && each.kind === kind);
+}
+
+/** Returns the source that judges an agent's calls, or undefined if it has no rules. */
+export function chooseSource<Source extends Key>(sources: readonly Source[], agent: string): Source | undefined {
+  return (
+    findAppliedSource(sources, agent) ??
+    findSource(sources, { owner: ALL_AGENTS, kind: 'setting' }) ??
+    findSource(sources, { owner: agent, kind: 'file' }) ??
+    findSource(sources, { owner: ALL_AGENTS, kind: 'file' })
+  );
+}
+
+export function findAppliedSource<Source extends Key>(sources: readonly Source[], agent: string): Source | undefined {
+  return (
+    findSource(sources, { owner: agent, kind: 'applied' }) ??
+    findSource(sources, { owner: ALL_AGENTS, kind: 'applied' })
+  );
+}
+
+/** Returns the start of a version, as people see it. */
+export function shortenVersion(version: string): string {
+  return version.slice(0, 8);
+}
+
+/** Returns where rules come from, such as `applied for all agents by ana, version 3f2a9c1e`. */
+export function describeSource(source: ShownSource | undefined): string {
+  if (source === undefined || source.file === null) {
+    const until = source?.folder ? ` until ${source.folder} has a rules file` : '';
+    return `no rules file, so every call asks${until}`;
+  }
+  const { owner, kind, file, version, faults, by, isGone } = source;
+  const origin = {
+    applied: `${file}, applied ${owner === ALL_AGENTS ? 'for all agents ' : ''}by ${by}`,
+    setting: `${file}, from MANDATE_RULES`,
+    file: owner === ALL_AGENTS || source.folder !== null ? `${file}, taken from the server` : file,
+    project: file,
+  }[kind];
+  if (faults !== null) return `${origin}; it has mistakes, so every call is denied`;
+  if (version === null) return `${origin}; this machine does not have the file, and no version is stored`;
+  const stored = `version ${shortenVersion(version)}`;
+  return isGone ? `${origin}; the file is not here, so the stored ${stored} applies` : `${origin}, ${stored}`;
+}

@@ -1,0 +1,117 @@
+import { statSync } from 'node:fs';
+import { loadRulesText, RULES_FILE } from '../config/agent-rules.ts';
+import { ALL_AGENTS } from '../contract/rules.ts';
+import type { RuleSource } from '../contract/rules.ts';
+import { DEFAULT_RULES } from '../judge/rule-set.ts';
+import type { LoadedRules } from '../judge/rule-set.ts';
+import { chooseSource, findAppliedSource, findSource } from '../policy/rule-source.ts';
+import { isSameSource } from '../store/agent/rules.ts';
+import type { SourceChange } from '../store/agent/rules.ts';
+import type { Store } from '../store/open.ts';
+import { createSource, readInto, readSourceFile } from './source-file.ts';
+
+/** The rules of agents with a key, as one server sees them. */
+export interface AgentRules {
+  /** Records this server's setting, and the file for agents that have no source. */
+  readonly announce: (fallback: string | undefined) => Promise<void>;
+  /** Returns the rules that judge an agent's next call. Stores a change of their file first. */
+  readonly load: (agent: string) => Promise<LoadedRules>;
+  /** Returns the rules that an operator has applied for an agent or for all. */
+  readonly loadApplied: (agent: string) => Promise<LoadedRules | undefined>;
+}
+
+const SETTING = { owner: ALL_AGENTS, kind: 'setting' } as const;
+const FALLBACK = { owner: ALL_AGENTS, kind: 'file' } as const;
+const BY_SERVER = { by: null };
+const NO_RULES: LoadedRules = { rules: DEFAULT_RULES, isMissing: true };
+
+/**
+ * All servers judge by the stored version, and a server that has the file stores each change that it sees. `setting` is
+ * this server's MANDATE_RULES.
+ */
+export function createAgentRules({ rules }: Pick<Store, 'rules'>, setting?: string): AgentRules {
+  const parsed = new Map<string, LoadedRules>();
+  const seen = new Map<string, { readonly stamp: string; readonly revision: number }>();
+
+  /** Stores what this server has read, unless it is old news. Returns false if the source has changed meanwhile. */
+  async function store(read: SourceChange, stored: RuleSource | undefined): Promise<SourceChange | false> {
+    const [key, stamp, revision] = [toKey(read), stampFile(read), stored?.revision ?? 0];
+    const last = seen.get(key);
+    // Two machines with different files at one path would otherwise replace each other's version with each call.
+    if (stored !== undefined && last?.stamp === stamp && revision > last.revision) return stored;
+    const isNew = stored === undefined || !isSameSource(stored, read);
+    if (isNew && !(await rules.save(read, BY_SERVER, revision))) return false;
+    seen.set(key, { stamp, revision: isNew ? revision + 1 : revision });
+    return read;
+  }
+
+  async function followSetting(file: string, stored: RuleSource | undefined): Promise<SourceChange | false> {
+    const read = readInto(stored ?? createSource(ALL_AGENTS, 'setting', file), file);
+    // The setting of another server does not replace this one's.
+    return (await store(read, stored)) && read;
+  }
+
+  /** Returns the current source of an agent, or false if the sources must be read again. */
+  async function follow(agent: string): Promise<SourceChange | undefined | false> {
+    const sources = await rules.listSources(agent);
+    const fallback = findSource(sources, FALLBACK);
+    if (fallback !== undefined && findSource(sources, { owner: agent, kind: 'file' }) === undefined) {
+      const taken = createSource(agent, 'file', fallback.file);
+      await rules.save(readSourceFile(taken) ?? taken, BY_SERVER, 0);
+      return false;
+    }
+    if (setting !== undefined && findAppliedSource(sources, agent) === undefined)
+      return followSetting(setting, findSource(sources, SETTING));
+    const others = sources.filter(({ kind }) => kind !== 'setting');
+    const stored = chooseSource(others, agent);
+    const read = stored && readSourceFile(stored);
+    return read === undefined ? stored : store(read, stored);
+  }
+
+  async function parse(source: SourceChange): Promise<LoadedRules> {
+    const { version, faults, text } = source;
+    if (faults !== null) return { rules: DEFAULT_RULES, faults };
+    if (version === null) return NO_RULES;
+    const known = parsed.get(toKey(source));
+    const loaded =
+      known?.version === version ? known : loadRulesText(RULES_FILE, text ?? (await rules.getText(version)));
+    parsed.set(toKey(source), loaded);
+    return loaded;
+  }
+
+  return {
+    async announce(fallback) {
+      if (setting === undefined) await rules.remove(SETTING, BY_SERVER);
+      else await followSetting(setting, findSource(await rules.listSources(ALL_AGENTS), SETTING));
+      if (fallback === undefined) await rules.remove(FALLBACK, BY_SERVER);
+      else await rules.save(createSource(ALL_AGENTS, 'file', fallback), BY_SERVER);
+    },
+
+    async load(agent) {
+      for (;;) {
+        const source = await follow(agent);
+        if (source !== false) return source === undefined ? NO_RULES : parse(source);
+      }
+    },
+
+    async loadApplied(agent) {
+      const source = findAppliedSource(await rules.listSources(agent), agent);
+      return source && parse(source);
+    },
+  };
+}
+
+function toKey({ owner, kind }: SourceChange): string {
+  return `${kind} ${owner}`;
+}
+
+/** Returns a text that changes whenever the file of a source is written. */
+function stampFile({ file, version, faults }: SourceChange): string {
+  let changedMs = 0;
+  try {
+    changedMs = statSync(file ?? '').ctimeMs;
+  } catch {
+    // `faults` names the cause.
+  }
+  return JSON.stringify([file, version, faults, changedMs]);
+}
