@@ -4,7 +4,11 @@ const { existsSync } = require('node:fs');
 const path = require('node:path');
 const { pathToFileURL } = require('node:url');
 
-const program = path.join(__dirname, '..', 'dist', 'cli', 'mandate.js');
+// People and scripts call these often, so they start from a cached script.
+const QUICK_COMMANDS = ['inbox', 'approve', 'reject', 'runs'];
+
+const folder = path.join(__dirname, '..', 'dist', 'cli');
+const program = path.join(folder, 'mandate.js');
 if (!existsSync(program)) {
   process.stderr.write('mandate: not built yet; run "npm ci" (or "npm run build") in its folder.\n');
   process.exit(1);
@@ -15,6 +19,16 @@ const brokenOff = () => {
   process.exitCode = 1;
 };
 process.once('beforeExit', brokenOff);
-void import(pathToFileURL(program).href)
-  .then(({ mandate }) => mandate())
-  .then(() => process.off('beforeExit', brokenOff));
+void run(process.argv.slice(2)).then(() => process.off('beforeExit', brokenOff));
+
+function run(words) {
+  // The full program has the help as a stored text.
+  if (!QUICK_COMMANDS.includes(words[0]) || ['--help', '-h'].includes(words.at(-1))) return runFullProgram();
+  const { runScript } = require(path.join(folder, 'quick', 'run-script.cjs'));
+  return runScript(path.join(folder, 'quick', 'script.cjs'), runFullProgram);
+}
+
+async function runFullProgram() {
+  const { mandate } = await import(pathToFileURL(program).href);
+  await mandate();
+}

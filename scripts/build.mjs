@@ -1,11 +1,13 @@
 // Compiles src into dist: types by TypeScript, code by esbuild into few files, since reading hundreds takes most of a
 // command's time. The workflows are also bundled ahead for Temporal's worker.
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { copyFileSync, cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
+import { getQuickOptions } from './quick-script.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const src = join(root, 'src');
@@ -50,6 +52,9 @@ const REQUIRE = {
   js: `import * as nodeModule from 'node:module'; const require = nodeModule.createRequire(import.meta.url);`,
 };
 
+// Its main file loads others by names that a bundle cannot resolve.
+const ALIAS = { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' };
+
 rmSync(dist, { recursive: true, force: true });
 await buildDeclarations();
 
@@ -60,8 +65,7 @@ const isWorkflow = (entry) => entry.startsWith('workflows/');
 const libraries = exported.filter((entry) => !isWorkflow(entry) && !STANDALONE.includes(entry));
 await compile([...PROGRAMS, ...libraries], {
   external: Object.keys(dependencies).filter((name) => !BUNDLED.includes(name)),
-  // Its main file loads others by names that a bundle cannot resolve.
-  alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' },
+  alias: ALIAS,
   banner: REQUIRE,
   sourcemap: true,
   // Stack traces need only names and lines.
@@ -73,6 +77,7 @@ await compile(['cli/agent/hook'], { splitting: false, format: 'cjs', minify: tru
 // It runs as a script, which V8 can cache.
 const banner = { js: 'const require = process.getBuiltinModule;' };
 await compile(['cli/agent/hook-program'], { splitting: false, format: 'cjs', minify: true, banner });
+await buildQuickCommands();
 // Temporal's bundler reads these again and rejects files that require Node's modules.
 await compile([...WORKFLOWS, ...exported.filter(isWorkflow)], { packages: 'external' });
 
@@ -99,6 +104,22 @@ async function compile(entries, options) {
   });
   requireDeclaredImports(metafile.inputs);
   copyLicenses(Object.keys(metafile.inputs));
+}
+
+async function buildQuickCommands() {
+  const script = { splitting: false, format: 'cjs', outExtension: { '.js': '.cjs' } };
+  await compile([], { ...script, alias: ALIAS, ...getQuickOptions(src) });
+  const file = join(dist, 'cli', 'quick', 'script.cjs');
+  // ASCII loads faster. esbuild leaves other characters only in regular expressions and in `String.raw` for them.
+  const escape = (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`;
+  const code = readFileSync(file, 'utf8').replaceAll(/[\u0080-\uffff]/g, escape);
+  writeFileSync(file, code);
+  const hash = createHash('sha256').update(code).digest('hex');
+  await compile([], {
+    ...script,
+    entryPoints: { 'cli/quick/run-script': join(src, 'cli', 'quick', 'run-script.ts') },
+    define: { SCRIPT_HASH: JSON.stringify(hash.slice(0, 16)) },
+  });
 }
 
 /** Throws if the source imports a package that is no dependency, such as a test library, which would be bundled. */
@@ -136,7 +157,8 @@ function copyLicenses(files) {
   mkdirSync(join(dist, 'licenses'), { recursive: true });
   for (const folder of folders) {
     const license = readdirSync(join(root, folder)).find((name) => /^licen[cs]e/i.test(name));
-    if (license) copyFileSync(join(root, folder, license), join(dist, 'licenses', `${basename(folder)}.txt`));
+    const name = folder.replace(/^.*node_modules\/@?/, '').replace('/', '-');
+    if (license) copyFileSync(join(root, folder, license), join(dist, 'licenses', `${name}.txt`));
   }
 }
 

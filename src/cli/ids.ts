@@ -36,7 +36,9 @@ const NAMES: Readonly<Record<IdKind, string>> = {
  */
 export async function resolveId(given: string, kinds: IdKind | readonly IdKind[], use: Use = 'read'): Promise<string> {
   // Without the database, a search needs a worker or the API, and an order with a whole id must not wait for them.
-  if (GENERATED.test(given) && !hasAccessToWorkersStore(readConfig(process.env))) return given;
+  // A decision skips the search in any case, because opening the database would take a tenth of its time.
+  const isDecision = kinds === 'request' && use === 'change';
+  if (GENERATED.test(given) && (isDecision || !hasAccessToWorkersStore(readConfig(process.env)))) return given;
   return (await findId(given, [kinds].flat(), use))?.id ?? given;
 }
 

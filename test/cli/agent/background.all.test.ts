@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
 import { afterEach, beforeAll, beforeEach, expect, it } from 'vitest';
-import { isGone } from '../../support/processes.ts';
+import { environmentOf, isGone } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
@@ -90,7 +90,8 @@ it('starts Mandate once for several sessions, and asks there', async () => {
   expect(log).not.toContain('already running');
   expect(log).not.toContain('/sign-in#');
   const pid = serverPid();
-  expect(readFileSync(`/proc/${pid}/environ`, 'utf8')).not.toContain('of-the-client');
+  expect(environmentOf(pid)).toContain('PATH=');
+  expect(environmentOf(pid)).not.toContain('of-the-client');
 
   const { page, signIn } = JSON.parse(await mandate('dev', '--json')) as Record<string, string>;
   expect(signIn).toContain(`${page}/sign-in#`);
