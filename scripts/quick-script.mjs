@@ -1,4 +1,5 @@
 // Options of esbuild for the frequent commands with their libraries, as one script that V8 can cache.
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 // The files of the commands that bin/mandate.js runs from the script, as commands.ts imports them.
@@ -9,6 +10,22 @@ const EXTERNAL = ['libsql', 'pg'];
 const LEFT_OUT = /\/(?:embedded-environment|traces)\.ts$/;
 // An import of this module never resolves, because it looks like a promise.
 const HAND_OVER = 'exports.then = () => runFullProgram();';
+
+// Loading Temporal's message types takes a quarter of a decision, and a client needs only some of them.
+const CLIENT_MESSAGES = {
+  name: 'client-messages',
+  setup(build) {
+    build.onLoad({ filter: /@temporalio.proto.protos.json-module\.js$/ }, ({ path }) => {
+      const [, before, json, after] = /^(.*?\.addJSON\()(\{.*\})(\);.*)$/s.exec(readFileSync(path, 'utf8'));
+      const types = JSON.parse(json);
+      // Those of workers, of Temporal Cloud's administration, and of the API's documents.
+      delete types.coresdk;
+      delete types.temporal.nested.api.nested.cloud;
+      delete types.grpc.nested.gateway;
+      return { contents: `${before}JSON.parse(${JSON.stringify(JSON.stringify(types))})${after}` };
+    });
+  },
+};
 
 export function getQuickOptions(src) {
   const isLeftOut = ({ path, importer, kind }) =>
@@ -29,7 +46,7 @@ export function getQuickOptions(src) {
     minifySyntax: true,
     legalComments: 'none',
     external: EXTERNAL,
-    plugins: [handOver],
+    plugins: [handOver, CLIENT_MESSAGES],
     // A script has neither.
     supported: { 'dynamic-import': false },
     define: { 'import.meta.url': 'scriptUrl' },
