@@ -8,6 +8,7 @@ import { describeEarlierData } from '../../src/cli/operations/earlier-data.ts';
 import { readConfig } from '../../src/config/config.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
 import type { AgentRecord } from '../../src/policy/agent/record.ts';
+import type { Outcome } from '../../src/policy/dispatch/draft-state.ts';
 import { Retention } from '../../src/policy/retention.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { TABLES } from '../../src/store/database/tables.ts';
@@ -39,13 +40,15 @@ interface RunSettings {
   readonly content?: string;
   readonly agent?: Partial<AgentRecord>;
   readonly atMs?: number;
+  /** The name of the agent's output. */
+  readonly output?: string;
 }
 
 /** Adds a run with an agent, a workspace and an artifact. Returns the artifact's digest. */
 async function addRun(
   store: Store,
   run: string,
-  { ends = true, content = run, agent = {}, atMs = Date.now() }: RunSettings = {},
+  { ends = true, content = run, agent = {}, atMs = Date.now(), output: name = 'change.bundle' }: RunSettings = {},
 ): Promise<string> {
   const onStore = new RunOnStore(store, run);
   await onStore.open(aRunRequest([aGate({ title: SECRET })], { description: SECRET }), atMs);
@@ -62,7 +65,7 @@ async function addRun(
     agent: 'worker-1',
     phase: 'EXECUTE',
     class: 'beta',
-    name: 'change.bundle',
+    name,
   } as const;
   await store.outputs.saveOutputAsLatest({
     ...output,
@@ -147,6 +150,24 @@ describeOnEachDatabase('retention', (fresh) => {
       true,
     ]);
     expect(await waiting.item()).toMatchObject({ title: SECRET });
+  });
+
+  it('keeps the work of a coding agent unless its latest commit was pushed', async () => {
+    const store = await openFresh(fresh);
+    const now = new Date().toISOString();
+    const push = async (run: string, outcome: Outcome, earlier?: string): Promise<void> => {
+      const latest = await addRun(store, run, { agent: { coding: CODING } });
+      const action = { kind: 'git_push', target: {}, payload: { bundle: earlier ?? latest } };
+      await executeAction(store, { run, action }, { proposed: now, executed: now, outcome });
+    };
+    await push('pushed', { receipt: {} });
+    await push('refused', { error: 'The remote refused the push.' });
+    await push('outdated', { receipt: {} }, `sha256:${'0'.repeat(64)}`);
+    await addRun(store, 'uncommitted', { agent: { coding: CODING, status: 'FAILED' }, output: 'notes' });
+
+    await pruneIn(10_000, store);
+
+    expect(await workspaces()).toEqual(['outdated', 'refused', 'uncommitted']);
   });
 
   it('keeps the ended requests of a run that stays', async () => {

@@ -38,7 +38,15 @@ export async function executeAction(
   }));
   if (executed === undefined || outcome === undefined) return id;
   const { agent, run, action } = request;
-  const claim = aClaim({ draftId: id, agent, run, kind: action.kind, time: executed });
+  const { signed } = aClaim();
+  const claim = aClaim({
+    draftId: id,
+    agent,
+    run,
+    kind: action.kind,
+    time: executed,
+    signed: { ...signed, draft: { ...signed.draft, ...action } },
+  });
   const atMs = Date.parse(executed);
   await requests.claimRequestEffect(
     { id, call: randomUUID(), nowMs: atMs, version: 1, byMs: Infinity },
