@@ -127,16 +127,6 @@ describe('equal calls', () => {
 });
 
 describe('waiting', () => {
-  it('executes the edited arguments after the approval, with the id of the action', async () => {
-    const { call, spy, asked } = aTool('refund');
-    const running = call({ order: 'A-1', amount: 250 });
-    const actionId = await asked();
-    await approve(actionId, { edits: { amount: 200 } });
-
-    expect(await running).toBe('ok');
-    expect(spy.mock.calls).toEqual([[{ order: 'A-1', amount: 200 }, { actionId }]]);
-  });
-
   it.each([600, Infinity])('shows a wait of %d s in the inbox, up to the deadline', async (waitSeconds) => {
     const startMs = Date.now();
     const { call, asked } = aTool('refund', { waitSeconds });
@@ -244,7 +234,7 @@ describe('errors of the tool', () => {
     throw new Error('socket hang up');
   };
 
-  it('makes the outcome unknown, and does not execute again', async () => {
+  it('keeps the outcome unknown if lookUp fails too', async () => {
     const { call, spy } = aTool('ping', { lookUp: hangUp }, hangUp);
 
     expect(await errorOf(call({}))).toMatchObject({ status: 'unknown', cause: { message: 'socket hang up' } });

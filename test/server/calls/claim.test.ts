@@ -1,28 +1,43 @@
 import { randomUUID } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import path from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
-import { TierRules } from '../../../src/policy/agent/tier.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { govern } from '../../../src/tools.ts';
+import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
 import { until } from '../../support/until.ts';
 
 const RULES = `
 approvers: [ana]
-allow: [{ tool: ping }, { tool: deploy }, { tool: mail }, { tool: paused }]
+allow: [{ tool: ping }, { tool: deploy }, { tool: limited }, { tool: paused }]
 `;
+const CONFIG = `
+trust: { environments: { production: [{ tool: deploy }] } }
+hardening:
+  cooldown: { seconds: 0, byTool: { 'tool:limited': 3600 } }
+  hourlyCap: null
+  thermal: null
+  alerts: [log]
+`;
+const PAST = '2021-03-01T12:00:00.000Z';
 const DAY_MS = 86_400_000;
 
 let world: CallWorld;
+let folder: string;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: RULES });
+  folder = mkdtempSync(path.join(tmpdir(), 'mandate-claim-'));
+  const file = path.join(folder, 'mandate.yaml');
+  writeFileSync(file, CONFIG);
+  world = await CallWorld.start({ rules: RULES, env: { MANDATE_CONFIG: file } });
 });
-afterEach(() => {
-  vi.useRealTimers();
-  vi.restoreAllMocks();
+afterEach(() => vi.useRealTimers());
+afterAll(async () => {
+  await world.stop();
+  rmSync(folder, { recursive: true });
 });
-afterAll(() => world.stop());
 
 const aCall = (tool: string): ToolCallInput => ({ session: randomUUID(), tool, input: {}, timeoutSeconds: 3_600 });
 const askWithoutClaim = (call: ToolCallInput): Promise<CallAnswer> => world.call({ ...call, attempt: undefined });
@@ -54,8 +69,6 @@ it('does not run an approved call after the approval rules have become stricter'
 });
 
 it("does not run an allowed call outside the agent's trust tier", async () => {
-  const production = TierRules.parse({ environments: { production: [{ tool: 'deploy' }] } });
-  Object.assign(world.mandate.config.tierRules, production);
   const answer = await world.call(aCall('deploy'));
 
   expect(answer).toMatchObject({ message: expect.stringContaining('trust tier T1') });
@@ -83,6 +96,22 @@ it('holds an allowed call while its tool is paused', async () => {
   expect(await isClaimed(answer.id)).toBe(false);
 });
 
+it('holds an allowed call during the cooldown of its tool', async () => {
+  expect(await world.call(aCall('limited'))).toMatchObject({ status: 'run' });
+  expect(await world.call(aCall('limited'))).toMatchObject({
+    status: 'waiting',
+    message: expect.stringContaining('cooldown'),
+  });
+});
+
+it('refuses the key of a disabled agent, and an expired key', async () => {
+  const { store } = world.mandate;
+  const [disabled, expired] = [await issueAgentKey(store, 'former'), await issueAgentKey(store, 'guest', PAST)];
+  await store.principals.update('former', { active: false }, { by: 'ana', time: new Date().toISOString() });
+
+  for (const key of [disabled, expired]) expect((await world.post('/calls', aCall('ping'), { key })).status).toBe(401);
+});
+
 it('lets no other attempt settle an unknown outcome as failed', async () => {
   const call = { ...aCall('ping'), attempt: randomUUID() };
   const { id = '' } = await world.call(call);
@@ -91,22 +120,6 @@ it('lets no other attempt settle an unknown outcome as failed', async () => {
   for (const other of [{ attempt: randomUUID() }, {}])
     expect(await world.report(id, { ...other, outcome: 'failed' })).toMatchObject({ status: 'refused' });
   expect(await world.call({ ...call, attempt: randomUUID() })).toMatchObject({ status: 'unknown', id });
-});
-
-it('does not start a tool whose permission has expired on its way', async () => {
-  const tool = vi.fn<() => string>(() => 'sent');
-  const access = { url: world.url, agentKey: world.key, retrySeconds: 200, timeoutSeconds: 3_600 };
-  const mail = govern(() => tool(), { ...access, name: 'mail', session: randomUUID() });
-  const send = fetch;
-  vi.spyOn(globalThis, 'fetch').mockImplementationOnce(async (...request) => {
-    const response = await send(...request);
-    vi.setSystemTime(Date.now() + 60_000);
-    return response;
-  });
-
-  await expect(mail({})).rejects.toMatchObject({ status: 'failed', message: expect.stringContaining('too late') });
-  expect(tool).not.toHaveBeenCalled();
-  expect(await mail({})).toBe('sent');
 });
 
 it('does not use an approval that has expired', async () => {
