@@ -333,22 +333,30 @@ describe('an action without an approval', () => {
   const approvalRules = MinimumApprovalRules.parse({
     ledger_done: { approvers: [{ id: 'olga' }], allowNone: true, minConfidence: 0.8 },
   });
+  const webhook = { kind: 'webhook', target: { url: 'https://example.com/hook' }, payload: { body: 1 } };
 
-  it.each([
-    ['asks people after all where its agent is less sure than the approval rules want', 0.5, ['olga']],
-    ['goes out where its agent is as sure as they want', 0.8, undefined],
-  ])('%s', async (_what, confidence, asked) => {
+  it.each<[string, object, string, string[]?]>([
+    [
+      'asks people after all where its agent is less sure than the approval rules want',
+      { confidence: 0.5 },
+      'pending',
+      ['olga'],
+    ],
+    ['asks people after all where a detector has a concern', { concern: 'An unknown item.' }, 'pending', ['olga']],
+    ['goes out where its agent is as sure as they want', {}, 'approved'],
+    ['is rejected where the approval rules do not allow it', { action: webhook }, 'rejected'],
+  ])('%s', async (_what, changes, status, asked) => {
     const draftId = newId();
     const request = new RequestOnStore(store, { approvalRules }, `action/${draftId}`);
     const action = { kind: 'ledger_done', target: { item: 'one' }, payload: {} };
 
     await request.open(
-      { draftId, action, agent: 'bot', run: 'run-1', requester: 'gus', approval: 'none', confidence },
+      { draftId, action, agent: 'bot', run: 'run-1', requester: 'gus', approval: 'none', confidence: 0.8, ...changes },
       'action',
     );
 
     const state = (await store.requests.get(draftId))?.state;
     expect(state?.question?.approval.approvers.map(({ id }) => id)).toEqual(asked);
-    expect(state?.draft?.status).toBe(asked === undefined ? 'approved' : 'pending');
+    expect(state?.draft?.status).toBe(status);
   });
 });

@@ -64,6 +64,15 @@ describe('an executed action', () => {
     ]);
   });
 
+  it('is given up after its timeoutSeconds', async () => {
+    const request = await approved('/hang', { timeoutSeconds: 1 });
+
+    const { status } = await desk.goOn(request.draftId);
+
+    // On a busy machine, the time can be over before anything is sent.
+    expect(['needs_reconciliation', 'completed_with_error']).toContain(status);
+  });
+
   it('is signed in its approved form with the current key', async () => {
     const request = await approved();
 
@@ -87,15 +96,16 @@ describe('an executed action', () => {
   });
 
   it('never starts after the draft has expired, even if the claim took that long', async () => {
+    vi.useFakeTimers({ toFake: ['Date'] });
     const late = await approved('/ok', { ttlSeconds: 60 });
     const slow = await approved('/ok', { ttlSeconds: 60 });
     const claimLate = whose('claimRequestEffect', (claim) => async (...given) => {
       const claimed = await claim(...given);
-      vi.setSystemTime(Date.now() + 59_999);
+      vi.setSystemTime(Date.now() + 1_000);
       return claimed;
     });
 
-    vi.useFakeTimers({ toFake: ['Date'] });
+    vi.setSystemTime(Date.now() + 59_000);
     const begun = await desk.carryOut(slow.draftId, claimLate);
     const expired = await desk.carryOut(late.draftId);
 

@@ -200,6 +200,18 @@ describe('people are asked', () => {
     },
   );
 
+  it('already during a pause, if it was withdrawn', async () => {
+    const { agent, id } = await anAgentWith();
+    const request = to('/ok', { agent });
+    await desk.store.pauses.pause({ scope: 'agent', agent }, { ...now(), reason: 'looking' });
+    await desk.follow(request);
+    await withdraw(desk.store, id);
+
+    await desk.carryOut(request.draftId);
+
+    expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'pending' });
+  });
+
   it('and when they refuse it then, it is rejected', async () => {
     const { agent, id } = await anAgentWith();
     const request = to('/ok', { agent });

@@ -3,11 +3,13 @@ import type { DispatchOutcome, DispatchRequest } from '../../../src/contract/dis
 import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { TierRules } from '../../../src/policy/agent/tier.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { closesItem, openedAgent } from '../../support/agent-record.ts';
+import { anAgentInput, closesItem, openedAgent } from '../../support/agent-record.ts';
 import { openDesk } from '../../support/desk.ts';
 import type { Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
+import { executeAction } from '../../support/executed-action.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
+import { anAgentStage } from '../../support/pipelines.ts';
 import { startReceiver } from '../../support/receiver.ts';
 import type { Receiver } from '../../support/receiver.ts';
 
@@ -38,6 +40,17 @@ async function revoke({ run, agent }: DispatchRequest): Promise<void> {
   const time = new Date().toISOString();
   const body = { by: 'olga', reason: 'enough' };
   await desk.store.ledger.append([{ entryId: `${run}/revoked`, run, agent, type: 'agent.revoked', time, body }]);
+}
+
+/** Records that the agent of a stage has proposed an action. */
+async function recordAsProposal(request: DispatchRequest, spec = anAgentInput()): Promise<void> {
+  const [id, { agents }] = [`agent/${request.run}/work`, desk.store];
+  await agents.getOrCreate(id, request, () => openedAgent(spec));
+  await agents.judgeProposalOnce(id, closesItem(), (agent) => ({
+    answer: { outcome: 'accepted', draftId: request.draftId },
+    request,
+    changed: new AgentLifecycle(agent),
+  }));
 }
 
 async function expectNothingConsumed(request: DispatchRequest): Promise<void> {
@@ -147,27 +160,53 @@ describe('an approved draft is refused, with nothing consumed,', () => {
     await expectRecorded(request, await desk.outcome(request.draftId));
   });
 
-  it.each<[string, Partial<DispatchRequest>, string, RegExp]>([
-    [
-      'if its effect is restricted, despite all approvals',
-      { declared: ['venture_kill'] },
-      'terminal_unrecoverable',
-      /venture_kill.*mandate attest/,
-    ],
-    [
-      'if the executor does not allow it',
-      { action: { kind: 'webhook', target: { url: 'http://192.0.2.1/elsewhere' }, payload: { body: 1 } } },
-      'verify_failed',
-      /MANDATE_WEBHOOK_URLS/,
-    ],
-  ])('%s', async (_when, overrides, status, error) => {
-    const request = toReceiver(overrides);
+  it.each<[string, string, DispatchRequest['declared']]>([
+    ['as its agent declares', '/ok', ['venture_kill']],
+    ['by its target', '/v1/accounts/7/close', []],
+  ])('if its effect is restricted %s', async (_how, path, declared = []) => {
+    const request = aDispatch(`${receiver.url}${path}`, { approval: 'none', declared });
 
     const outcome = await desk.follow(request);
 
-    expect(outcome).toMatchObject({ status, error: expect.stringMatching(error) });
+    const error = expect.stringMatching(/venture_kill.*mandate attest/);
+    expect(outcome).toMatchObject({ status: 'terminal_unrecoverable', error });
     await expectNothingConsumed(request);
     await expectRecorded(request, outcome);
+  });
+
+  it.each<[string, Parameters<typeof anAgentInput>[0], RegExp]>([
+    ['scope', { scope: [{ url: 'https://example.com/*' }] }, /outside the scope/],
+    ['tier', { agent: { ...anAgentStage().agent, tier: 'T0' } }, /T0/],
+  ])('when it is outside the %s of the stage that has proposed it', async (_limit, stage, error) => {
+    const request = toReceiver();
+    await recordAsProposal(request, anAgentInput(stage));
+
+    expect(await desk.follow(request)).toMatchObject({ status: 'verify_failed', error: expect.stringMatching(error) });
+    await expectNothingConsumed(request);
+  });
+
+  it('when it no longer matches its kind', async () => {
+    const request = toReceiver({
+      action: { kind: 'webhook', target: { address: receiver.url }, payload: { body: 1 } },
+    });
+    await executeAction(desk.store, request, { proposed: new Date().toISOString() });
+
+    const error = expect.stringMatching(/target of webhook/);
+    expect(await desk.goOn(request.draftId)).toMatchObject({ status: 'verify_failed', error });
+    await expectNothingConsumed(request);
+  });
+
+  it('when people have rejected the same action in its run since', async () => {
+    const request = toReceiver();
+    const twin = aDispatch('', { action: request.action, run: request.run });
+    for (const each of [request, twin]) await desk.propose(each);
+    await desk.tell(twin.draftId, 'reject', { by: 'ana', reason: 'not on a Friday' });
+
+    await desk.carryOut(request.draftId);
+
+    const error = expect.stringContaining('not on a Friday');
+    expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'rejected', error });
+    await expectNothingConsumed(request);
   });
 
   it('when the approval rules have become stricter since', async () => {
@@ -243,14 +282,7 @@ describe('an approved draft waits', () => {
     };
     const [overdue, free] = [toReceiver(suspends), toReceiver()];
     const [held, foreign] = [toReceiver({ run: overdue.run }), toReceiver({ ...suspends, run: free.run })];
-    const agent = `agent/${overdue.run}/work`;
-    const { agents } = desk.store;
-    await agents.getOrCreate(agent, overdue, () => openedAgent());
-    await agents.judgeProposalOnce(agent, closesItem(), (its) => ({
-      answer: { outcome: 'accepted', draftId: overdue.draftId },
-      request: overdue,
-      changed: new AgentLifecycle(its),
-    }));
+    await recordAsProposal(overdue);
     for (const each of [overdue, foreign]) await desk.propose(each);
     vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 61_000 });
     for (const { draftId } of [overdue, foreign]) await desk.pass(draftId);

@@ -45,6 +45,17 @@ describe('a row that was changed in the database', () => {
     expect(receiver.count(request.draftId)).toBe(0);
   });
 
+  it('does not mislead the look-up if it is the claim of an unknown outcome', async () => {
+    const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
+    await desk.follow(request);
+
+    // At this address, the receiver would confirm the delivery.
+    change("update effect_claims set draft = replace(draft, '/answer/', '/kept/') where draft_id = ?", request.draftId);
+    await desk.lookUp(request.draftId);
+
+    expect(await desk.outcome(request.draftId)).toMatchObject({ status: 'needs_reconciliation' });
+  });
+
   it('is found when it is an entry of the ledger', async () => {
     const request = aDispatch(`${receiver.url}/ok`, { approval: 'none' });
     await desk.follow(request);
