@@ -339,17 +339,6 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(await factsOf(['ana', 'ben', 'eve'])).toContain('2 more: You, ben or eve');
   });
 
-  it('escapes the text of agents, and reveals hidden characters', async () => {
-    const world = await open();
-    const id = await world.ask(POST);
-
-    const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
-
-    expect(page).toContain('&lt;b&gt;Hi&lt;/b&gt;');
-    expect(page).toContain('U+202E');
-    expect(page).not.toContain('\u202e');
-  });
-
   it('reveals foreign letters in names and commands, but not in sentences', async () => {
     const world = await open();
     const payload = { command: 'git push \u0455ite', why: 'Срочно, очень' };

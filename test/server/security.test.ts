@@ -74,6 +74,18 @@ describeOnSqlite('the security of the page', (fresh) => {
     },
   );
 
+  it('escapes the text of agents, and reveals hidden characters', async () => {
+    const world = await open();
+    const action = { kind: 'post', target: {}, payload: { text: '<b>Hi</b> \u202Eana' } };
+    const id = await world.ask({ action, approvers: [{ id: 'ana' }] });
+
+    const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
+
+    expect(page).toContain('&lt;b&gt;Hi&lt;/b&gt;');
+    expect(page).toContain('U+202E');
+    expect(page).not.toContain('\u202E');
+  });
+
   it('changes nothing with GET requests', async () => {
     const world = await open();
     const ana = await world.signIn('ana');
