@@ -1,5 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { McpWorld } from './support/mcp-world.ts';
+import { FOR_BANK, McpWorld } from './support/mcp-world.ts';
 
 const saying = (text: string, isError = false): object => ({ text: expect.stringContaining(text), isError });
 
@@ -30,4 +30,11 @@ it('executes an approved call with its edits, and not a rejected one', async () 
   expect(await session.call('delete_account', { to: 'bob' })).toEqual(saying('because I say so', true));
   expect(await world.listRequests('bob')).toEqual([]);
   expect(project.calls()).toEqual(['pay ada 9']);
+});
+
+it('hides the credentials of a server from the model', async () => {
+  const env = { BANK_TOKEN: 'secret-of-the-bank' };
+  const session = await world.addProject().connect([...FOR_BANK, '--env', 'BANK_TOKEN'], env);
+
+  expect(await session.call('balance', { fault: 'leak' })).toEqual(saying('"BANK_TOKEN":"[redacted BANK_TOKEN]"'));
 });

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { copyFile } from '../support/backup.ts';
+import { backUp, copyFile } from '../support/backup.ts';
 import { describeOnEachDatabase, describeOnSqlite, openFresh } from '../support/databases.ts';
 import { tokenFor } from '../support/tokens.ts';
 
@@ -14,6 +14,21 @@ describeOnEachDatabase('the missing results of a restored database', (fresh) => 
 
     expect(await recovery.listUnacceptedLostWorkflows()).toHaveLength(lost.length);
     expect(await globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
+  });
+});
+
+describeOnSqlite('a database that loses a ledger entry which this process has seen', (fresh) => {
+  it('stops everything', async () => {
+    const database = await fresh();
+    const store = await database.open();
+    await store.migrate();
+    const backup = backUp('file' in database.location ? database.location.file : '');
+    await tokenFor(store, 'ana');
+
+    backup.restore();
+    await store.recovery.guardLedger();
+
+    expect(await store.globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
   });
 });
 

@@ -1,14 +1,21 @@
+import { randomUUID } from 'node:crypto';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import Sqlite from 'libsql';
+import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { acceptLostWorkflows } from '../../../src/activities/recovery/accept-lost.ts';
+import type { AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
+import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { createMandate } from '../../../src/client.ts';
+import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
-import { NO_LIMITS } from '../../store/facts.ts';
 import { backUp } from '../../support/backup.ts';
-import { aDispatch, becomes, outcomeOf, reconcile, requestOf, startDispatch } from '../../support/dispatches.ts';
+import type { Backup } from '../../support/backup.ts';
+import { aDispatch, approve, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
 import { startMandate } from '../../support/mandate.ts';
+import { aMandate, grantIn } from '../../support/mandates.ts';
 import type { Mandate } from '../../support/mandate.ts';
+import { anAgentStage, aProposal, aRunRequest } from '../../support/pipelines.ts';
 import { startReceiver } from '../../support/receiver.ts';
 import type { Receiver } from '../../support/receiver.ts';
 import { until } from '../../support/until.ts';
@@ -18,9 +25,17 @@ let receiver: Receiver;
 let sweep: BackgroundTask;
 beforeAll(async () => {
   receiver = await startReceiver();
-  mandate = await startMandate({ env: receiver.env, roles: ['worker', 'executor'] });
-  const { client, store } = mandate;
-  sweep = startEndingOrphanedWork({ workflows: client.workflow, store, everyMs: 300, onTrouble: () => undefined });
+  mandate = await startMandate({ env: receiver.env });
+  sweep = startEndingOrphanedWork({
+    workflows: mandate.client.workflow,
+    store: mandate.store,
+    everyMs: 500,
+    onTrouble: () => undefined,
+  });
+});
+afterEach(async () => {
+  vi.useRealTimers();
+  await startAgain();
 });
 afterAll(async () => {
   await sweep.stop();
@@ -28,51 +43,98 @@ afterAll(async () => {
   await receiver.close();
 });
 
-describe('an action whose workflow was terminated', () => {
-  it('ends when people were still asked about it, and the question is withdrawn', async () => {
-    const handle = await startDispatch(mandate.client, aDispatch(`${receiver.url}/ok`));
-    const requestId = await requestOf(handle);
+/** Accepts the lost outcomes and resumes everything, as an operator does. */
+async function startAgain(): Promise<AcceptedWorkflow[]> {
+  const { client, store } = mandate;
+  const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
+  await guardAgainstLoss(deps);
+  const accepted = await acceptLostWorkflows(deps);
+  while ((await store.globalStops.getGlobalStop()) !== undefined) {
+    const orderId = randomUUID();
+    await store.globalStops.resumeNextStep({ orderId, by: 'olga', reason: 'accepted', time: new Date().toISOString() });
+  }
+  return accepted;
+}
 
-    await handle.terminate('an operator ended it');
+const noticesAbout = async (id: string): Promise<string[]> =>
+  (await mandate.store.notifications.listAbout(id)).map((each) => each.class);
 
-    expect(await becomes(handle, 'cancelled')).toMatchObject({
-      error: expect.stringMatching(/before its action started/),
-    });
-    expect(await createMandate(mandate.client).request(requestId)).toMatchObject({ status: 'cancelled' });
-  });
+const backUpNow = (): Backup => backUp(path.join(mandate.folder, 'mandate.db'));
 
-  it('stays listed, and is settled by a person, when its outcome was unknown', async () => {
-    const request = aDispatch(`${receiver.url}/answer/500`, { approval: 'none' });
-    const handle = await startDispatch(mandate.client, request);
-    await becomes(handle, 'needs_reconciliation');
+describe('a database that is set back after an effect', () => {
+  it.each(['before its request', 'after its request'])(
+    'to a moment %s has its outcome again, once accepted',
+    async (when) => {
+      const request = aDispatch(`${receiver.url}/ok`);
+      const before = backUpNow();
+      const handle = await startDispatch(mandate.client, request);
+      await requestOf(handle);
+      const after = backUpNow();
+      await approve(mandate.client, handle);
+      const outcome = await handle.result();
 
-    await handle.terminate('an operator ended it');
-    const current = mandate.client.workflow.getHandle(handle.workflowId) as typeof handle;
-    await until('a new execution', async () => (await current.describe()).status.name === 'RUNNING');
+      (when === 'before its request' ? before : after).restore();
+      await until(
+        'it being missed',
+        async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0,
+      );
+      expect(await mandate.store.globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
+      const accepted = await startAgain();
 
-    expect(await createMandate(mandate.client).unknowns()).toMatchObject([{ draftId: request.draftId }]);
-    expect(await reconcile(current, 'happened')).toMatchObject({ outcome: 'accepted' });
-    expect(await current.result()).toMatchObject({ status: 'completed' });
-    expect(receiver.count(request.draftId)).toBe(1);
-  });
+      expect(accepted.map(({ id }) => id)).toEqual([handle.workflowId]);
+      expect(await outcomeOf(handle)).toMatchObject({ status: 'completed', receipt: outcome.receipt });
+      expect(await noticesAbout(request.draftId)).toEqual(['database_set_back']);
+      expect(receiver.count(request.draftId)).toBe(1);
+      const again = await startDispatch(mandate.client, request);
+      expect(await again.result()).toMatchObject({ status: 'completed' });
+      expect(receiver.count(request.draftId)).toBe(1);
+    },
+  );
 });
 
-// It comes last, because it leaves everything stopped.
-it('stops everything after a restore that has lost an effect, and gets its outcome back from Temporal', async () => {
-  const { client, store, folder } = mandate;
-  const request = aDispatch(`${receiver.url}/ok`);
-  const handle = await startDispatch(client, request);
-  await requestOf(handle);
-  const backup = backUp(path.join(folder, 'mandate.db'));
-  await handle.signal('approve', 'ana');
-  const { receipt } = await handle.result();
+it.each([
+  ['without approval', 'none' as const],
+  ['under a standing approval for one use', { approvers: [{ id: 'ana' }] }],
+])('a turn that is repeated after a restore executes its action once: %s', async (_how, approval) => {
+  const scope = { agents: ['worker-1'], targets: [{ url: `${receiver.url}/**` }] };
+  if (approval !== 'none') await grantIn(mandate.store, aMandate({ maxUses: 1 }, scope));
+  const action = { kind: 'webhook', target: { url: `${receiver.url}/ok` }, payload: { body: { pay: 100 } } };
+  const stage = anAgentStage([aProposal({ action }), 'answer', 'wait'], { actions: [{ kind: 'webhook', approval }] });
+  const client = createMandate(mandate.client);
+  const { runId } = await client.start(aRunRequest([{ ...stage, agent: { ...stage.agent, repeatable: true } }]));
+  const agentId = agentWorkflowId(runId, 'work');
+  const proposed = (): Promise<string> =>
+    until('a settled draft', async () => {
+      const [draft] = await mandate.store.agents.listProposedDrafts(agentId);
+      return draft?.status === 'completed' && draft.draftId;
+    });
+  const draftId = await proposed();
+  const database = new Sqlite(path.join(mandate.folder, 'mandate.db'), { timeout: 5_000 });
+  database.exec(`delete from proposals; delete from requests where id = '${draftId}'; delete from effect_claims`);
+  database.exec('delete from mandate_uses; update mandates set uses = 0');
+  database.close();
+  await until('it being missed', async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0);
+  await startAgain();
+
+  await mandate.rest(['agents']);
+  await mandate.work(['agents']);
+
+  expect(await proposed()).toBe(draftId);
+  expect(receiver.count(draftId)).toBe(1);
+  await mandate.client.workflow.getHandle(runWorkflowId(runId)).cancel();
+});
+
+it('ends a request that was opened after the backup, and notifies its requester', async () => {
+  const backup = backUpNow();
+  const handle = await startDispatch(mandate.client, aDispatch(`${receiver.url}/ok`));
+  const requestId = await requestOf(handle);
 
   backup.restore();
-  await until('the lost workflow', async () => (await store.recovery.listUnacceptedLostWorkflows()).length > 0);
-  expect(await until('the stop', () => store.globalStops.getGlobalStop())).toMatchObject({ by: 'mandate' });
-  await acceptLostWorkflows({ workflows: client.workflow, store, limits: NO_LIMITS });
+  // The sweep leaves workflows alone that are younger than 30 seconds.
+  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
 
-  expect(await outcomeOf(handle)).toMatchObject({ status: 'completed', receipt });
-  expect(await (await startDispatch(client, request)).result()).toMatchObject({ status: 'completed' });
-  expect(receiver.count(request.draftId)).toBe(1);
+  await expect(handle.result()).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
+  expect(await mandate.store.notifications.listAbout(requestId)).toMatchObject([
+    { class: 'effect_refused', to: ['gus'] },
+  ]);
 });

@@ -1,10 +1,11 @@
 import Sqlite from 'libsql';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { createMandate } from '../../../src/client.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
-import { aDispatch, becomes, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
+import { aDispatch, becomes, outcomeOf, reconcile, requestOf, startDispatch } from '../../support/dispatches.ts';
 import type { DispatchHandle } from '../../support/dispatches.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
@@ -50,6 +51,18 @@ async function takenUp(handle: DispatchHandle): Promise<DispatchHandle> {
 }
 
 describe('an action whose workflow was terminated', () => {
+  it('ends when people were still asked about it, and the question is withdrawn', async () => {
+    const handle = await to('/ok', { approval: { approvers: [{ id: 'ana' }] } });
+    const requestId = await requestOf(handle);
+
+    await handle.terminate('an operator ended it');
+
+    expect(await becomes(handle, 'cancelled')).toMatchObject({
+      error: expect.stringMatching(/before its action started/),
+    });
+    expect(await createMandate(mandate.client).request(requestId)).toMatchObject({ status: 'cancelled' });
+  });
+
   it('ends when it was approved and not claimed yet', async () => {
     await mandate.rest(['executor']);
     const handle = await to('/ok');
@@ -74,6 +87,20 @@ describe('an action whose workflow was terminated', () => {
     expect(await becomes(handle, 'completed')).toMatchObject({ result: 'executed' });
     expect(receiver.count(idOf(handle))).toBe(1);
     expect(await mandate.recorded((await outcomeOf(handle)).run)).not.toContain('effect.unknown');
+  });
+
+  it('stays listed, and is settled by a person, when its outcome was unknown', async () => {
+    const handle = await to('/answer/500');
+    await becomes(handle, 'needs_reconciliation');
+
+    await handle.terminate('an operator ended it');
+    const current = await takenUp(handle);
+
+    const unknowns = await createMandate(mandate.client).unknowns();
+    expect(unknowns.map(({ draftId }) => draftId)).toContain(idOf(handle));
+    expect(await reconcile(current, 'happened')).toMatchObject({ outcome: 'accepted' });
+    expect(await current.result()).toMatchObject({ status: 'completed' });
+    expect(receiver.count(idOf(handle))).toBe(1);
   });
 });
 

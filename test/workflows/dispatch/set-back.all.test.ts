@@ -8,7 +8,7 @@ import type { AcceptedWorkflow } from '../../../src/activities/recovery/accept-l
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../../../src/activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
 import { createMandate } from '../../../src/client.ts';
-import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
+import { runWorkflowId } from '../../../src/contract/ids.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
@@ -18,9 +18,8 @@ import { openSharedStore } from '../../support/databases.ts';
 import { aDispatch, approve, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
 import type { DispatchHandle } from '../../support/dispatches.ts';
 import { startMandate } from '../../support/mandate.ts';
-import { aMandate, grantIn } from '../../support/mandates.ts';
 import type { Mandate } from '../../support/mandate.ts';
-import { anAgentStage, aProposal, aRunRequest } from '../../support/pipelines.ts';
+import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { startReceiver } from '../../support/receiver.ts';
 import type { Receiver } from '../../support/receiver.ts';
 import { tokenFor } from '../../support/tokens.ts';
@@ -62,9 +61,6 @@ async function startAgain(): Promise<AcceptedWorkflow[]> {
   }
   return accepted;
 }
-
-const noticesAbout = async (id: string): Promise<string[]> =>
-  (await mandate.store.notifications.listAbout(id)).map((each) => each.class);
 
 const backUpNow = (): Backup => backUp(path.join(mandate.folder, 'mandate.db'));
 
@@ -116,69 +112,6 @@ describe.each(MOMENTS)('a database that is set back, to a moment %s, while an ef
   });
 });
 
-describe('a database that is set back after an effect', () => {
-  it.each(['before its request', 'after its request'])(
-    'to a moment %s has its outcome again, once accepted',
-    async (when) => {
-      const request = aDispatch(`${receiver.url}/ok`);
-      const before = backUpNow();
-      const handle = await startDispatch(mandate.client, request);
-      await requestOf(handle);
-      const after = backUpNow();
-      await approve(mandate.client, handle);
-      const outcome = await handle.result();
-
-      (when === 'before its request' ? before : after).restore();
-      await until(
-        'it being missed',
-        async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0,
-      );
-      expect(await mandate.store.globalStops.getGlobalStop()).toMatchObject({ by: 'mandate' });
-      const accepted = await startAgain();
-
-      expect(accepted.map(({ id }) => id)).toEqual([handle.workflowId]);
-      expect(await outcomeOf(handle)).toMatchObject({ status: 'completed', receipt: outcome.receipt });
-      expect(await noticesAbout(request.draftId)).toEqual(['database_set_back']);
-      expect(receiver.count(request.draftId)).toBe(1);
-      const again = await startDispatch(mandate.client, request);
-      expect(await again.result()).toMatchObject({ status: 'completed' });
-      expect(receiver.count(request.draftId)).toBe(1);
-    },
-  );
-});
-
-it.each([
-  ['without approval', 'none' as const],
-  ['under a standing approval for one use', { approvers: [{ id: 'ana' }] }],
-])('a turn that is repeated after a restore executes its action once: %s', async (_how, approval) => {
-  const scope = { agents: ['worker-1'], targets: [{ url: `${receiver.url}/**` }] };
-  if (approval !== 'none') await grantIn(mandate.store, aMandate({ maxUses: 1 }, scope));
-  const action = { kind: 'webhook', target: { url: `${receiver.url}/ok` }, payload: { body: { pay: 100 } } };
-  const stage = anAgentStage([aProposal({ action }), 'answer', 'wait'], { actions: [{ kind: 'webhook', approval }] });
-  const client = createMandate(mandate.client);
-  const { runId } = await client.start(aRunRequest([{ ...stage, agent: { ...stage.agent, repeatable: true } }]));
-  const agentId = agentWorkflowId(runId, 'work');
-  const proposed = (): Promise<string> =>
-    until('a settled draft', async () => {
-      const [draft] = await mandate.store.agents.listProposedDrafts(agentId);
-      return draft?.status === 'completed' && draft.draftId;
-    });
-  const draftId = await proposed();
-  const database = new Sqlite(path.join(mandate.folder, 'mandate.db'), { timeout: 5_000 });
-  database.exec(`delete from proposals; delete from requests where id = '${draftId}'; delete from effect_claims`);
-  database.exec('delete from mandate_uses; update mandates set uses = 0');
-  database.close();
-  await until('it being missed', async () => (await mandate.store.recovery.listUnacceptedLostWorkflows()).length > 0);
-  await startAgain();
-
-  await mandate.rest(['agents']);
-  await mandate.work(['agents']);
-
-  expect(await proposed()).toBe(draftId);
-  expect(receiver.count(draftId)).toBe(1);
-  await mandate.client.workflow.getHandle(runWorkflowId(runId)).cancel();
-});
-
 it('restores the end of a run that changes at the same time', async () => {
   const client = createMandate(mandate.client);
   const { runId } = await client.start(aRunRequest([anAgentStage()]));
@@ -199,21 +132,6 @@ it('restores the end of a run that changes at the same time', async () => {
   });
 
   expect([isRecorded, (await store.runs.get(runId))?.status]).toEqual([true, 'completed']);
-});
-
-it('ends a request that was opened after the backup, and notifies its requester', async () => {
-  const backup = backUpNow();
-  const handle = await startDispatch(mandate.client, aDispatch(`${receiver.url}/ok`));
-  const requestId = await requestOf(handle);
-
-  backup.restore();
-  // The sweep leaves workflows alone that are younger than 30 seconds.
-  vi.useFakeTimers({ toFake: ['Date'], now: Date.now() + 60_000 });
-
-  await expect(handle.result()).rejects.toMatchObject({ cause: { type: 'RequestLost' } });
-  expect(await mandate.store.notifications.listAbout(requestId)).toMatchObject([
-    { class: 'effect_refused', to: ['gus'] },
-  ]);
 });
 
 it('a database that has everything is never taken for one that was set back', async () => {
