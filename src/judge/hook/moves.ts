@@ -19,7 +19,7 @@ export function addMoves(context: Context, ...environments: readonly Env[]): Con
     environments
       .flatMap((env) => listMovedPaths(place, env))
       .map((path) => resolve(context.project, expandHome(path)))
-      .flatMap((path) => (existsSync(path) ? [path, realpathSync(path)] : [path]))
+      .flatMap((path) => (existsSync(path) ? [path, realpathSync.native(path)] : [path]))
       .map((path) => [toPosixPath(path), place.path] as const),
   );
   return { ...context, moves };

@@ -7,11 +7,11 @@ import { errorMessage } from '../../../contract/text.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { nameFallback } from '../../../judge/hook/faults.ts';
 import type { HookRules } from '../../../judge/hook/faults.ts';
-import { lintRules } from '../../../judge/lint.ts';
 import { describeRulesOff } from '../../../judge/rule-set.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { confirmChanges } from '../../confirm.ts';
 import { printToStderr } from '../../output.ts';
+import { prepareFindings } from '../../rules/findings.ts';
 
 const EXTENDS = 'extends: built-in';
 
@@ -34,8 +34,8 @@ export async function reviewRules(project: string, config: Config, isConfirmed: 
     await offerBuiltInRules(file, name, given.text ?? '', isConfirmed);
   }
   const loaded = loadHookRules(project, config.dataFolder);
-  const findings = lintRules(loaded.rules, { tools: new Map(), people: [], groups: [] });
-  print(...findings.map(({ line, message }) => `${name}${line === undefined ? '' : `:${line}`}: ${message}`));
+  const listFindings = await prepareFindings(config);
+  print(...listFindings(name, loaded));
   return loaded;
 }
 
