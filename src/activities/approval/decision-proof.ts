@@ -27,9 +27,17 @@ export function createAgentKey(): { readonly key: string; readonly id: string; r
   return { key: token.replace('mdt_', AGENT_KEY_PREFIX), ...stored };
 }
 
+// The digests of the secrets that have matched, by public key. An agent sends its key with each call, and deriving the
+// public key is slow. Callers still read revocations from the database.
+const MATCHED = new Map<string, string>();
+
 /** Returns whether a token belongs to this public key (base64url). */
 export function doesTokenMatchPublicKey(token: PersonalToken, publicKey: string): boolean {
-  return exportPublicKey(derivePrivateKey(token)) === publicKey;
+  const digest = createHash('sha256').update(token.secret).digest('base64');
+  if (MATCHED.get(publicKey) === digest) return true;
+  if (exportPublicKey(derivePrivateKey(token)) !== publicKey) return false;
+  MATCHED.set(publicKey, digest);
+  return true;
 }
 
 export function createProof(token: PersonalToken, proven: Proven, timeMs: number): string {

@@ -34,6 +34,7 @@ function addClientQueryTimeout(
       }, timeoutMs);
     });
     try {
+      holdUntilNextTick(client);
       const name = statements.nameOf(client, text, parameters);
       return await Promise.race([client.query({ ...(name && { name }), text, values: [...parameters] }), timeout]);
     } catch (error) {
@@ -51,6 +52,12 @@ function addClientQueryTimeout(
     // With an error, the pool closes the connection, even if a query is still unanswered.
     release: () => client.release(lost ?? statements.isFull(client)),
   };
+}
+
+/** Lets the statements of one turn leave in one packet. */
+function holdUntilNextTick({ connection: { stream } }: PoolClient): void {
+  stream.cork();
+  process.nextTick(() => stream.uncork());
 }
 
 const READ_ONLY = '25006';

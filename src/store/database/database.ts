@@ -13,7 +13,12 @@ export interface Connection {
   readonly kysely: Kysely<Tables>;
   /** Missing if this process cannot see the database's disk. */
   isDiskFull?(): boolean;
-  /** Prevents other transactions from appending to the ledger until this transaction ends. */
+  /** Runs a transaction. Default: one of `kysely`. */
+  transact?<T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T>;
+  /**
+   * Prevents other transactions from appending to the ledger until this transaction ends. In `write`, statements that
+   * start after this call run under the lock, so the caller can wait for all of them together.
+   */
   lockLedger(tx: Transaction<Tables>): Promise<void>;
   /** Runs a schema change, which may take longer than other work. */
   runSlowSchemaChange<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
@@ -69,10 +74,11 @@ export function createDatabase(connection: Connection): Database {
   const following = new WeakMap<Transaction<Tables>, (() => void)[]>();
   const runTransactionThenCallbacks = async <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> => {
     const follows: (() => void)[] = [];
-    const result = await kysely.transaction().execute((tx) => {
+    const run = (tx: Transaction<Tables>): Promise<T> => {
       following.set(tx, follows);
       return work(tx);
-    });
+    };
+    const result = await (connection.transact?.(run) ?? kysely.transaction().execute(run));
     for (const follow of follows) follow();
     return result;
   };

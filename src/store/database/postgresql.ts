@@ -7,11 +7,12 @@ import {
   PostgresQueryCompiler,
   sql,
 } from 'kysely';
-import type { DatabaseConnection, PostgresPool } from 'kysely';
+import type { DatabaseConnection, PostgresPool, Transaction } from 'kysely';
 import { type CustomTypesConfig, Pool, TypeOverrides, types } from 'pg';
 import { addQueryTimeout } from './bounded-pool.ts';
 import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
+import { sendAndWait, transactInPipeline } from './pipeline.ts';
 import { PreparedStatements } from './prepared-statements.ts';
 import type { Tables } from './tables.ts';
 import { getErrorCode, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
@@ -55,6 +56,7 @@ export async function openPostgresql(
     connectionString: replaceVerifyFullAliases(url),
     connectionTimeoutMillis: CONNECT_TIMEOUT_MS,
     keepAlive: true,
+    pipeline: true,
     keepAliveInitialDelayMillis: KEEP_ALIVE_AFTER_MS,
     fallback_application_name: 'mandate',
     types: parseBigintsAsNumbers(),
@@ -75,12 +77,15 @@ export async function openPostgresql(
       ? error
       : new StoreUnavailable(explainConnectionError(where, error), { cause: error });
   }
+  const locks = new WeakMap<Transaction<Tables>, Promise<void>>();
   return {
     kind: 'postgresql',
     where,
     kysely,
-    lockLedger: async (tx) => {
-      await sql`select pg_advisory_xact_lock(${sql.lit(LEDGER_LOCK)})`.execute(tx);
+    transact: (work) => transactInPipeline(bounded, { begin: BEGIN, connect: (one) => createKysely(one, BEGIN) }, work),
+    lockLedger(tx) {
+      if (!locks.has(tx)) locks.set(tx, sendAndWait(tx, sql`select pg_advisory_xact_lock(${sql.lit(LEDGER_LOCK)})`));
+      return locks.get(tx) as Promise<void>;
     },
     runSlowSchemaChange: (work) => work(slow),
   };
