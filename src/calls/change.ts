@@ -1,16 +1,18 @@
 import { randomUUID } from 'node:crypto';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import type { RequestChanges } from '../policy/approval/request-state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
+import { getErrorCode } from '../store/database/unavailable.ts';
 import type { Store } from '../store/open.ts';
 
 /** The new version of a call, or `changed` if another process was faster. */
 export type Changed = StoredCall | 'changed';
 
-type CallUpdate = RequestUpdate<number> & { readonly state: CallRequest };
+type CallUpdate = RequestUpdate<number> & { readonly state: CallRequest; readonly changes: RequestChanges };
 
 /** Builds the update of a call's draft, whose answer is the new version number. `call` replaces parts of the call. */
 export function buildCallUpdate(
@@ -45,6 +47,14 @@ export async function saveUpdate(
       : { createCallerAnswer: () => null },
   );
   return version === null ? 'changed' : { ...stored, version, state: update.state };
+}
+
+const UNIQUE_VIOLATION = '23505';
+
+/** PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert a new action first. */
+export function yieldToEqualCall(error: unknown): 'changed' {
+  if (getErrorCode(error) === UNIQUE_VIOLATION) return 'changed';
+  throw error;
 }
 
 export function createCaller(id: string): { readonly id: string; readonly call: string; readonly nowMs: number } {

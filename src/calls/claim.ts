@@ -9,7 +9,7 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
 import type { Call } from './call.ts';
-import { buildCallUpdate, changeCall, createCaller } from './change.ts';
+import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall } from './change.ts';
 import type { Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
@@ -41,7 +41,12 @@ export async function claimCall(
 }
 
 /** Checks pauses, limits and the budget, and writes the claim or its refusal, all in one transaction. */
-async function saveClaim(call: Call, action: StoredCall, ruling: Ruling, deps: CallDeps): Promise<Changed> {
+async function saveClaim(
+  call: Call,
+  { unsaved, ...action }: StoredCall,
+  ruling: Ruling,
+  deps: CallDeps,
+): Promise<Changed> {
   const { holder, callId, sessionId, given } = call;
   let { state } = action;
   const { draft } = state;
@@ -52,7 +57,7 @@ async function saveClaim(call: Call, action: StoredCall, ruling: Ruling, deps: C
   const claim = toClaim(before, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
   const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
-  const version = await deps.store.requests.claimRequestEffect(
+  const claiming = deps.store.requests.claimRequestEffect(
     { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
     claim,
     { ...deps.limits, attestations: [], mandate: draft.mandate, budget: findBudget(state, ruling) },
@@ -68,7 +73,9 @@ async function saveClaim(call: Call, action: StoredCall, ruling: Ruling, deps: C
       ({ state } = update);
       return update;
     },
+    unsaved && { ...action, unsaved },
   );
+  const version = await (unsaved === undefined ? claiming : claiming.catch(yieldToEqualCall));
   return version === 'changed' ? version : { ...action, version, state };
 }
 

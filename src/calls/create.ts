@@ -8,27 +8,28 @@ import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { getErrorCode } from '../store/database/unavailable.ts';
 import { toCallState } from './call.ts';
 import type { Call } from './call.ts';
-import { buildCallUpdate, createCaller } from './change.ts';
+import { buildCallUpdate, createCaller, yieldToEqualCall } from './change.ts';
 import type { Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
+import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
 
-const UNIQUE_VIOLATION = '23505';
 const RESTORED =
   "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
 
 // An approval stays usable for at least this long after the deadline of its request.
 const USABLE_SECONDS = 86_400;
 
-/** Saves the action that follows `latest`. Its workflow starts only if the call needs people or has to wait. */
+/**
+ * Creates the action that follows `latest`. Its workflow starts only if the call needs people or has to wait. With
+ * `isSavedLater`, its claim saves it, which spares a transaction.
+ */
 export async function createAction(
   call: Call,
-  latest: StoredCall | undefined,
-  ruling: Ruling,
+  { latest, ruling, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
@@ -36,38 +37,46 @@ export async function createAction(
   // A change of the rules must not lift the hold of an action that may have happened.
   const restoredFrom = before?.call.isWithdrawn && before.restoredFrom;
   for (let repetition = (before?.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const inserted = await insertAction(call, ruling, { repetition, restoredFrom }, deps);
+    const action = buildAction(call, ruling, { repetition, restoredFrom });
+    const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
   }
 }
 
-async function insertAction(
+function buildAction(
   call: Call,
   ruling: Ruling,
   { repetition, restoredFrom }: { readonly repetition: number; readonly restoredFrom: string | undefined },
-  { store }: CallDeps,
-): Promise<Changed | 'taken'> {
+): Required<StoredCall> {
   const id = deriveCallId(call.identity, repetition);
-  const caller = { ...createCaller(id), execution: NO_WORKFLOW, given: call.identity };
+  const nowMs = Date.now();
   const state = { ...toCallState(call, ruling), repetition };
-  const created = createDraft(toDispatch(id, call, state.question), caller.nowMs);
+  const created = createDraft(toDispatch(id, call, state.question), nowMs);
   const draft = { ...created, ...omitUndefined({ restoredFrom }), call: state };
-  const request = { requestId: id, workflowId: actionWorkflowId(id), createdAtMs: caller.nowMs, draft };
+  const request = { requestId: id, workflowId: actionWorkflowId(id), createdAtMs: nowMs, draft };
   const update = buildCallUpdate(request, (changing) => {
     changing.recordCreation(ruling.verdict !== 'allow');
     if (ruling.verdict === 'allow') changing.approveWithoutAsking();
   });
+  const opening = { execution: NO_WORKFLOW, given: call.identity };
+  return { ...opening, version: 1, lastCall: '', state: update.state, unsaved: update.changes };
+}
+
+async function insertAction(
+  { unsaved, ...action }: Required<StoredCall>,
+  { store }: CallDeps,
+): Promise<Changed | 'taken'> {
+  const { state, execution, given } = action;
+  const caller = { ...createCaller(state.requestId), execution, given };
   const version = await store.requests
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
-      existing === undefined ? update : { createCallerAnswer: () => (isCall(existing.state) ? 'changed' : 'taken') },
+      existing === undefined
+        ? { state, changes: unsaved, createCallerAnswer: (saved) => saved }
+        : { createCallerAnswer: () => (isCall(existing.state) ? 'changed' : 'taken') },
     )
-    .catch((error: unknown) => {
-      // PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert it first.
-      if (getErrorCode(error) === UNIQUE_VIOLATION) return 'changed' as const;
-      throw error;
-    });
-  return typeof version === 'string' ? version : { ...caller, lastCall: caller.call, version, state: update.state };
+    .catch(yieldToEqualCall);
+  return typeof version === 'string' ? version : { ...action, lastCall: caller.call, version };
 }
 
 function toDispatch(draftId: string, { agent, action, sessionId, given }: Call, question: CallQuestion): DispatchInput {

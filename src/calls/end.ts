@@ -25,7 +25,7 @@ export async function denyCall(
   deps: CallDeps,
 ): Promise<CallAnswer | 'changed'> {
   const kept = ruling.isFaulty === true ? action : undefined;
-  if (action !== undefined && kept === undefined && (await withdraw(action, explainDenial(ruling), deps)) === 'changed')
+  if (action !== undefined && kept === undefined && (await withdrawAction(action, ruling, deps)) === 'changed')
     return 'changed';
   const record = toRecord(call, toCallState(call, ruling));
   await deps.store.agentSessions.recordCall({ ...record, result: 'denied', id: randomUUID() });
@@ -34,7 +34,7 @@ export async function denyCall(
 
 export async function withdrawDenied(agent: string, call: ToolCall, denial: Denial, deps: CallDeps): Promise<void> {
   for (const action of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
-    if (isUnclaimed(action.state)) await withdraw(action, explainDenial(denial), deps);
+    if (isUnclaimed(action.state)) await withdrawAction(action, denial, deps);
 }
 
 /** Withdraws a request whose terms the rules have changed. The next round asks again in a new one. */
@@ -50,8 +50,9 @@ export async function endAction(action: StoredCall, { why, reason }: Obstacle, d
   return tellWorkflow(deps.client, ended);
 }
 
-function explainDenial({ rule, because }: Denial): string {
-  return `Rule ${rule} now denies this call: ${because}`;
+/** Withdraws an open action that a rule now denies. */
+export function withdrawAction(action: StoredCall, { rule, because }: Denial, deps: CallDeps): Promise<Changed> {
+  return withdraw(action, `Rule ${rule} now denies this call: ${because}`, deps);
 }
 
 async function withdraw(action: StoredCall, reason: string, { client, store }: CallDeps): Promise<Changed> {

@@ -16,6 +16,7 @@ import { createFrameworkEntrance } from './entrances/framework.ts';
 import { readFacts } from './facts.ts';
 import { nextCallStep } from './next.ts';
 import type { CallStep, Progress } from './next.ts';
+import { createRecheck } from './recheck.ts';
 import { findCall, markOverdue, reportOutcome, tellOutcome } from './report.ts';
 import type { Ruling } from './ruling.ts';
 import { Wait } from './wait.ts';
@@ -30,6 +31,8 @@ export interface Calls {
   report(agent: string, id: string, outcome: CallOutcome, connection?: Connection): Promise<OutcomeAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
   withdraw(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
+  /** Withdraws the requests of absent agents that changed rules deny. Call it at intervals. */
+  readonly recheck: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
   read(agent: string, id: string): Promise<CallAnswer | undefined>;
   /** Returns whether an approval rule of the operator names a tool. */
@@ -56,6 +59,8 @@ export function createCalls(deps: CallDeps): Calls {
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
 
     withdraw: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
+
+    recheck: createRecheck(deps),
 
     async read(agent, id) {
       const action = await findCall(agent, id, deps.store);
@@ -89,13 +94,15 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
  * the version of its action.
  */
 export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: CallDeps): Promise<CallAnswer | Changed> {
+  // Only a claim saves a new action. For any other step, the next round creates it again.
+  if ('action' in step && step.action?.unsaved !== undefined && step.do !== 'claim') return 'changed';
   switch (step.do) {
     case 'answer':
       return step.answer;
     case 'deny':
       return denyCall(call, step.action, step.ruling, deps);
     case 'create':
-      return createAction(call, step.latest, step.ruling, deps);
+      return createAction(call, step, deps);
     case 'withdraw':
       return withdrawRequest(step.action, deps);
     case 'wait':
@@ -118,7 +125,10 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
 /** Returns the progress of a call after a step that has not answered it. */
 export function remember(before: Progress, step: CallStep, result: Changed): Progress {
   const written = result === 'changed' ? undefined : result;
-  const joinedId = (written ?? ('action' in step ? step.action : undefined))?.state.requestId ?? before.joinedId;
+  const action = written ?? ('action' in step ? step.action : undefined);
+  // An equal call may save its own action under this id, which must not become the action of this call.
+  if (action?.unsaved !== undefined) return { ...before, written, mustSave: true };
+  const joinedId = action?.state.requestId ?? before.joinedId;
   const hasTried = step.do === 'wait' || (step.do === 'claim' && written !== undefined);
   if (step.do !== 'withdraw') return { ...before, joinedId, written, triedId: hasTried ? joinedId : before.triedId };
   return { joinedId, withdrawnFor: written === undefined ? before.withdrawnFor : step.terms };

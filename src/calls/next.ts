@@ -22,6 +22,8 @@ export interface Progress {
   readonly written?: StoredCall | undefined;
   /** The action that the call has already tried to claim, or has waited for. */
   readonly triedId?: string | undefined;
+  /** Set once the call has tried to save a new action with its claim. */
+  readonly mustSave?: true;
   /** The terms for which the call has last withdrawn a request. */
   readonly withdrawnFor?: string | undefined;
 }
@@ -41,7 +43,12 @@ export interface CallFacts extends Progress {
 export type CallStep =
   | { readonly do: 'answer'; readonly answer: CallAnswer }
   | { readonly do: 'deny'; readonly action: StoredCall | undefined; readonly ruling: Ruling }
-  | { readonly do: 'create'; readonly latest: StoredCall | undefined; readonly ruling: Ruling }
+  | {
+      readonly do: 'create';
+      readonly latest: StoredCall | undefined;
+      readonly ruling: Ruling;
+      readonly isSavedLater: boolean;
+    }
   | { readonly do: 'withdraw'; readonly action: StoredCall; readonly terms: string }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
   | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
@@ -50,13 +57,13 @@ export type CallStep =
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallStep {
-  const { stop, action, latest, ruling, approval } = facts;
+  const { stop, action, ruling, approval } = facts;
   if (stop !== undefined && (action === undefined || isUnclaimed(action.state)))
     return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
   if (action !== undefined && isConflict(action.state, call))
     return { do: 'answer', answer: describeConflict(action.state) };
   if (ruling?.verdict === 'deny') return { do: 'deny', action, ruling };
-  if (action === undefined) return { do: 'create', latest, ruling: ruling as Ruling };
+  if (action === undefined) return toCreation(call, facts, ruling as Ruling);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
 
   const terms = findNewTerms(call, action.state, ruling);
@@ -74,6 +81,15 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   const { deferred: _deferred, ...ready } = action.state.draft;
   return { do: 'answer', answer: describeCall({ ...action.state, draft: ready }, call.callId) };
+}
+
+function toCreation({ holder }: Call, { latest, mustSave }: CallFacts, ruling: Ruling): CallStep {
+  return {
+    do: 'create',
+    latest,
+    ruling,
+    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave,
+  };
 }
 
 function nextStepAfterClaim({ holder }: Call, action: StoredCall, nowMs: number): CallStep {

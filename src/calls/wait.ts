@@ -1,5 +1,6 @@
 import type { CallAnswer } from '../contract/call/call.ts';
 import { describeCall } from '../policy/call/answer.ts';
+import { getDueMs } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -8,8 +9,10 @@ import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { startWorkflow } from './workflow.ts';
 
-// Changes by this process end a wait at once. Those of other processes are found after this time.
-const LOOK_EVERY_MS = 500;
+// The store does not notice a rules file that is new in its folder.
+const LOOK_EVERY_MS = 20_000;
+// A time that has passed, such as by the clock of another process, must not make the call spin.
+const SHORTEST_MS = 100;
 // Even a call that does not wait learns whether a worker refuses its request, or a standing approval covers it.
 const OPEN_WITHIN_MS = 15_000;
 
@@ -20,6 +23,7 @@ export class Wait {
   private readonly waitMs: number;
   private readonly startMs = performance.now();
   private readonly calledAtMs = Date.now();
+  private readAtMs = this.startMs;
   private startedId: string | undefined;
   private askedId: string | undefined;
 
@@ -30,7 +34,7 @@ export class Wait {
   }
 
   /** Waits until the action may have changed. Returns the answer if the time is up, or if the caller has gone. */
-  async forChange({ state, execution }: StoredCall): Promise<CallAnswer | 'changed'> {
+  async forChange({ state, execution, version }: StoredCall): Promise<CallAnswer | 'changed'> {
     const { call, deps, waitMs } = this;
     const { requestId, draft, question } = state;
     const { signal } = call.connection;
@@ -46,7 +50,10 @@ export class Wait {
     const limitMs = isPending && question === undefined ? Math.max(waitMs, OPEN_WITHIN_MS) : waitMs;
     const leftMs = this.startMs + limitMs - performance.now();
     if (leftMs <= 0) return answer;
-    await deps.store.toolCalls.waitForChange(requestId, Math.min(leftMs, LOOK_EVERY_MS), signal);
+    const dueMs = draft.status === 'executing' ? getDueMs(draft) : (draft.deferred?.untilMs ?? Infinity);
+    const ms = Math.min(leftMs, LOOK_EVERY_MS, Math.max(dueMs - Date.now(), SHORTEST_MS));
+    await deps.store.toolCalls.waitForChange({ id: requestId, version, readAtMs: this.readAtMs }, ms, signal);
+    this.readAtMs = performance.now();
     return signal?.aborted === true ? answer : 'changed';
   }
 

@@ -1,14 +1,10 @@
 const TOKEN = /"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[\w.]+|[^\s()]/gs;
 
 /**
- * Returns whether two names of budgets differ only in spelling: spaces, quotes, parentheses, `100.0` for `100`, or
- * `input["to"]` for `input.to`. Uses are stored under the name that their line had at the time.
+ * Returns the name under which the uses of a budget are stored. It ignores the spelling of the line: spaces, quotes,
+ * parentheses, `100.0` for `100`, or `input["to"]` for `input.to`. A change here needs a migration.
  */
-export function isSameBudget(a: string, b: string): boolean {
-  return a === b || normalize(a) === normalize(b);
-}
-
-function normalize(name: string): string {
+export function toBudgetKey(name: string): string {
   const plain = name.replaceAll(/\s*\[\s*(["'])([a-z_]\w*)\1\s*\]/gi, '.$2').replaceAll(/\bmcp__(\S+?)__/g, '$1/');
   return (plain.match(TOKEN) ?? [])
     .flatMap((token) => {

@@ -15,6 +15,7 @@ import { redactSecretsIn } from '../policy/secrets.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack } from './database/database.ts';
 import type { Database, LedgerPlace } from './database/database.ts';
+import { send } from './database/pipeline.ts';
 import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 
@@ -111,13 +112,17 @@ export function createLedger(database: Database) {
   };
 }
 
-/** Appends facts in the transaction of the change that they record. */
+/**
+ * Appends facts in the transaction of the change that they record. `check` reads under the ledger's lock, in the same
+ * round trip as the ledger's own read, and can reject the transaction before anything is appended.
+ */
 export async function appendFacts(
   database: Database,
   tx: Transaction<Tables>,
   facts: readonly LedgerFact[],
+  check?: () => Promise<void>,
 ): Promise<void> {
-  await appendValidFacts(database, tx, facts.map(toValidFact));
+  await appendValidFacts(database, tx, facts.map(toValidFact), check);
 }
 
 /**
@@ -185,23 +190,27 @@ async function appendValidFacts(
   database: Database,
   tx: Transaction<Tables>,
   facts: readonly LedgerFact[],
+  check?: () => Promise<void>,
 ): Promise<LedgerEntry[]> {
-  if (facts.length === 0) return [];
-  await database.lockLedger(tx);
-  const entries: LedgerEntry[] = [];
-  for (let start = 0; start < facts.length; start += BATCH) {
-    entries.push(...(await appendBatch(database, tx, facts.slice(start, start + BATCH))));
-  }
-  return entries;
+  if (facts.length === 0 && check === undefined) return [];
+  const [batch, rest] = [facts.slice(0, BATCH), facts.slice(BATCH)];
+  const seen = database.getLastSeenEntry();
+  const [, known] = await Promise.all([
+    database.lockLedger(tx),
+    batch.length === 0 ? undefined : readEntriesNeededToAppend(tx, batch, seen),
+    check?.(),
+  ]);
+  if (known === undefined) return [];
+  const entries = await appendBatch(database, tx, batch, { seen, known });
+  return [...entries, ...(await appendValidFacts(database, tx, rest))];
 }
 
 async function appendBatch(
   database: Database,
   tx: Transaction<Tables>,
   facts: readonly LedgerFact[],
+  { seen, known }: { readonly seen: LedgerPlace | undefined; readonly known: readonly LedgerEntry[] },
 ): Promise<LedgerEntry[]> {
-  const seen = database.getLastSeenEntry();
-  const known = await readEntriesNeededToAppend(tx, facts, seen);
   if (seen !== undefined && !known.some(({ hash }) => hash === seen.hash)) throw new DatabaseSetBack(seen);
   const byId = new Map(known.map((entry) => [entry.entryId, entry]));
   const runHeads = new Map(known.map((entry) => [entry.run, entry]));
@@ -227,7 +236,7 @@ async function appendBatch(
 
   const rows = added.map((entry) => ({ ...entry, body: canonicalize(entry.body) }));
   if (rows.length > 0) {
-    await tx.insertInto('ledger').values(rows).execute();
+    await send(tx, tx.insertInto('ledger').values(rows));
     await database.runAppendHook(tx, added);
     database.runAfterCommit(tx, () => database.notifyEntryListener(added));
   }

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { loadRulesText } from '../../src/config/agent-rules.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
-import { isSameBudget } from '../../src/judge/budget-name.ts';
+import { toBudgetKey } from '../../src/judge/budget-name.ts';
 import { evaluate } from '../../src/judge/conditions.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { evaluateExpression } from '../../src/policy/run/condition.ts';
@@ -74,5 +74,5 @@ it.each([
   ['input.amount <= 1000 && input.to == "a b"', false],
 ])('takes the budget under %j for the same: %s', (when, isSame) => {
   const name = (condition: string): string => `tool pay when ${condition}: input.amount`;
-  expect(isSameBudget(name('input.amount <= 100 && input.to == "a b"'), name(when))).toBe(isSame);
+  expect(toBudgetKey(name('input.amount <= 100 && input.to == "a b"')) === toBudgetKey(name(when))).toBe(isSame);
 });

@@ -21,6 +21,8 @@ import { findRunningPageServer } from './running-server.ts';
 import { loadExtensions } from '../../temporal/extensions.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 
+const RECHECK_EVERY_MS = 2_000;
+
 interface ServeOptions {
   readonly listen: string;
   readonly json?: boolean;
@@ -131,6 +133,10 @@ export async function startApproverPage(
       checkRestore: () => guardAgainstLoss({ workflows: client.workflow, store }),
     });
     const log = createPageLog(config.log);
+    const { runInBackground } = await import('../../worker/role-worker.ts');
+    // Calls and readiness report an unavailable database.
+    const rechecking = runInBackground(calls.recheck, () => undefined, RECHECK_EVERY_MS);
+    cleanUps.push(() => rechecking.stop());
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
     const { isBehindGateway } = await import('../../config/mcp/gateways.ts');
     const mcp = createMcpEntrance({ store, calls, limits, log, dataFolder: config.dataFolder });

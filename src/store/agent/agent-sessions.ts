@@ -4,10 +4,12 @@ import type { AgentSession, AgentSessionCall } from '../../contract/agent/sessio
 import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
+import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findToolPauses, pauseKey } from '../../policy/pause.ts';
 import type { PauseTarget } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { IS_TOOL_PAUSE } from '../run/stops.ts';
 import { appendFacts, isRecorded } from '../ledger.ts';
@@ -107,8 +109,7 @@ export function createCodingAgentSessions(database: Database) {
       ),
 
     /** Records a call in the ledger and counts it. */
-    recordCall: (call: RecordedCall): Promise<void> =>
-      database.write((tx) => recordCodingAgentCallOnce(database, tx, call)),
+    recordCall: (call: RecordedCall): Promise<void> => database.write((tx) => recordCallOnce(database, tx, call)),
 
     /** Marks a session as ended. Its next call reopens it. */
     async markEnded(sessionId: string, endedAt: string): Promise<void> {
@@ -180,20 +181,25 @@ export function sqlCountCalls(database: Database, agent: string, { from, to }: P
     where ${sqlAgentOfSession(database)} = ${agent} and last_call_at >= ${from} and last_call_at < ${to}`;
 }
 
-export async function recordCodingAgentCallOnce(
-  database: Database,
-  tx: Transaction<Tables>,
-  recorded: RecordedCall,
-): Promise<void> {
+async function recordCallOnce(database: Database, tx: Transaction<Tables>, recorded: RecordedCall): Promise<void> {
+  const fact = toCallFact(recorded);
+  const [, isKnown] = await Promise.all([database.lockLedger(tx), isRecorded(tx, fact.entryId)]);
+  if (isKnown) return;
+  await appendFacts(database, tx, [fact]);
+  await countCall(tx, recorded);
+}
+
+export function toCallFact(recorded: RecordedCall): LedgerFact {
   const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
-  const entryId = `${run}/${id}`;
-  await database.lockLedger(tx);
-  if (await isRecorded(tx, entryId)) return;
   const body = { call, folder, rule, because, ...omitUndefined({ request, line, rulesVersion }) };
-  await appendFacts(database, tx, [{ entryId, run, agent: null, type: `call.${result}`, time, body }]);
+  return { entryId: `${run}/${id}`, run, agent: null, type: `call.${result}`, time, body };
+}
+
+/** Counts a call for its session. Call it after the append of its entry, which sets the order of locks. */
+export function countCall(tx: Transaction<Tables>, { sessionId, result, time, folder }: RecordedCall): Promise<void> {
   const counts = { ...NONE, [result]: 1 };
-  await addSessionCallCounts(tx, [
+  return addSessionCallCounts(tx, [
     { id: sessionId, folder, startedAt: time, lastCallAt: time, endedAt: null, ...counts },
   ]);
 }
@@ -201,7 +207,7 @@ export async function recordCodingAgentCallOnce(
 async function addSessionCallCounts(tx: Transaction<Tables>, rows: readonly Tables['agent_sessions'][]): Promise<void> {
   const sqlStoredPlusNewCount = (column: keyof typeof NONE): RawBuilder<number> =>
     sql`${sql.ref(`agent_sessions.${column}`)} + ${sql.ref(`excluded.${column}`)}`;
-  await tx
+  const upsert = tx
     .insertInto('agent_sessions')
     .values(rows)
     .onConflict((conflict) =>
@@ -216,8 +222,8 @@ async function addSessionCallCounts(tx: Transaction<Tables>, rows: readonly Tabl
         // A client can resume a session that has ended.
         endedAt: sql`case when excluded.last_call_at > agent_sessions.ended_at then null else agent_sessions.ended_at end`,
       }),
-    )
-    .execute();
+    );
+  await send(tx, upsert);
   // In the order of time, so that two transactions cannot wait for each other.
   const sorted = rows.toSorted((one, other) => one.lastCallAt.localeCompare(other.lastCallAt));
   for (const { lastCallAt, allowed, asked, denied } of sorted)

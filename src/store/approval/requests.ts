@@ -5,19 +5,22 @@ import { parsePromotion } from '../../contract/agent/trust.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { truncate } from '../../contract/text.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import { appendChanges, createEmptyChanges } from '../../policy/approval/request-state.ts';
 import type { Fact, RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { claimEffect, countLostEffect, PreventedClaim, restoreClaim, settleClaim } from '../dispatch/claims.ts';
-import type { ClaimResult, ClaimTerms, PastEffect, SettleClaim, SettleResult } from '../dispatch/claims.ts';
+import type { ClaimEnd, ClaimResult, ClaimTerms, PastEffect, SettleClaim, SettleResult } from '../dispatch/claims.ts';
 import type { ClaimRequest } from '../dispatch/claim.ts';
 import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { saveStandingApprovals } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
 import { isCall } from '../../policy/call/call-request.ts';
+import { countCall, toCallFact } from '../agent/agent-sessions.ts';
 import { saveCall } from '../call/save-call.ts';
 import { saveDecision } from '../overview/decisions.ts';
 import { saveUsedProofs } from './proofs.ts';
@@ -48,6 +51,8 @@ export interface RequestUpdate<Answer> {
   readonly execution?: string;
   /** The previous version, if it is higher than the stored one. */
   readonly versionFrom?: number;
+  /** Set if the update saves a claim. */
+  readonly claimEnd?: ClaimEnd | undefined;
   /** Returns the answer to the caller as plain JSON. The answer is saved for repeated calls. */
   readonly createCallerAnswer: (version: number) => Answer;
 }
@@ -112,24 +117,30 @@ export function createRequests(database: Database, notices: Notifications) {
     /**
      * Claims the draft of a request unless a stop or a limit prevents it, and saves the result of `createUpdate` in the
      * same transaction. Returns `changed` if the request has another `version` or if the time `byMs` has passed. The
-     * caller must then judge the request again.
+     * caller must then judge the request again. With `created`, the same transaction creates the request.
      */
     async claimRequestEffect<Answer>(
       caller: Caller & { readonly version: number; readonly byMs: number },
       claim: ClaimRequest,
       terms: ClaimTerms,
       createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
+      created?: StoredRequest & { readonly unsaved: RequestChanges },
     ): Promise<Answer | 'changed'> {
-      const attemptClaim = (preventedResult?: ClaimResult): Promise<Answer | 'changed'> =>
+      const attemptClaim = (prevented?: ClaimResult): Promise<Answer | 'changed'> =>
         upsertInTransaction<Answer | 'changed'>(
           caller,
           async (current, tx): Promise<RequestUpdate<Answer | 'changed'>> => {
-            if (current?.version !== caller.version || Date.now() >= caller.byMs)
+            const request = created === undefined ? current : current === undefined ? created : undefined;
+            if (request?.version !== caller.version || Date.now() >= caller.byMs)
               return { createCallerAnswer: () => 'changed' };
-            if (current.state.draft?.restoredFrom !== undefined)
-              return createUpdate(current.state, { claimed: false, why: 'unconfirmed' });
-            return createUpdate(current.state, preventedResult ?? (await claimEffect(database, tx, claim, terms)));
+            const refusal = request.state.draft?.restoredFrom === undefined ? prevented : UNCONFIRMED;
+            const { result, end } = refusal ? { result: refusal } : await claimEffect(database, tx, claim, terms);
+            const update = createUpdate(request.state, result);
+            const changes = createEmptyChanges();
+            for (const each of [created?.unsaved, update.changes]) if (each !== undefined) appendChanges(changes, each);
+            return { ...update, changes, versionFrom: request.version, claimEnd: end };
           },
+          created,
         );
       try {
         return await attemptClaim();
@@ -200,6 +211,8 @@ export function createRequests(database: Database, notices: Notifications) {
   };
 }
 
+const UNCONFIRMED: ClaimResult = { claimed: false, why: 'unconfirmed' };
+
 async function lockRequestRow(database: Database, tx: Transaction<Tables>, id: string) {
   return (
     tx
@@ -217,7 +230,7 @@ async function saveRequestChange<Answer>(
   tx: Transaction<Tables>,
   { id, call, nowMs }: Caller,
   current: StoredRequest | undefined,
-  { state, changes, execution, versionFrom = 0, createCallerAnswer }: RequestUpdate<Answer>,
+  { state, changes, execution, versionFrom = 0, claimEnd, createCallerAnswer }: RequestUpdate<Answer>,
   opening: Pick<StoredRequest, 'execution' | 'given'>,
 ): Promise<Answer> {
   const version = Math.max(current?.version ?? 0, versionFrom) + (state === undefined ? 0 : 1);
@@ -233,25 +246,17 @@ async function saveRequestChange<Answer>(
     state: JSON.stringify(state),
     ...toRequestColumns(state),
   };
-  if (current === undefined) {
-    const { workflowId, createdAtMs } = state;
-    await tx
-      .insertInto('requests')
-      .values({
-        id,
-        workflowId,
-        createdAt: new Date(createdAtMs).toISOString(),
-        ...opening,
-        ...columns,
-      })
-      .execute();
-  } else {
-    await tx
-      .updateTable('requests')
-      .set({ ...columns, ...(execution === undefined ? {} : { execution }) })
-      .where('id', '=', id)
-      .execute();
-  }
+  const createdAt = new Date(state.createdAtMs).toISOString();
+  const first = { id, workflowId: state.workflowId, createdAt, execution: opening.execution, given: opening.given };
+  await send(
+    tx,
+    current === undefined
+      ? tx.insertInto('requests').values({ ...first, ...columns })
+      : tx
+          .updateTable('requests')
+          .set({ ...columns, ...(execution === undefined ? {} : { execution }) })
+          .where('id', '=', id),
+  );
   await savePendingApproverRows(tx, id, state, current?.state);
   await saveRejections(tx, state, current?.state);
   await saveDecision(tx, state, current?.state);
@@ -265,8 +270,11 @@ async function saveRequestChange<Answer>(
   const facts = changes.facts.map((fact, index) =>
     toLedgerFact(fact, `${state.workflowId}/${version}/${index}`, nowMs),
   );
-  await appendFacts(database, tx, facts);
-  if (isCall(state)) await saveCall(database, tx, state, current?.state.draft);
+  const claimed = isCall(state) ? await saveCall(database, tx, state, current?.state.draft) : undefined;
+  // All transactions wait for the ledger's lock, so it is taken last, and held for one round trip.
+  await appendFacts(database, tx, claimed === undefined ? facts : [...facts, toCallFact(claimed)], claimEnd?.check);
+  await claimEnd?.save();
+  if (claimed !== undefined) await countCall(tx, claimed);
   return result;
 }
 

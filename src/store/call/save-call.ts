@@ -1,41 +1,39 @@
-import { EventEmitter } from 'node:events';
 import type { Transaction } from 'kysely';
 import { getDueMs } from '../../policy/call/call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
-import { recordCodingAgentCallOnce } from '../agent/agent-sessions.ts';
+import type { RecordedCall } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { refundBudget } from './budgets.ts';
+import { CHANGED_CALLS } from './call-watch.ts';
 
-/** Emits the id of each call that this process changes. It is global, because server and worker have separate stores. */
-export const CHANGED_CALLS = new EventEmitter().setMaxListeners(0);
-
-/** Saves what follows from a change of a call's request, in the same transaction. */
+/** Saves what follows from a change of a call's request. If it is the claim, returns the call for its session's record. */
 export async function saveCall(
   database: Database,
   tx: Transaction<Tables>,
   { requestId: id, draft, question }: CallRequest,
   before: DraftState | undefined,
-): Promise<void> {
+): Promise<RecordedCall | undefined> {
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   const { status, begunAtMs, call } = draft;
-  if (status === before?.status) return;
+  if (status === before?.status) return undefined;
   const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because } = call;
   const columns = {
     callId,
     ended: isFinalStatus(status) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,
   };
-  await tx
+  const upsert = tx
     .insertInto('tool_calls')
     .values({ id, identity, repetition, ...columns })
-    .onConflict((conflict) => conflict.column('id').doUpdateSet(columns))
-    .execute();
-  if (status === 'completed_with_error') await refundBudget(tx, id);
-  if (begunAtMs === undefined || before?.begunAtMs !== undefined) return;
-  await recordCodingAgentCallOnce(database, tx, {
+    .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
+  await send(tx, upsert);
+  if (status === 'completed_with_error') await refundBudget(database, tx, id);
+  if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;
+  return {
     id: `${id}/claimed`,
     result: question === undefined ? 'allowed' : 'approved',
     requestId: id,
@@ -47,5 +45,5 @@ export async function saveCall(
     line,
     rulesVersion,
     because,
-  });
+  };
 }

@@ -2,15 +2,19 @@ import { sql } from 'kysely';
 import type { Kysely } from 'kysely';
 import type { Json } from '../../contract/json.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { RequestChanges } from '../../policy/approval/request-state.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { fitsBudget } from './budgets.ts';
-import { CHANGED_CALLS } from './save-call.ts';
+import { CallWatch, readControls } from './call-watch.ts';
+import type { WatchedCall } from './call-watch.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;
+  /** The changes of a new action that is not saved yet, because its claim will save it. */
+  readonly unsaved?: RequestChanges;
 }
 
 /** The `execution` of a call without a workflow. */
@@ -25,6 +29,7 @@ type Row = Omit<StoredCall, 'state'> & { readonly state: string };
 export function createToolCalls(database: Database) {
   const list = async (read: (db: Kysely<Tables>) => Promise<readonly Row[]>): Promise<StoredCall[]> =>
     (await database.read(read)).map((row) => ({ ...row, state: JSON.parse(row.state) as CallRequest }));
+  const watch = new CallWatch(database);
 
   return {
     /** Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. */
@@ -68,6 +73,18 @@ export function createToolCalls(database: Database) {
           .execute(),
       ),
 
+    /** Returns the open calls about which people were asked, and that no caller has claimed. */
+    listUnclaimed: (): Promise<StoredCall[]> =>
+      list((db) =>
+        selectCalls(db)
+          .where(OPEN)
+          .where('status', 'in', ['pending', 'suspended', 'approved'])
+          .where('summary', 'is not', null)
+          .execute(),
+      ),
+
+    readControls: (): Promise<string> => database.read(readControls),
+
     /** Returns those of the ids that have no claim. */
     async findUnclaimed(ids: readonly string[]): Promise<string[]> {
       if (ids.length === 0) return [];
@@ -99,19 +116,7 @@ export function createToolCalls(database: Database) {
       return row && (JSON.parse(row.result) as Json);
     },
 
-    /** Resolves when this process changes the call, after `ms`, or when `signal` aborts. */
-    waitForChange: (id: string, ms: number, signal?: AbortSignal): Promise<void> =>
-      new Promise((resolve) => {
-        const end = (): void => {
-          clearTimeout(timer);
-          CHANGED_CALLS.off(id, end);
-          signal?.removeEventListener('abort', end);
-          resolve();
-        };
-        const timer = setTimeout(end, signal?.aborted === true ? 0 : ms);
-        CHANGED_CALLS.on(id, end);
-        signal?.addEventListener('abort', end);
-      }),
+    waitForChange: (call: WatchedCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
   };
 }
 

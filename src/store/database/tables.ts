@@ -403,6 +403,14 @@ export const TABLES = {
     usedAt: text,
   },
 
+  /** The sum of a budget's uses after a time, so that a claim need not add them all. */
+  budget_totals: {
+    agent: asKey(text),
+    budget: asKey(text),
+    since: text,
+    spent: whole,
+  },
+
   /** Sessions of coding agents with the number of their calls by result. */
   agent_sessions: {
     id: asKey(text),

@@ -9,6 +9,7 @@ import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns } from './claim.ts';
 import type { Claim, ClaimRequest, Settlement } from './claim.ts';
 import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { useStandingApproval } from '../standing-approvals.ts';
 import type { StandingApprovalUse } from '../standing-approvals.ts';
@@ -67,35 +68,70 @@ export class PreventedClaim extends Error {
   }
 }
 
-/** Claims a draft unless a stop or a limit prevents it. A second claim of the same draft always fails. */
+/** The part of a claim that needs the ledger's lock, which its transaction takes last. */
+export interface ClaimEnd {
+  /** Throws PreventedClaim for a stop or a spent budget. Every stop and every other claim needs the same lock. */
+  readonly check: () => Promise<void>;
+  /** Saves the use of the budget. */
+  readonly save: () => Promise<void>;
+}
+
+/**
+ * Claims a draft unless a stop or a limit prevents it. A second claim of the same draft always fails. The transaction
+ * must run `end` before it commits.
+ */
 export async function claimEffect(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
   { limits, perAgent, attestations, mandate, budget }: ClaimTerms,
-): Promise<ClaimResult> {
+): Promise<{ readonly result: ClaimResult; readonly end?: ClaimEnd }> {
   const { draftId, time } = request;
   const aimed = { ...request, target: request.signed.draft.target };
-  const stop = await findEffectStop(tx, aimed);
-  if (stop !== undefined) return { claimed: false, why: 'stopped', stop };
-  const permit = await requestRateLimitPermit(database, tx, toPermitRequest(aimed, { limits, perAgent }));
-  if (permit.answer.kind !== 'granted') {
-    return { claimed: false, why: 'limited', answer: permit.answer, alerts: permit.alerts };
+  // A stop is reported before all other reasons.
+  const prevent = async (why: 'attestation_used' | 'not_covered'): Promise<never> => {
+    await requireUnstopped(tx, aimed);
+    throw new PreventedClaim({ claimed: false, why });
+  };
+  const { answer, alerts } = await requestRateLimitPermit(database, tx, toPermitRequest(aimed, { limits, perAgent }));
+  if (answer.kind !== 'granted') {
+    await requireUnstopped(tx, aimed);
+    return { result: { claimed: false, why: 'limited', answer, alerts } };
   }
-  await tx.insertInto('effect_claims').values(toClaimRow(request)).execute();
-  if (!(await tryMarkingEachAttestationUsed(tx, attestations, draftId, time)))
-    throw new PreventedClaim({ claimed: false, why: 'attestation_used' });
+  await send(tx, tx.insertInto('effect_claims').values(toClaimRow(request)));
+  if (!(await tryMarkingEachAttestationUsed(tx, attestations, draftId, time))) await prevent('attestation_used');
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
-  if (mandate !== undefined && use === undefined) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
-  if (database.kind === 'postgresql') await requireUnstopped(database, tx, aimed);
-  if (budget !== undefined) {
-    // No other claim can add to the sum: this one has the ledger's lock, or is SQLite's only writer.
-    const spent = await sumSpent(tx, request, budget);
-    if (spent + budget.amount > budget.max) throw new PreventedClaim({ claimed: false, why: 'not_covered' });
-    await useBudget(tx, request, budget);
-    await appendFacts(database, tx, warnOfBudget(request, budget, spent));
-  }
-  return { claimed: true, alerts: permit.alerts, ...(use === undefined ? {} : { use }) };
+  if (mandate !== undefined && use === undefined) await prevent('not_covered');
+  return { result: { claimed: true, alerts, ...(use && { use }) }, end: createClaimEnd(database, tx, aimed, budget) };
+}
+
+function createClaimEnd(
+  database: Database,
+  tx: Transaction<Tables>,
+  claim: ClaimRequest & Aimed,
+  budget: BudgetUse | undefined,
+): ClaimEnd {
+  let spent = 0;
+  return {
+    async check() {
+      [, spent] = await Promise.all([
+        requireUnstopped(tx, claim),
+        budget === undefined ? 0 : sumSpent(tx, claim, budget),
+      ]);
+      if (budget !== undefined && spent + budget.amount > budget.max)
+        throw new PreventedClaim({ claimed: false, why: 'not_covered' });
+    },
+    async save() {
+      if (budget === undefined) return;
+      await useBudget(tx, claim, budget, spent);
+      await appendFacts(database, tx, warnOfBudget(claim, budget, spent));
+    },
+  };
+}
+
+async function requireUnstopped(tx: Transaction<Tables>, claim: ClaimRequest & Aimed): Promise<void> {
+  const stop = await findEffectStop(tx, claim);
+  if (stop !== undefined) throw new PreventedClaim({ claimed: false, why: 'stopped', stop });
 }
 
 function toPermitRequest(
@@ -129,8 +165,11 @@ export async function restoreClaim(
   );
   await tx.insertInto('effect_claims').values(toClaimRow(request)).execute();
   await tryMarkingEachAttestationUsed(tx, attestations, draftId, time);
-  if (budget !== undefined) await useBudget(tx, request, budget);
-  return { use: mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time) };
+  const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
+  if (budget === undefined) return { use };
+  await database.lockLedger(tx);
+  await useBudget(tx, request, budget, await sumSpent(tx, request, budget));
+  return { use };
 }
 
 /** An effect with a known outcome whose claim was lost. */
@@ -152,20 +191,6 @@ export async function countLostEffect(
   if (answer.kind === 'granted')
     await settleRateLimitPermit(database, tx, { ...terms, lease: draftId, outcome, now: time });
   if (mandate !== undefined) await useStandingApproval(tx, mandate, draftId, time);
-}
-
-/**
- * An operator's stop may have succeeded while the claim waited for a lock. Every stop writes to the ledger, so the
- * ledger's lock prevents another stop until the claim is committed. As in settlements, this lock is taken last.
- */
-async function requireUnstopped(
-  database: Database,
-  tx: Transaction<Tables>,
-  claim: ClaimRequest & Aimed,
-): Promise<void> {
-  await database.lockLedger(tx);
-  const stop = await findEffectStop(tx, claim);
-  if (stop !== undefined) throw new PreventedClaim({ claimed: false, why: 'stopped', stop });
 }
 
 /**

@@ -2,6 +2,7 @@ import { sql } from 'kysely';
 import type { Transaction } from 'kysely';
 import type { Usage } from '../../contract/agent/usage.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 
 export const TALLIES = ['allowed', 'asked', 'denied', 'microUsd', 'tokens'] as const;
@@ -21,11 +22,11 @@ export function toSlot(time: string): string {
 export async function addToTally(tx: Transaction<Tables>, time: string, more: Partial<Tally>): Promise<void> {
   if (TALLIES.every((name) => (more[name] ?? 0) === 0)) return;
   const sums = TALLIES.map((name) => [name, sql`${sql.ref(`tallies.${name}`)} + ${sql.ref(`excluded.${name}`)}`]);
-  await tx
+  const upsert = tx
     .insertInto('tallies')
     .values({ slot: toSlot(time), ...NOTHING, ...more })
-    .onConflict((conflict) => conflict.column('slot').doUpdateSet(Object.fromEntries(sums) as Partial<Tally>))
-    .execute();
+    .onConflict((conflict) => conflict.column('slot').doUpdateSet(Object.fromEntries(sums) as Partial<Tally>));
+  await send(tx, upsert);
 }
 
 /** Returns what a change of a run's agent adds. Calls that ask are counted with their requests. */

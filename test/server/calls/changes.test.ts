@@ -65,6 +65,20 @@ it('uses an earlier approval only if the current terms accept its approver', asy
   expect(await world.client.draft(ids[1])).toMatchObject({ status: 'cancelled' });
 });
 
+it('withdraws the request of an absent agent that a new line denies, and no other', async () => {
+  const [denied, other] = [await ask(BY_ANA, aCall()), await ask(BY_ANA, aCall('mail'))];
+  world.writeRules('deny: [{ tool: refund, wehn: x }]');
+  await world.calls.recheck();
+  expect(await world.client.draft(denied)).toMatchObject({ status: 'pending' });
+
+  world.writeRules('deny: [{ tool: refund }]');
+  await until('the withdrawal', async () => {
+    await world.calls.recheck();
+    return (await world.client.draft(denied)).status === 'cancelled';
+  });
+  expect(await world.client.draft(other)).toMatchObject({ status: 'pending' });
+});
+
 it('withdraws an open and an approved request that a new line denies', async () => {
   const [open, approved] = [aCall(), aCall()];
   const ids = [await ask(BY_ANA, open), await ask(BY_ANA, approved)] as const;

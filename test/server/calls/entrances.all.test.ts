@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createCalls } from '../../../src/calls/gate.ts';
+import type { Calls } from '../../../src/calls/gate.ts';
 import { createMandate } from '../../../src/client.ts';
 import { loadRulesText } from '../../../src/config/agent-rules.ts';
 import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
@@ -18,6 +19,7 @@ import { until } from '../../support/until.ts';
 const BANK = fileURLToPath(new URL('../../mcp/fixtures/bank.mjs', import.meta.url));
 
 let world: HookWorld;
+let calls: Calls;
 let url: string;
 let project: string;
 let applied: string | undefined;
@@ -27,7 +29,7 @@ beforeAll(async () => {
   world = await HookWorld.start();
   const { config, client, store, folder: dataFolder } = world.mandate;
   const load = (text: string): ReturnType<typeof loadRulesText> => loadRulesText('applied.yaml', text);
-  const calls = createCalls({
+  calls = createCalls({
     ...config,
     client,
     store,
@@ -117,6 +119,19 @@ describe('a hook', () => {
     expect(await world.call('make two')).toContain('Denied by rule');
     expect(await world.call('ls')).toContain(`Request ${id} was withdrawn`);
     expect(await world.client.draft(id)).toMatchObject({ status: 'cancelled' });
+  });
+
+  it('loses its request to a new denial, also if it never asks again', async () => {
+    world.writeRules('wait: 1s\nask: [{ run: make four }, { run: make five }]');
+    for (const command of ['make four', 'make five']) await world.call(command);
+    const [denied, other] = [await findRequest('make four'), await findRequest('make five')];
+    world.writeRules('deny: [{ run: make four }]\nask: [{ run: make five }]');
+
+    await until('the withdrawal', async () => {
+      await calls.recheck();
+      return (await world.client.draft(denied)).status === 'cancelled';
+    });
+    expect(await world.client.draft(other)).toMatchObject({ status: 'pending' });
   });
 
   it('asks again about a call that a former approver has allowed for the session', async () => {

@@ -105,6 +105,22 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await world.call(call)).toMatchObject({ status: 'done' });
   });
 
+  it('does not run again any of several calls that were claimed together and lost', async () => {
+    const lost = Array.from({ length: 6 }, () => aCall());
+    const backup = await copyDatabase();
+    const before = await restart();
+    const answers = await Promise.all(lost.map((call) => before.calls.govern('support', toAttempt(call))));
+    expect(answers.map(({ status }) => status)).toEqual(lost.map(() => 'run'));
+    await backup.restore();
+    const { store, calls } = await restart();
+
+    expect(await calls.govern('support', toAttempt(lost[5]!))).toMatchObject({ status: 'unknown' });
+    await recover(
+      store,
+      answers.map(({ id = '' }) => id),
+    );
+  });
+
   it('does not use a restored approval again', async () => {
     const call = aCall('other');
     await world.mandate.work(['worker']);

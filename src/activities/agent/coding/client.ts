@@ -1,0 +1,1 @@
+export { HOOK_SECONDS } from '../../../adapters/shared/task.ts';

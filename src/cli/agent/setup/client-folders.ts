@@ -1,0 +1,1 @@
+export { containsMandateHook } from '../../../judge/hook/folder.ts';
