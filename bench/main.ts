@@ -8,6 +8,7 @@ import { measureCommands } from './measure-commands.ts';
 import { measureHooks } from './measure-hooks.ts';
 import { measureInbox } from './measure-inbox.ts';
 import { measureJudge } from './measure-judge.ts';
+import { measureLoad } from './measure-load.ts';
 import { measureMcp } from './measure-mcp.ts';
 import { measureOperations } from './measure-operations.ts';
 import { measurePage } from './measure-page.ts';
@@ -35,6 +36,7 @@ const FULL = {
   operations: 1_000,
   hooks: { calls: 50, seconds: 20 },
   mcpCalls: 300,
+  load: { callers: 32, rounds: 3, seconds: 4, warmUp: 400, uses: 100_000, waiting: 200 },
 };
 // To see that it runs; its figures say nothing.
 const QUICK = {
@@ -53,6 +55,7 @@ const QUICK = {
   operations: 3,
   hooks: { calls: 2, seconds: 1 },
   mcpCalls: 5,
+  load: { callers: 4, rounds: 1, seconds: 0.3, warmUp: 4, uses: 100, waiting: 5 },
 };
 type Size = typeof FULL;
 
@@ -64,12 +67,25 @@ const { values: options } = parseArgs({
     postgresql: { type: 'string' },
   },
 });
-const PARTS = ['action', 'inbox', 'start-up', 'task', 'revocation', 'page', 'hooks', 'tools', 'mcp', 'operations'];
+const PARTS = [
+  'action',
+  'inbox',
+  'start-up',
+  'task',
+  'revocation',
+  'page',
+  'hooks',
+  'tools',
+  'load',
+  'mcp',
+  'operations',
+];
 if (options.only !== undefined && !PARTS.includes(options.only)) {
   throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
 }
 // The other parts start Mandate as a user would, with a database of its own.
-const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools'];
+const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load'];
+const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';
 if (
   options.postgresql !== undefined &&
   !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))
@@ -85,6 +101,7 @@ try {
   const figures = [
     ...(isWanted('action') ? await measureAction(environment, size, progress) : []),
     ...(isWanted('tools') ? await measureTools(environment, size) : []),
+    ...(isWanted('load') ? await measureLoad(options.postgresql ?? LOCAL_POSTGRESQL, size.load, progress) : []),
     ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
     ...(isWanted('page') ? await measurePage(size.page) : []),
     ...(isWanted('page') ? await measurePageTimes(size.history) : []),
