@@ -95,13 +95,13 @@ it.each([
   expect([...loaded].filter((each) => TEMPORAL.test(each))).toEqual([]);
 });
 
-it('the hook loads the languages of rules and conditions only on demand', () => {
+it('the hook loads no schemas, and the languages of rules and conditions only on demand', () => {
   const loaded = new Set(['cli/agent/hook-program.ts']);
   for (const file of loaded)
     for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
 
   expect(loaded).toContain('judge/rule-set.ts');
-  expect([...loaded].filter((each) => /^(?:@marcbachmann\/cel-js|yaml)$/.test(each))).toEqual([]);
+  expect([...loaded].filter((each) => /^(?:@marcbachmann\/cel-js|yaml|zod)$/.test(each))).toEqual([]);
 });
 
 function shown(some: readonly Import[]): string[] {

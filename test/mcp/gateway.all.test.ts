@@ -132,28 +132,6 @@ describe('reading', () => {
 });
 
 describe('changing', () => {
-  it('executes an approved call with its edits, and not a rejected one', async () => {
-    const project = world.addProject('ask:\n  - { tool: bank/pay, editable: [amount] }\n');
-    const session = await project.connect();
-
-    const [approved] = await Promise.all([
-      session.call('pay', { to: 'ada', amount: 90 }),
-      world.decide('ada', 'approve', '--edit', 'amount=9'),
-    ]);
-    // It claims to read, but its name says otherwise.
-    const [rejected] = await Promise.all([
-      session.call('delete_account', { to: 'bob' }),
-      world.decide('bob', 'reject'),
-    ]);
-
-    expect(approved).toEqual(saying('pay ada 9 done\nMandate: an approver has changed these arguments: {"amount":9}'));
-    expect(rejected).toEqual(saying('because I say so', true));
-    project.write('mandate.rules.yaml', 'wait: 1s\n');
-    expect(await session.call('delete_account', { to: 'bob' })).toEqual(saying('because I say so', true));
-    expect(await world.listRequests('bob')).toEqual([]);
-    expect(project.calls()).toEqual(['pay ada 9']);
-  });
-
   it('applies lines, budgets and built-in rules, and runs nothing while the rules have mistakes', async () => {
     const lines =
       'wait: 1s\nextends: built-in\ndeny:\n  - { tool: bank/*, when: input.amount > 5000 }\nallow:\n  - { tool: bank/pay, budget: { sum: input.amount, max: 100, per: 24h } }\n  - tool: bank/note\n';

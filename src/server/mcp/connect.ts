@@ -4,6 +4,7 @@ import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import type { McpServer, ServerProfile } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { isProgramMissing } from '../../lib/find-program.ts';
 import type { Redact } from './credentials.ts';
 
 // A server may first have to be downloaded.
@@ -31,7 +32,7 @@ export async function connect(server: McpServer, folder: string, redact: Redact,
     return client;
   } catch (error) {
     await transport.close();
-    const why = redact(describeStartError(server, error));
+    const why = redact(await describeStartError(server, error));
     const output = errorOutput.trim() === '' ? '' : ` Its last output: ${errorOutput.replaceAll(/\s+/g, ' ').trim()}`;
     throw new ServerUnavailable(
       `The MCP server ${name} cannot be ${'url' in launch ? 'reached' : 'started'}: ${why}.${output}`,
@@ -58,9 +59,10 @@ function createTransport({ launch, baseEnv }: McpServer, folder: string, onError
   return transport;
 }
 
-function describeStartError({ launch }: McpServer, error: unknown): string {
+async function describeStartError({ launch, baseEnv }: McpServer, error: unknown): Promise<string> {
   const { code, status, cause } = error as { code?: unknown; status?: unknown; cause?: unknown };
-  if (code === 'ENOENT' && 'command' in launch) return `the program ${launch.command} or its folder was not found`;
+  if ('command' in launch && (await isProgramMissing(code, launch.command, { ...baseEnv, ...launch.env }['PATH'])))
+    return `the program ${launch.command} or its folder was not found`;
   if (code === 'CONNECTION_CLOSED') return 'it has ended';
   if (code === 'REQUEST_TIMEOUT') return `it has not answered within ${START_SECONDS} s`;
   if (status === 401 || (error instanceof Error && error.name === 'UnauthorizedError'))

@@ -1,4 +1,5 @@
 import path from 'node:path';
+import { HOOK_SECONDS } from '../../../adapters/shared/task.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { withConditions } from '../../../judge/conditions.ts';
@@ -20,7 +21,6 @@ import { askAboutCall } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
 import { explainPause } from '../calls/explain.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
-import { HOOK_SECONDS } from './client.ts';
 import { CLIENTS } from './clients.ts';
 import { foldersOf } from './clone.ts';
 

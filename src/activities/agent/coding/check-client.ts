@@ -4,7 +4,7 @@ import path from 'node:path';
 import { z } from 'zod';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import type { Env } from '../../../files/client-places.ts';
-import { findProgram } from '../../../lib/find-program.ts';
+import { findProgram, isProgramMissing } from '../../../lib/find-program.ts';
 import { CLIENTS, selectVariables } from './clients.ts';
 
 interface Machine {
@@ -38,7 +38,7 @@ export async function checkClient(
     ),
     command.length > 0 || client.hasLogin(env, async (args) => (await run(args)).code === 0),
   ]);
-  if (code === 'ENOENT') {
+  if (await isProgramMissing(code, program, env['PATH'])) {
     const install =
       command.length > 0 ? 'Correct the command.' : `Install it with: npm install --global ${client.package}`;
     return { fault: `${client.name} was not found: there is no program "${program}". ${install}` };

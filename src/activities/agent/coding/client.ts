@@ -1,1 +1,0 @@
-export { HOOK_SECONDS } from '../../../adapters/shared/task.ts';

@@ -1,1 +1,0 @@
-export { containsMandateHook } from '../../../judge/hook/folder.ts';
