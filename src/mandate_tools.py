@@ -210,7 +210,9 @@ class _Call:
         if status != "run":
             return False
         if answer["startWithinMs"] <= 0:
-            obstacle = "the permission arrived too late. Make the same call again."
+            late = "the permission arrived too late. Make the same call again."
+            self.report(outcome="failed", unstarted=True, error=late)
+            raise CallError("failed", f"Not executed: {late}", self.id)
         if obstacle:
             self.fail(NothingHappened(obstacle))
         return True
@@ -223,7 +225,7 @@ class _Call:
             # A thread cannot be cancelled, so a claim that it has just got is given back.
             def give_back():
                 if beginning.exception() is None and beginning.result():
-                    self.report(outcome="failed", error="the call was cancelled.")
+                    self.report(outcome="failed", unstarted=True, error="the call was cancelled.")
 
             self.cancelled.set()
             _start_thread(give_back)
@@ -332,7 +334,7 @@ class _Server:
 
     def post(self, path, body, until=0, cancelled=None):
         """Retries until the given time, and at least for retry_seconds."""
-        data = json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "backslashreplace")
+        data = _encode(body)
         limit = _MAX_RESULT_BYTES if path else _MAX_CALL_BYTES
         if len(data) > limit:
             raise _invalid(f"the call has {len(data)} bytes, and the limit is {limit}. Make it with shorter arguments.")
@@ -347,12 +349,37 @@ class _Server:
                 except urllib.error.HTTPError as error:
                     response = error
                 with response:
-                    if response.status < 500 and response.status not in (408, 429):
+                    if not _is_temporary(response.status):
                         return _read_answer(response.status, response.read())
             if time.time() >= give_up_at or (cancelled and cancelled.is_set()):
+                if not path and "attempt" in body:
+                    self.give_back(_encode({**body, "unstarted": True}), headers)
                 advice = "Make the same call again later, or tell the user. Do not try it in another way."
                 raise CallError("unreachable", f"Not executed: Mandate, which must permit it, does not answer. {advice}")
             time.sleep(_RETRY_SECONDS)
+
+    def give_back(self, data, headers, delay=1):
+        """Reports that an attempt without an answer will never start. Retries for eight minutes in the background."""
+        with contextlib.suppress(OSError, http.client.HTTPException):
+            try:
+                response = _opener().open(urllib.request.Request(f"{self.url}/api/calls", data, headers), timeout=1)
+            except urllib.error.HTTPError as error:
+                response = error
+            with response:
+                if not _is_temporary(response.status):
+                    return
+        if delay <= 256:
+            timer = threading.Timer(delay, self.give_back, (data, headers, delay * 2))
+            timer.daemon = True
+            timer.start()
+
+
+def _encode(body):
+    return json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "backslashreplace")
+
+
+def _is_temporary(code):
+    return code >= 500 or code in (408, 429)
 
 
 @functools.lru_cache(maxsize=None)

@@ -512,7 +512,13 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
     throw new CallError('done', [answer.message, note].join(' ').trim(), actionId);
   }
   if (status !== 'run') throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id);
-  const obstacle = await findObstacle(call, answer);
+  const isAborted = (call.signal as AbortSignal | undefined)?.aborted === true;
+  if (isAborted || (answer.startWithinMs ?? 0) <= 0) {
+    const error = isAborted ? 'the call was aborted.' : 'the permission arrived too late. Make the same call again.';
+    await report({ outcome: 'failed', unstarted: true, error });
+    throw new CallError('failed', `Not executed: ${error}`, actionId, new NothingHappened(error));
+  }
+  const obstacle = await checkEdits(call, answer);
   return obstacle === undefined ? { actionId, input, note, finish, fail } : fail(new NothingHappened(obstacle));
 }
 
@@ -587,9 +593,7 @@ function applyEdits(input: unknown, edits: Fields | undefined): unknown {
   return toArguments(input) === input ? { ...(input as Fields), ...edits } : edits['input'];
 }
 
-async function findObstacle(call: Call, { edits, startWithinMs = 0 }: Answer): Promise<string | undefined> {
-  if ((call.signal as AbortSignal | undefined)?.aborted) return 'the call was aborted.';
-  if (startWithinMs <= 0) return 'the permission arrived too late. Make the same call again.';
+async function checkEdits(call: Call, { edits }: Answer): Promise<string | undefined> {
   if (edits === undefined || toArguments(call.input) !== call.input) return undefined;
   const { issues = [] } = await validate(call.schema, JSON.parse(JSON.stringify(applyEdits(call.input, edits))));
   // The other arguments are parsed already, and may no longer look like input.
@@ -661,15 +665,32 @@ async function post(options: GovernOptions, path: string, body: Fields, waiting:
     })
       .then(async (received) => ({ code: received.status, text: await received.text() }))
       .catch(() => undefined);
-    if (response !== undefined && response.code < 500 && ![408, 429].includes(response.code)) {
+    if (response !== undefined && !isTemporary(response.code)) {
       return readAnswer(response.code, response.text);
     }
+    if (isClaim && (signal?.aborted === true || Date.now() >= giveUpAt))
+      await giveBack(`${url}/api/calls`, headers, JSON.stringify({ ...body, unstarted: true }));
     signal?.throwIfAborted();
     if (Date.now() >= giveUpAt) {
       const advice = 'Make the same call again later, or tell the user. Do not try it in another way.';
       throw new CallError('unreachable', `Not executed: Mandate, which must permit it, does not answer. ${advice}`);
     }
   }
+}
+
+/** Reports that an attempt without an answer will never start. Retries for eight minutes, unless the process ends. */
+async function giveBack(url: string, headers: Record<string, string>, body: string, delayMs = 1_000): Promise<void> {
+  const signal = AbortSignal.timeout(1_000);
+  const code = await fetch(url, { method: 'POST', headers, body, redirect: 'manual', signal })
+    .then((response) => response.text().then(() => response.status))
+    .catch(() => undefined);
+  if ((code !== undefined && !isTemporary(code)) || delayMs > 256_000) return;
+  const timer: unknown = setTimeout(() => void giveBack(url, headers, body, delayMs * 2), delayMs);
+  if (isObject(timer) && 'unref' in timer) invoke(timer, 'unref');
+}
+
+function isTemporary(code: number): boolean {
+  return code >= 500 || code === 408 || code === 429;
 }
 
 function readAccess(options: GovernOptions): { url: string; agentKey: string } {

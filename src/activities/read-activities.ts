@@ -102,8 +102,11 @@ export function createReadActivities({
     readAgentSession: ({ sessionId }) => viewCodingAgentSession(sessionId, store),
 
     // Checked first, because usually nothing is stopped.
-    readStandstill: async () =>
-      (await store.globalStops.getGlobalStop()) === undefined ? { runs: [] } : store.globalStops.readGlobalStopView(),
+    async readStandstill() {
+      if ((await store.globalStops.getGlobalStop()) !== undefined) return store.globalStops.readGlobalStopView();
+      const gap = await store.gaps.get();
+      return { runs: [], ...(gap !== undefined && { gap }) };
+    },
 
     readPauses: () => store.pauses.listWithOverdueRequests(),
 

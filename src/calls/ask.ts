@@ -14,7 +14,7 @@ interface Asking {
   readonly action: StoredCall;
   readonly ruling: Ruling;
   /** Default: the budget or the standing approval is used up. */
-  readonly reason?: string;
+  readonly reason?: string | undefined;
 }
 
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */

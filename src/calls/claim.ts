@@ -2,7 +2,7 @@ import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { BudgetUse } from '../judge/rule-line.ts';
-import { findEdits, isAllowedByLine, isCall } from '../policy/call/call-request.ts';
+import { findEdits, isAllowedByLine } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -13,6 +13,7 @@ import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall } from './c
 import type { Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
+import { GIVEN_BACK, isGivenBack, leaveUnanswered, LOST_CLAIM } from './give-back.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget } from './ruling.ts';
 import type { Ruling } from './ruling.ts';
@@ -23,8 +24,6 @@ const CLAIM_WITHIN_MS = 5_000;
 
 // A caller that was suspended for longer must not start: a person may have settled the outcome in the meantime.
 const START_WITHIN_MS = 30_000;
-
-export const NOT_STARTED = 'Mandate could not reach its Temporal server, so the tool was not started.';
 
 /** Claims an approved action for its caller. Otherwise the action ends, waits for a pause or a limit, or goes to people. */
 export async function claimCall(
@@ -37,7 +36,7 @@ export async function claimCall(
   if (call.connection.signal?.aborted === true) return 'changed';
   const saved = await saveClaim(call, approved, ruling, deps);
   if (saved === 'changed' || saved.state.draft.status !== 'executing') return tellWorkflow(deps.client, saved);
-  return grantClaim(saved, findBudget(approved.state, ruling), deps);
+  return grantClaim(call, saved, findBudget(approved.state, ruling), deps);
 }
 
 /** Checks pauses, limits and the budget, and writes the claim or its refusal, all in one transaction. */
@@ -64,7 +63,8 @@ async function saveClaim(
     (_, result) => {
       const update = buildCallUpdate(result.claimed ? before : action.state, (changing) => {
         changing.addLimitAlertNotifications('alerts' in result ? result.alerts : []);
-        if (!result.claimed && result.why === 'not_covered') return reopen(changing, call, { action, ruling });
+        if (!result.claimed && result.why === 'not_covered')
+          return reopen(changing, call, { action, ruling, reason: result.reason });
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
@@ -79,8 +79,9 @@ async function saveClaim(
   return version === 'changed' ? version : { ...action, version, state };
 }
 
-/** Hands a new claim to its caller, once Temporal has its copy. */
+/** Hands a claim to its caller, once Temporal has its copy. */
 async function grantClaim(
+  { connection }: Call,
   claimed: StoredCall,
   budget: BudgetUse | undefined,
   deps: CallDeps,
@@ -89,28 +90,30 @@ async function grantClaim(
   try {
     isFirst = await storeCopy({ state: claimed.state, version: claimed.version, ...omitUndefined({ budget }) }, deps);
   } catch (error) {
-    await failUnstarted(claimed, deps);
+    await leaveUnanswered(claimed, deps);
     throw error;
   }
-  return isFirst ? permitStart(claimed) : refuseLostClaim(claimed, deps);
+  if (!isFirst) return refuseLostClaim(claimed, deps);
+  if (connection.signal?.aborted !== true) return permitStart(claimed);
+  await leaveUnanswered(claimed, deps);
+  return GIVEN_BACK;
 }
 
 /** Hands a claim again to the attempt that holds it, because the first answer was lost. */
 export async function repeatClaim(call: Call, stored: StoredCall, deps: CallDeps): Promise<CallAnswer | 'changed'> {
   await call.connection.checkKey?.();
-  const claimed = await changeCall(stored, deps.store, () => ({ isRepeated: true }));
-  if (claimed === 'changed') return claimed;
-  const isFirst = await storeCopy({ state: claimed.state, version: claimed.version }, deps);
-  return isFirst ? permitStart(claimed) : refuseLostClaim(claimed, deps);
+  const { repeats = 0 } = stored.state.draft.call;
+  const claimed = await changeCall(stored, deps.store, () => ({ repeats: repeats + 1 }));
+  return claimed === 'changed' ? claimed : grantClaim(call, claimed, undefined, deps);
 }
 
 /**
- * Returns whether an action that ended because Temporal was away had run before the database was restored. Everything
+ * Returns whether an action whose claim was given back had run before the database was restored. Everything
  * is stopped then.
  */
 export async function hidesLostClaim(ended: StoredCall, deps: CallDeps): Promise<boolean> {
   const { state, version } = ended;
-  if (state.draft.error !== NOT_STARTED) return false;
+  if (!isGivenBack(state.draft)) return false;
   if (await storeCopy({ state, version }, deps)) return false;
   await refuseLostClaim(ended, deps);
   return true;
@@ -125,32 +128,12 @@ function permitStart({ state: { requestId: id, draft } }: StoredCall): CallAnswe
 /** An earlier claim of the action is not in the database, so the database was restored. */
 async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'changed'> {
   const { client, store } = deps;
-  await markUnknown(state, 'The database was restored to a time before an earlier execution of this call.', deps);
+  await markUnknown(state, LOST_CLAIM, deps);
   const id = await getCopyId(state.requestId, store);
   const lost = { id, runId: '', type: 'toolCall', closedAt: new Date().toISOString() } as const;
   const { namespace } = client.options;
   await store.recovery.saveComparison({ namespace, until: undefined, lost: [lost] });
   return 'changed';
-}
-
-class ClaimInUse extends Error {}
-
-/** Ends a call whose claim no caller has received, so that an outage of Temporal leaves no unknown outcome. */
-async function failUnstarted({ state: { requestId: id } }: StoredCall, { store, limits }: CallDeps): Promise<void> {
-  const time = new Date().toISOString();
-  const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error: NOT_STARTED } as const;
-  try {
-    await store.requests.settleRequestEffect(createCaller(id), settlement, limits, (state, { alerts }) => {
-      // The same attempt has asked again, and may have received the claim.
-      if (!isCall(state) || state.draft.status !== 'executing' || state.draft.call.isRepeated) throw new ClaimInUse();
-      return buildCallUpdate(state, (draft) => {
-        draft.addLimitAlertNotifications(alerts);
-        draft.recordOutcome({ error: NOT_STARTED }, { source: 'attempt', by: 'attempt' });
-      });
-    });
-  } catch (error) {
-    if (!(error instanceof ClaimInUse)) throw error;
-  }
 }
 
 // The signature of a draft protects the credentials of an executor. A caller uses its own.

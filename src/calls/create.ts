@@ -3,7 +3,8 @@ import type { CallAnswer } from '../contract/call/call.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { deriveCallId, isCall } from '../policy/call/call-request.ts';
+import { deriveCallId } from '../policy/call/call-request.ts';
+import type { CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
@@ -16,6 +17,7 @@ import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
 import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
+import { inherit, meetExisting } from './successor.ts';
 
 const RESTORED =
   "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
@@ -33,11 +35,9 @@ export async function createAction(
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
-  const before = latest?.state.draft;
-  // A change of the rules must not lift the hold of an action that may have happened.
-  const restoredFrom = before?.call.isWithdrawn && before.restoredFrom;
-  for (let repetition = (before?.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const action = buildAction(call, ruling, { repetition, restoredFrom });
+  const before = latest?.state;
+  for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
+    const action = buildAction(call, ruling, repetition, before);
     const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
@@ -47,17 +47,19 @@ export async function createAction(
 function buildAction(
   call: Call,
   ruling: Ruling,
-  { repetition, restoredFrom }: { readonly repetition: number; readonly restoredFrom: string | undefined },
+  repetition: number,
+  before: CallRequest | undefined,
 ): Required<StoredCall> {
   const id = deriveCallId(call.identity, repetition);
   const nowMs = Date.now();
   const state = { ...toCallState(call, ruling), repetition };
   const created = createDraft(toDispatch(id, call, state.question), nowMs);
-  const draft = { ...created, ...omitUndefined({ restoredFrom }), call: state };
-  const request = { requestId: id, workflowId: actionWorkflowId(id), createdAtMs: nowMs, draft };
+  const draft = { ...created, call: state };
+  const request = inherit({ requestId: id, workflowId: actionWorkflowId(id), createdAtMs: nowMs, draft }, before, call);
+  const approvedIn = request.question?.approvedIn;
   const update = buildCallUpdate(request, (changing) => {
-    changing.recordCreation(ruling.verdict !== 'allow');
-    if (ruling.verdict === 'allow') changing.approveWithoutAsking();
+    changing.recordCreation(ruling.verdict !== 'allow', approvedIn);
+    if (ruling.verdict === 'allow' && approvedIn === undefined) changing.approveWithoutAsking();
   });
   const opening = { execution: NO_WORKFLOW, given: call.identity };
   return { ...opening, version: 1, lastCall: '', state: update.state, unsaved: update.changes };
@@ -73,7 +75,7 @@ async function insertAction(
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
       existing === undefined
         ? { state, changes: unsaved, createCallerAnswer: (saved) => saved }
-        : { createCallerAnswer: () => (isCall(existing.state) ? 'changed' : 'taken') },
+        : meetExisting(existing, state),
     )
     .catch(yieldToEqualCall);
   return typeof version === 'string' ? version : { ...action, lastCall: caller.call, version };

@@ -5,6 +5,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
 import { isUnclaimed } from '../policy/call/call-request.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
+import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
@@ -23,9 +24,10 @@ export async function readFacts(call: Call, progress: Progress, deps: CallDeps):
   const claim = await readClaimFacts(toApproved(action), deps);
   const mayClaim = call.holder !== undefined && call.connection.signal?.aborted !== true;
   const budget = findBudget(action.state, ruling);
-  // A claim checks its budget in its own transaction.
+  // A claim checks its budget and the gap in its own transaction.
   const isOverBudget = !mayClaim && budget !== undefined && !(await store.toolCalls.fitsBudget(call.agent, budget));
-  return { ...progress, ...found, ruling, approval: { claim, mayClaim, isOverBudget } };
+  const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
+  return { ...progress, ...found, ruling, approval: { claim, mayClaim, isOverBudget, restore } };
 }
 
 async function findAction(

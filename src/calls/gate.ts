@@ -14,6 +14,7 @@ import type { CallDeps } from './deps.ts';
 import { denyCall, endAction, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { readFacts } from './facts.ts';
+import { giveBackAttempt } from './give-back.ts';
 import { nextCallStep } from './next.ts';
 import type { CallStep, Progress } from './next.ts';
 import { createRecheck } from './recheck.ts';
@@ -49,6 +50,7 @@ export function createCalls(deps: CallDeps): Calls {
     loadAppliedRules,
 
     async govern(agent, given, connection = {}, entrance = createFrameworkEntrance(given, () => loadRules(agent))) {
+      if (given.unstarted === true) return giveBackAttempt(agent, given, deps);
       await (checked ??= deps.checkRestore?.().catch((error: unknown) => {
         checked = undefined;
         throw error;

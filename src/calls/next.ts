@@ -6,7 +6,7 @@ import { getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-requ
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { findObstacle } from '../policy/dispatch/obstacle.ts';
-import type { ClaimFacts, Obstacle } from '../policy/dispatch/obstacle.ts';
+import type { ClaimFacts, Obstacle, RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -37,7 +37,12 @@ export interface CallFacts extends Progress {
   /** Set until the action is claimed or has ended. */
   readonly ruling?: Ruling;
   /** Set while the action is approved. */
-  readonly approval?: { readonly claim: ClaimFacts; readonly mayClaim: boolean; readonly isOverBudget: boolean };
+  readonly approval?: {
+    readonly claim: ClaimFacts;
+    readonly mayClaim: boolean;
+    readonly isOverBudget: boolean;
+    readonly restore?: RestoreObstacle | undefined;
+  };
 }
 
 export type CallStep =
@@ -77,6 +82,7 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   const reason = explainAsking(action.state, ruling, obstacle);
   if (reason !== undefined) return { do: 'ask', action, ruling, reason };
   if (obstacle !== undefined) return { do: 'end', action, obstacle };
+  if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
   if (approval.isOverBudget) return { do: 'ask', action, ruling };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   const { deferred: _deferred, ...ready } = action.state.draft;

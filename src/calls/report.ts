@@ -15,6 +15,7 @@ import type { Connection } from './call.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { endWorkflow, startWorkflow, wakeWorkflow } from './workflow.ts';
 import { endCopy } from './copy.ts';
+import { giveBack } from './give-back.ts';
 
 // A receipt is also in the ledger and in Temporal.
 const MAX_RECEIPT_BYTES = 60_000;
@@ -26,7 +27,7 @@ const PAGE = 200;
 /** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
 export async function reportOutcome(
   { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: Connection },
-  { attempt, outcome, result, error }: CallOutcome,
+  { attempt, outcome, result, error, unstarted }: CallOutcome,
   deps: OutcomeDeps,
 ): Promise<OutcomeAnswer> {
   const stored = await findCall(agent, id, deps.store);
@@ -42,6 +43,10 @@ export async function reportOutcome(
     return { status: 'refused', message };
   }
   if (!isHolder && status === 'completed') return { status: 'recorded', id };
+  if (outcome === 'failed' && unstarted === true) {
+    await giveBack(id, () => true, deps);
+    return { status: 'recorded', id };
+  }
   if (outcome === 'unknown') {
     if (status === 'executing') await markUnknown(state, error ?? 'The agent does not know the outcome.', deps);
     return { status: 'recorded', id };

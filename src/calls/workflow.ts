@@ -4,6 +4,7 @@ import { TASK_QUEUES } from '../contract/ids.ts';
 import { truncate } from '../contract/text.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { Changed } from './change.ts';
 
 // Makes the workflow read its request again.
@@ -36,7 +37,10 @@ export async function endWorkflow(client: Client, { workflowId }: CallRequest): 
 export async function tellWorkflow(client: Client, changed: Changed): Promise<Changed> {
   if (changed === 'changed') return changed;
   const { state } = changed;
-  if (state.draft.status === 'pending') await wakeWorkflow(client, state);
+  // Operators settle a held action through its workflow.
+  const isNewlyHeld =
+    state.draft.status === 'approved' && state.draft.restoredFrom !== undefined && changed.execution === NO_WORKFLOW;
+  if (state.draft.status === 'pending' || isNewlyHeld) await wakeWorkflow(client, state);
   else if (isFinalStatus(state.draft.status)) void endWorkflow(client, state).catch(() => undefined);
   return changed;
 }

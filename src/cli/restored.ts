@@ -3,16 +3,20 @@ import { acceptLostWorkflows } from '../activities/recovery/accept-lost.ts';
 import type { AcceptedWorkflow } from '../activities/recovery/accept-lost.ts';
 import { guardAgainstLoss } from '../activities/recovery/compare.ts';
 import { readConfig } from '../config/config.ts';
+import type { Gap } from '../contract/global-stop.ts';
 import { findEnvironment } from '../dev/environment.ts';
+import { CLOSE_GAP, describeGap } from '../policy/dispatch/gap.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { requireOperator } from './access/operator.ts';
 import { withStore } from './access/store.ts';
-import { CommandError, EXIT } from './errors.ts';
+import { CommandError, EXIT, usageError } from './errors.ts';
 import { printAnswer } from './output.ts';
 import { formatLocalTime } from './times.ts';
 
 interface Options {
   readonly accept?: boolean;
+  readonly closeGap?: boolean;
+  readonly reason?: string;
   readonly as?: string;
   readonly json?: boolean;
 }
@@ -22,18 +26,24 @@ export function addRestoredCommand(program: Command): void {
     .command('restored')
     .description('list results that a restored database lacks')
     .option('--accept', 'copy these results from the Temporal server into the database')
+    .option('--close-gap', 'let calls and actions run unasked again, after you have checked the time that is lost')
+    .option('--reason <text>', 'what you have checked, for the ledger (required with --close-gap)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document: {accepted, workflows}')
+    .option('--json', 'print one JSON document: {accepted, workflows, gap, closedGap}')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nExit codes: 0 the database is complete, 3 results are missing',
+      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nA gap is a time that neither the database nor Temporal knows. Until it is closed, all calls and actions ask.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
     )
     .action(reportLostResults);
 }
 
-async function reportLostResults({ accept = false, as, json = false }: Options): Promise<void> {
+async function reportLostResults(options: Options): Promise<void> {
+  const { accept = false, closeGap = false, reason = '', as, json = false } = options;
+  if (closeGap && reason.trim() === '')
+    throw usageError('--close-gap needs a reason. Say what you have checked with: --reason TEXT', { field: 'reason' });
   const config = readConfig(process.env);
-  if (accept) await withStore((store) => requireOperator(as, 'restored --accept', store));
+  const command = `restored ${closeGap ? '--close-gap' : '--accept'}`;
+  const by = accept || closeGap ? await withStore((store) => requireOperator(as, command, store)) : '';
   const environment = await findEnvironment(config, process.env);
   if (environment === undefined) {
     throw new CommandError('NothingHere', 'No Temporal server is running to compare the database with.', {
@@ -43,19 +53,31 @@ async function reportLostResults({ accept = false, as, json = false }: Options):
   try {
     const workflows = environment.client.workflow;
     const limits = { limits: config.hardening, perAgent: config.hardening?.perAgent };
-    const found = await withStore(async (store): Promise<AcceptedWorkflow[]> => {
+    const { found, gap, closedGap } = await withStore(async (store) => {
       await guardAgainstLoss({ workflows, store });
-      if (accept) return acceptLostWorkflows({ workflows, store, limits });
-      return store.recovery.listUnacceptedLostWorkflows();
+      return {
+        found: await (accept
+          ? acceptLostWorkflows({ workflows, store, limits })
+          : store.recovery.listUnacceptedLostWorkflows()),
+        closedGap: closeGap ? await store.gaps.close({ by, reason }) : undefined,
+        gap: await store.gaps.get(),
+      };
     });
-    printAnswer(json, { accepted: accept, workflows: found }, () => missingResultsText(found, accept));
-    process.exitCode = accept || found.length === 0 ? EXIT.ok : EXIT.denied;
+    printAnswer(json, { accepted: accept, workflows: found, gap, closedGap }, () =>
+      [missingResultsText(found, accept, gap ?? closedGap), ...listGapLines(gap, closedGap, closeGap)].join('\n'),
+    );
+    process.exitCode = accept || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {
     await environment.close();
   }
 }
 
-function missingResultsText(missingResults: readonly AcceptedWorkflow[], isAccepted: boolean): string {
+function missingResultsText(
+  missingResults: readonly AcceptedWorkflow[],
+  isAccepted: boolean,
+  gap: Gap | undefined,
+): string {
+  if (missingResults.length === 0 && gap !== undefined) return 'Temporal has no results that the database lacks.';
   if (missingResults.length === 0)
     return 'No results are missing: the database has the results of all workflows in Temporal.';
   const lines = missingResults.map(({ id, closedAt, error }) => {
@@ -66,4 +88,17 @@ function missingResultsText(missingResults: readonly AcceptedWorkflow[], isAccep
     ? 'The database now has the results of these workflows, except those marked NOT STORED, which Temporal does not have. Resume decisions, effects and runs step by step with: mandate start-again'
     : 'The database lacks the results of the workflows listed above. Store the results with: mandate restored --accept';
   return [...lines, next].join('\n');
+}
+
+function listGapLines(gap: Gap | undefined, closed: Gap | undefined, wasToClose: boolean): string[] {
+  if (gap !== undefined) {
+    return [
+      `${describeGap(gap)}.`,
+      'Anything may have happened in that time, so all calls and actions ask, and budgets lack its uses.',
+      `Check what agents did then, for example at their receivers. Then close the gap with: ${CLOSE_GAP}`,
+    ];
+  }
+  if (closed !== undefined)
+    return [`Closed the gap from ${closed.from} to ${closed.until}. Rules and standing approvals apply again.`];
+  return wasToClose ? ['No gap is open.'] : [];
 }

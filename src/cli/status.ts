@@ -6,7 +6,7 @@ import { isNoServerConfigured, readConfig } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
 import { loadHookRules } from '../config/hook-rules.ts';
 import type { AgentSession } from '../contract/agent/session.ts';
-import type { GlobalStop } from '../contract/global-stop.ts';
+import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
@@ -49,12 +49,12 @@ export function addStatusCommand(program: Command): void {
     )
     .action(async ({ json = false }: { json?: boolean }) => {
       const config = readConfig(process.env);
-      const { globalStop, ...activity } = await readActivity(config);
+      const { globalStop, gap, ...activity } = await readActivity(config);
       const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
       const status = {
         ...(await readServer(config, activity, running)),
-        outages: await listOutages(config, { page: running?.page, globalStop }),
+        outages: await listOutages(config, { page: running?.page, globalStop, gap }),
         ...activity,
         ...readRules(config),
         agents: await listAgentRules(config),
@@ -82,7 +82,9 @@ async function readServer(
   return { server: (await findDevServer(config)) === undefined ? 'stopped' : 'running' };
 }
 
-async function readActivity(config: Config): Promise<Activity & { readonly globalStop?: GlobalStop | undefined }> {
+async function readActivity(
+  config: Config,
+): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
   const none = { requests: [], sessions: [], runs: [], pauses: [] };
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
@@ -91,12 +93,14 @@ async function readActivity(config: Config): Promise<Activity & { readonly globa
       const requests = await mandate.inbox({ who });
       const sessions = await mandate.agentSessions({ limit: LATEST });
       const runs = await mandate.runs({ limit: LATEST });
+      const { standstill: globalStop, gap } = await mandate.standstill();
       return {
         requests,
         sessions: sessions.filter(isWorking),
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
-        globalStop: (await mandate.standstill()).standstill,
+        globalStop,
+        gap,
       };
     });
   } catch (error) {

@@ -13,6 +13,10 @@ const GlobalStop = z.object({
 });
 export type GlobalStop = Readonly<z.infer<typeof GlobalStop>>;
 
+/** The time that neither the database nor Temporal knows about after a restore. */
+const Gap = z.object({ from: z.string(), until: z.string() });
+export type Gap = Readonly<z.infer<typeof Gap>>;
+
 const RunStopProgress = z.object({
   runId: z.string(),
   pipeline: z.string(),
@@ -27,6 +31,8 @@ export const GlobalStopView = z
   .object({
     /** Undefined if nothing is stopped. */
     standstill: GlobalStop.exactOptional(),
+    /** Set from a restore until an operator closes the gap. */
+    gap: Gap.exactOptional(),
     /** Open runs, newest first. Empty if nothing is stopped. */
     runs: z.array(RunStopProgress).readonly(),
   })

@@ -88,6 +88,9 @@ export const TASK_QUEUES = {
 /** The task queue of tool calls. No worker polls it, because the callers execute them. */
 export const CALLS_QUEUE = 'mandate-calls';
 
+/** The type and id of the workflow that holds Mandate's marks in Temporal. No worker executes it. */
+export const MARKS_WORKFLOW = 'mandateMarks';
+
 /** Search attributes for Temporal's web interface, with their types. */
 export const SEARCH_ATTRIBUTES = {
   MandateAgent: 'Keyword',

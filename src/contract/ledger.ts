@@ -63,6 +63,8 @@ export const LedgerEntryType = z.enum([
   'executor.returned',
   'everything.stopped',
   'everything.started',
+  'gap.opened',
+  'gap.closed',
   'limits.paused',
   'limits.resumed',
   'limits.reset',

@@ -55,7 +55,7 @@ const MUST_WAIT = 202;
 type Answer = string | typeof UNAVAILABLE | typeof MUST_WAIT;
 
 interface AgentCallOptions extends AgentCallSettings, AskingOptions, Pick<ServerOptions, 'page'> {
-  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
+  readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 /** The request of an agent with a key. */

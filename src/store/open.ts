@@ -11,6 +11,7 @@ import { createExecutorRegistry } from './dispatch/executors.ts';
 import { createIdentities } from './approval/identities.ts';
 import type { ConfiguredRoutes } from '../contract/notification.ts';
 import type { IdQuery } from '../contract/found-id.ts';
+import { createGaps } from './gaps.ts';
 import { findIds } from './ids.ts';
 import { createLedger } from './ledger.ts';
 import { createLedgerSearch } from './ledger-search.ts';
@@ -114,6 +115,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     principals: createPrincipals(database),
     proofs: createUsedProofs(database),
     recovery: createDatabaseRestoreGuard(database, notifications),
+    gaps: createGaps(database),
     rejections: createRejectionStore(database),
     globalStops: createGlobalStops(database),
     pauses: createPauses(database),

@@ -3,6 +3,7 @@ import { requestIdOf, runIdOf } from '../contract/ids.ts';
 import { GlobalStopStep } from '../contract/global-stop.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
+import { saveDetectedLoss } from './gaps.ts';
 import { checkLastSeen } from './ledger.ts';
 import type { Notifications } from './notification/notifications.ts';
 import { createGlobalStops } from './run/global-stop.ts';
@@ -18,7 +19,10 @@ const SEE = 'List the missing results of runs and requests with: mandate restore
 
 /** Records the missing results of a restored database, and stops everything until an operator accepts them. */
 export function createDatabaseRestoreGuard(database: Database, notices: Notifications) {
-  database.setRestoreHandler((unchecked) => stopEverythingAfterRestore(unchecked, notices));
+  database.setRestoreHandler(async (unchecked) => {
+    await unchecked.write((tx) => saveDetectedLoss(unchecked, tx));
+    await stopEverythingAfterRestore(unchecked, notices);
+  });
 
   const readUnacceptedLostWorkflows = (): Promise<LostWorkflow[]> =>
     database.read((db) =>
@@ -103,6 +107,7 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
             .execute();
           isAdded ||= added.length > 0;
         }
+        if (isAdded) await saveDetectedLoss(database, tx);
         return isAdded;
       });
       const isStopped =

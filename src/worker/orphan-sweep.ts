@@ -10,6 +10,7 @@ import { guardAgainstLoss, findWorkflowsLostFromStore } from '../activities/reco
 import { tryRecordingWorkflowEnd } from '../activities/recovery/record-end.ts';
 import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import { isCall } from '../policy/call/call-request.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
 import { hasOwnWorkflow } from '../policy/run/record.ts';
 import type { RunRecord } from '../policy/run/record.ts';
@@ -26,7 +27,7 @@ export interface SweepOptions {
   readonly workflows: WorkflowClient;
   readonly store: Pick<
     Store,
-    'agents' | 'ledger' | 'recovery' | 'requests' | 'runs' | 'globalStops' | 'toolCalls' | 'trust'
+    'agents' | 'gaps' | 'ledger' | 'recovery' | 'requests' | 'runs' | 'globalStops' | 'toolCalls' | 'trust'
   >;
   /** The limits for which restored effects count. Default: none. */
   readonly limits?: LimitTerms;
@@ -122,7 +123,7 @@ async function sweepWorkflow(workflowId: string, options: SweepOptions): Promise
     const { draft } = existing.state;
     if (draft?.status === 'executing' || draft?.status === 'needs_reconciliation')
       await startOutcomeLookUp(workflowId, draft.request, workflows);
-    else await cancelOrphanedRequest(id, existing, store);
+    else await cancelOrphanedRequest(id, existing, status === undefined, store);
   } catch (error) {
     // An error in one workflow must not prevent the cleanup of the others.
     onTrouble(error);
@@ -161,10 +162,11 @@ async function startOutcomeLookUp(
   }
 }
 
-/** Cancels a request, unless it has changed since it was read. */
+/** Cancels a request, unless it has changed since it was read. `isMissing`: Temporal does not know its workflow. */
 async function cancelOrphanedRequest(
   id: string,
   judgedRequest: StoredRequest,
+  isMissing: boolean,
   store: SweepOptions['store'],
 ): Promise<void> {
   const nowMs = Date.now();
@@ -172,7 +174,10 @@ async function cancelOrphanedRequest(
     if (current?.version !== judgedRequest.version) return NO_ANSWER;
     const changes = createEmptyChanges();
     const state = cancelUnstartedParts(current.state, CLOSED, changes, nowMs);
-    return { ...NO_ANSWER, state, changes };
+    // Otherwise a person may have ended the workflow, which must end the approval too.
+    if (!isCall(state) || !isMissing || state.draft.restoredFrom === undefined) return { ...NO_ANSWER, state, changes };
+    const call = { ...state.draft.call, isWithdrawn: true, isInterrupted: true } as const;
+    return { ...NO_ANSWER, state: { ...state, draft: { ...state.draft, call } }, changes };
   });
 }
 

@@ -34,6 +34,7 @@ it.each([
   'mandate do "fix the cart"',
   'mandate schedule nightly.yaml --cron @daily',
   'mandate restored --accept',
+  'mandate restored --reason checked --close-gap',
   'mandate new shop --template playground',
   'mandate new --template=playground shop',
   'mandate new shop $OPTIONS',

@@ -87,7 +87,7 @@ async function roundTrip(source: Config, target: Config): Promise<Restored> {
     const claimed = await store.requests.claimRequestEffect(caller, aClaim({ draftId: id }), NO_TERMS, (_, result) => ({
       createCallerAnswer: () => result,
     }));
-    expect(claimed).toEqual({ claimed: false, why: 'unconfirmed' });
+    expect(claimed).toEqual({ claimed: false, why: 'unconfirmed', restoredFrom: createdAt });
     expect(await verifyLedger(store.ledger.streamEntries(), { expectHead: ledger.head })).toMatchObject({
       ok: true,
       entries: ledger.entries + 1,

@@ -83,6 +83,7 @@ it('continues after a lost data folder, and repeats no effect that happened afte
     expect(await cli.run(['restored', '--accept'])).toMatchObject({ exitCode: 0 });
     for (let step = 0; step < 3; step += 1)
       expect(await cli.run(['start-again', '--reason', 'restored'])).toMatchObject({ exitCode: 0 });
+    expect(await mandate.standstill()).toHaveProperty('gap');
     for (let count = 0; count < 6; count += 1) await approve(mandate, () => true);
     await completes(mandate, findable.draftId);
     const held = await until('three held actions', async () => {

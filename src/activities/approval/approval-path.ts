@@ -25,6 +25,7 @@ import { findCallPath } from './call-path.ts';
 import { explainLowConfidence, explainRoutingUpdateApproval, explainApprovalRuleViolation } from './approval-rules.ts';
 import { askOperators } from './ask-operators.ts';
 import { findRejection } from './earlier-rejections.ts';
+import { askAboutGap } from './gap-path.ts';
 import { isRunRequesterTrusted, explainMissingProof } from './requester.ts';
 import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
 import { prepareQuestion } from './prepare-question.ts';
@@ -36,8 +37,18 @@ interface ApprovalPathOptions {
   readonly isProven: boolean;
 }
 
-export async function findApprovalPath(
+export function findApprovalPath(
   input: DispatchInput,
+  deps: RequestDeps,
+  nowMs: number,
+  options: ApprovalPathOptions,
+): Promise<ApprovalPath> {
+  return askAboutGap(deps.store, (mustAsk) => choosePath(input, mustAsk, deps, nowMs, options));
+}
+
+async function choosePath(
+  input: DispatchInput,
+  mustAsk: boolean,
   deps: RequestDeps,
   nowMs: number,
   { mayUseStandingApproval, notCoveredBy, isProven }: ApprovalPathOptions,
@@ -51,12 +62,13 @@ export async function findApprovalPath(
   const earlier = await findRejection(run, digestOf(action), deps.store);
   if (earlier !== undefined) return { kind: 'refused', reason: earlierRejectionText(earlier) };
   const ready = parseActionWithItsKind(action);
+  const needsPeople = mustAsk || concern !== undefined;
   const standingApproval =
-    mayUseStandingApproval && ready.ok && approval !== 'none' && concern === undefined
+    mayUseStandingApproval && ready.ok && approval !== 'none' && !needsPeople
       ? await findStandingApproval(deps, { draftId, action, agent, run, declared, ready }, notCoveredBy)
       : undefined;
   if (standingApproval !== undefined) return { kind: 'covered', mandate: standingApproval };
-  if (approval === 'none' && concern === undefined) {
+  if (approval === 'none' && !needsPeople) {
     const ruleFault = await explainApprovalRuleViolation(action, 'none', deps);
     return ruleFault === undefined ? { kind: 'free' } : { kind: 'refused', reason: ruleFault };
   }
@@ -65,9 +77,10 @@ export async function findApprovalPath(
   if (obstacle !== undefined)
     return { kind: 'refused', reason: `"${admitted.summary}" cannot be executed: ${obstacle}` };
   const stated = approval === 'none' ? createDefaultApprovalTerms(request, admitted, deps) : approval;
-  const terms = isRoutingUpdateWithoutRule(deps.approvalRules, action.kind)
+  const named = isRoutingUpdateWithoutRule(deps.approvalRules, action.kind)
     ? await askOperators(stated, approval !== 'none', deps)
     : stated;
+  const terms = mustAsk && named.onTimeout === 'approve' ? { ...named, onTimeout: 'reject' as const } : named;
   const asked = await prepareQuestion(
     toApprovalRequest(addUncheckedNote(request, unchecked), terms, { ...admitted, ...omitUndefined({ details }) }),
     nowMs,

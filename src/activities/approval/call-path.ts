@@ -12,6 +12,7 @@ import { getTool } from '../../policy/call/call-request.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { askAboutGap } from './gap-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
 import { findStandingApproval } from '../standing-approval.ts';
@@ -20,11 +21,15 @@ const NO_APPROVERS =
   'A person must approve this call, but the rules name no approvers. Ask the person who runs you to add "approvers" to mandate.rules.yaml.';
 
 /** Returns how a call is approved that no line of the rules allows: by a standing approval, or by people. */
-export async function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
+export function findCallPath(draft: CallDraft, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
+  return askAboutGap(deps.store, (mustAsk) => choosePath(draft, mustAsk, nowMs, deps));
+}
+
+async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, deps: RequestDeps): Promise<ApprovalPath> {
   const { draftId, action, agent, run } = draft.request;
   const { rule, line, rulesVersion, because, concern } = draft.call;
   const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
-  const mandate = concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy));
+  const mandate = !mustAsk && concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy));
   if (typeof mandate === 'string') return { kind: 'covered', mandate };
   const question = applyApprovalRules(draft, deps);
   if (question.approvers === undefined) return { kind: 'refused', reason: NO_APPROVERS };

@@ -245,7 +245,7 @@ export function applyClaimRefusal(
         ? changing.endWithoutExecution('cancelled', explainRevocation(draft))
         : changing.deferExecution({ result: 'frozen', error: explainStoppedEffects(result.stop, draft) }, nowMs);
     case 'unconfirmed':
-      return changing.awaitConfirmation(nowMs);
+      return changing.awaitConfirmation(result.restoredFrom, nowMs);
     case 'limited':
       return changing.deferExecution(createDeferral(result.answer, draft.kind), nowMs);
     case 'attestation_used': {
@@ -254,7 +254,7 @@ export function applyClaimRefusal(
     }
     case 'not_covered':
       return changing.reopenUncoveredDraft(
-        `standing approval ${changing.draft.mandate ?? ''} was used up or withdrawn, or has expired`,
+        result.reason ?? `standing approval ${changing.draft.mandate ?? ''} was used up or withdrawn, or has expired`,
       );
   }
 }

@@ -30,15 +30,16 @@ export async function lookUpHeldDraft(
 }
 
 /** Lets a held action run, unless it has ended in the meantime. */
-export function confirmHeldDraft(
+export async function confirmHeldDraft(
   held: StoredRequest,
   { by, reason }: { readonly by: string; readonly reason: string | undefined },
   { call, nowMs }: ActivityCall,
   { store }: Pick<ExecutorDeps, 'store'>,
 ): Promise<RequestProgress> {
+  const gap = await store.gaps.get();
   return store.requests.updateRequest<RequestProgress>({ id: held.state.requestId, call, nowMs }, ({ state } = held) =>
     buildDraftUpdate(state, nowMs, (lifecycle) => {
-      if (lifecycle.draft.status === 'approved') lifecycle.confirmNotExecuted(by, reason);
+      if (lifecycle.draft.status === 'approved') lifecycle.confirmNotExecuted(by, reason, gap?.until);
     }),
   );
 }

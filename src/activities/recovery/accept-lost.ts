@@ -1,6 +1,7 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
+import { checkGap } from './check-gap.ts';
 import { restoreCall } from './lost-calls.ts';
 import { tryRecordingWorkflowEnd } from './record-end.ts';
 import type { RecoveryDeps } from './record-end.ts';
@@ -15,7 +16,7 @@ export interface AcceptedWorkflow extends LostWorkflow {
  * without one.
  */
 export async function acceptLostWorkflows(
-  deps: RecoveryDeps & { readonly store: Pick<Store, 'ledger' | 'recovery'> },
+  deps: RecoveryDeps & { readonly store: Pick<Store, 'gaps' | 'ledger' | 'recovery'> },
 ): Promise<AcceptedWorkflow[]> {
   const { recovery } = deps.store;
   const accepted: AcceptedWorkflow[] = [];
@@ -24,6 +25,8 @@ export async function acceptLostWorkflows(
     await recovery.acceptLostWorkflow(each.id);
     accepted.push(error === undefined ? each : { ...each, error });
   }
+  // A running process may have noticed the restore since the comparison.
+  await checkGap(deps);
   return accepted;
 }
 

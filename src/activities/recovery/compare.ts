@@ -4,12 +4,13 @@ import { TASK_QUEUES } from '../../contract/ids.ts';
 import type { LostWorkflowType } from '../../store/database/tables.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
+import { checkGap } from './check-gap.ts';
 import { findLostCalls } from './lost-calls.ts';
 import { readWorkflowStart } from './workflow-history.ts';
 
 export interface Comparison {
   readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'ledger' | 'recovery' | 'toolCalls'>;
+  readonly store: Pick<Store, 'gaps' | 'ledger' | 'recovery' | 'toolCalls'>;
 }
 
 // The server may list the end of a workflow with this delay.
@@ -25,7 +26,12 @@ const NOT_FOUND = 5;
  * and the claim of a tool call is copied after its commit. If such a record is missing, the database was restored, and everything is stopped until an operator accepts the lost
  * outcomes. A database without a ledger is new.
  */
-export async function guardAgainstLoss({ workflows, store }: Comparison): Promise<void> {
+export async function guardAgainstLoss(comparison: Comparison): Promise<void> {
+  await findLostResults(comparison);
+  await checkGap(comparison);
+}
+
+async function findLostResults({ workflows, store }: Comparison): Promise<void> {
   const { ledger, recovery } = store;
   await recovery.guardLedger();
   const origin = await ledger.getFirstEntry();

@@ -9,8 +9,9 @@ import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 import { buildCallUpdate, createCaller } from '../../calls/change.ts';
-import { NOT_STARTED, toClaim } from '../../calls/claim.ts';
+import { toClaim } from '../../calls/claim.ts';
 import { readCopy } from '../../calls/copy.ts';
+import { isGivenBack, UNSTARTED } from '../../calls/give-back.ts';
 import { wakeWorkflow } from '../../calls/workflow.ts';
 
 const PAGE = 500;
@@ -72,7 +73,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
   if (known !== undefined && isAsGood(known, draft, outcome !== undefined)) return true;
   const caller = createCaller(draftId);
   // A copy that was made after the end of its call belongs to a claim that no caller received.
-  const ended = draft.status === 'executing' ? outcome && RESTORED[outcome] : { error: NOT_STARTED };
+  const ended = draft.status === 'executing' ? outcome && RESTORED[outcome] : { error: UNSTARTED };
   const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
   const update = buildCallUpdate(state, (changing) => {
     if (existing === undefined) changing.recordCreation();
@@ -99,7 +100,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
 function isAsGood(known: CallDraft, copied: CallDraft, hasOutcome: boolean): boolean {
   if (known.call.holder === undefined) return false;
   const isSameClaim = known.call.holder === copied.call.holder && known.begunAtMs === copied.begunAtMs;
-  return isSameClaim || (!hasOutcome && known.error !== NOT_STARTED);
+  return isSameClaim || (!hasOutcome && !isGivenBack(known));
 }
 
 function toClient({ connection, options }: WorkflowClient): Client {

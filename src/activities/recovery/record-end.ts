@@ -8,6 +8,7 @@ import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
 import { createEmptyChanges } from '../../policy/approval/request-state.ts';
 import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
+import { parseRejectionReasons } from '../../policy/approval/state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
@@ -80,7 +81,7 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
       const changes = createEmptyChanges();
       const draft = new DraftLifecycle(state.draft, changes);
       if (existing === undefined) draft.recordCreation();
-      const question = closeQuestion(state, changes, endedMs);
+      const question = closeQuestion(state, outcome, changes, endedMs);
       draft.restoreEnd(outcome);
       return { ...NO_ANSWER, state: { ...state, ...question, draft: draft.draft }, changes };
     },
@@ -88,12 +89,40 @@ async function recordActionEnd(workflow: CompletedWorkflow, { store, limits }: R
   return true;
 }
 
-/** Closes the question about a draft that has ended. */
-function closeQuestion(state: RequestState, changes: RequestChanges, nowMs: number): Pick<RequestState, 'question'> {
-  if (state.question === undefined) return {};
-  const asked = new ApprovalLifecycle(state, state.question, changes);
-  asked.cancel(nowMs);
+/** Closes the question about a draft that has ended. A rejection by people is restored, so that it binds again. */
+function closeQuestion(
+  state: RequestState,
+  outcome: DispatchOutcome,
+  changes: RequestChanges,
+  endedMs: number,
+): Pick<RequestState, 'question'> {
+  const { status, requestId, error = '', digest, digests = [digest] } = outcome;
+  // A text that names another request repeats its rejection, which is restored by itself.
+  const isRejected = status === 'rejected' && requestId !== undefined && !/\(in request [\w-]+\)/.test(error);
+  const rejections = isRejected ? parseRejectionReasons(error) : [];
+  const question = state.question ?? rebuildRejectedQuestion(state, rejections);
+  if (question === undefined) return {};
+  const asked = new ApprovalLifecycle(state, question, changes);
+  if (rejections.length === 0) asked.cancel(endedMs);
+  else {
+    const endedAt = new Date(endedMs).toISOString();
+    const decisions = rejections.map((vote) => ({ ...vote, verdict: 'reject' as const, at: endedAt }));
+    asked.restoreEnd({ status: 'rejected', action: question.approval.action, digest, digests, decisions, endedAt });
+  }
   return { question: asked.question };
+}
+
+/** Rebuilds a question that was opened after the backup. Of its terms, only the people who rejected it are known. */
+function rebuildRejectedQuestion(
+  { draft, createdAtMs }: RequestState,
+  rejections: readonly { readonly by: string }[],
+): RequestState['question'] {
+  if (draft === undefined || rejections.length === 0) return undefined;
+  const { action, requester, run, title = action.kind } = draft.request;
+  const approvers = [...new Set(rejections.map(({ by }) => by))].map((id) => ({ id }));
+  const rule = { requesterMayDecide: true };
+  const { data } = ApprovalRequest.safeParse({ title, action, requester, run, approvers, rule });
+  return data && rebuildQuestion(data, createdAtMs).question;
 }
 
 /** Builds the input of an agent's lost proposal. Its payload is unknown. */

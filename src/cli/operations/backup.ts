@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
+import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';
 import { requireDirectDatabaseAccess } from '../access/api.ts';
 import { currentUser } from '../access/current-user.ts';
@@ -53,7 +54,7 @@ export function addRestoreCommand(program: Command): void {
     .command('restore')
     .description('restore a backup into an empty installation')
     .argument('<folder>', 'folder from: mandate backup')
-    .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held, kept}')
+    .option('--json', 'print one JSON document: {createdAt, temporal, ledger, held, gap, kept}')
     .addHelpText(
       'after',
       `\nExample:\n  mandate restore /backups/latest\n\nMandate then starts stopped. Actions that were open in the backup run only after an operator has confirmed that they did not happen.\n\n${EXIT_CODES}`,
@@ -61,13 +62,19 @@ export function addRestoreCommand(program: Command): void {
     .action(async (given: string, { json = false }: { json?: boolean }) => {
       const { restoreBackup } = await import('./restore-backup.ts');
       const restored = await restoreBackup(readLocalConfig(), resolveFolder(given), currentUser(undefined));
-      const { createdAt, ledger, held, kept } = restored;
+      const { createdAt, ledger, held, gap, kept } = restored;
       printAnswer(json, restored, () =>
         formatTwoColumns([
           ['restored', `the backup of ${createdAt}`],
           ['ledger', describeLedger(ledger)],
           ['open runs', String(held.runs)],
           ['open actions', String(held.actions)],
+          [
+            'gap',
+            gap === undefined
+              ? "none, because Temporal's data has survived"
+              : `${gap.from} to ${gap.until}, unless Temporal knows that time`,
+          ],
           ['existing files kept', describeKeptFiles(kept)],
         ]),
       );
@@ -97,7 +104,7 @@ function describeKeptFiles(names: readonly string[]): string {
   return names.length === 0 ? 'none' : `${names.slice(0, MAX_LISTED).join(', ')}${more}`;
 }
 
-function listNextSteps({ temporal }: Restored): string[] {
+function listNextSteps({ temporal, gap }: Restored): string[] {
   const isLocal = !isTemporalConfigured(process.env);
   const other = 'Open runs and requests that this Temporal server does not know will be cancelled.';
   return [
@@ -107,5 +114,8 @@ function listNextSteps({ temporal }: Restored): string[] {
     '  2. Store the results that Temporal still knows: mandate restored --accept',
     '  3. Resume, in three steps: mandate start-again --reason restored',
     '  4. Confirm the actions that Mandate cannot look up: mandate inbox --unknown',
+    ...(gap === undefined
+      ? []
+      : [`  5. If step 2 names a gap, all calls and actions ask until you have checked it and run: ${CLOSE_GAP}`]),
   ];
 }

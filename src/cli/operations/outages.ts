@@ -1,8 +1,9 @@
 import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
-import type { GlobalStop } from '../../contract/global-stop.ts';
+import type { Gap, GlobalStop } from '../../contract/global-stop.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import { isDiskFull } from '../../files/disk-space.ts';
+import { CLOSE_GAP, describeGap } from '../../policy/dispatch/gap.ts';
 import { SET_BACK_BY } from '../../store/recovery.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 import { findFailedStart } from '../agent/start-in-background.ts';
@@ -19,6 +20,7 @@ interface KnownFacts {
   /** The address of the page that runs for this data folder. */
   readonly page: string | undefined;
   readonly globalStop: GlobalStop | undefined;
+  readonly gap?: Gap | undefined;
 }
 
 const READ_LOG = "read the server's log";
@@ -34,11 +36,12 @@ const NOT_READY: Readonly<Record<string, Omit<Outage, 'check'>>> = {
 };
 
 /** Lists the outages that `status` and `doctor` show. Only the running server knows some of them. */
-export async function listOutages(config: Config, { page, globalStop }: KnownFacts): Promise<Outage[]> {
+export async function listOutages(config: Config, { page, globalStop, gap }: KnownFacts): Promise<Outage[]> {
   const outages = [
     ...checkOwnMachine(config),
     ...(await askServer(config.url ?? page ?? config.page?.url)),
     ...checkGlobalStop(globalStop),
+    ...checkGap(gap),
   ];
   return outages.filter(({ check }, index) => outages.findIndex((each) => each.check === check) === index);
 }
@@ -72,4 +75,10 @@ function checkGlobalStop(stop: GlobalStop | undefined): Outage[] {
   if (stop?.by !== SET_BACK_BY) return [];
   const detail = `Mandate has stopped ${stop.still.join(', ')} by itself at ${stop.since}: ${stop.reason}`;
   return [{ check: 'stop', detail, todo: 'review "mandate restored", then resume with: mandate start-again' }];
+}
+
+function checkGap(gap: Gap | undefined): Outage[] {
+  if (gap === undefined) return [];
+  const detail = `${describeGap(gap)}, so all calls and actions ask`;
+  return [{ check: 'gap', detail, todo: `check what agents did in that time, then run: ${CLOSE_GAP}` }];
 }

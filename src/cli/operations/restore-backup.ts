@@ -1,13 +1,17 @@
 import { existsSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestFile } from '../../activities/artifact-store.ts';
+import { isTemporalConfigured } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
+import type { Gap } from '../../contract/global-stop.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import { withFileLock } from '../../dev/lock.ts';
 import type { Database } from '../../store/database/database.ts';
 import { migrate } from '../../store/database/migrate.ts';
+import { readGap } from '../../store/gaps.ts';
 import { openDatabase } from '../../store/open.ts';
 import { holdOpenWork } from '../../store/operations/hold-open-work.ts';
 import { findLoadObstacle, loadSnapshot, withSnapshot } from '../../store/operations/snapshot.ts';
@@ -22,6 +26,8 @@ import type { Manifest } from './manifest.ts';
 export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'ledger'> {
   /** What was open in the backup. */
   readonly held: { readonly runs: number; readonly actions: number };
+  /** The time that the backup lacks. The first comparison with Temporal removes the part that it knows. */
+  readonly gap?: Gap;
   /** Files of the data folder that stayed in place of the backup's, without artifacts. */
   readonly kept: readonly string[];
 }
@@ -113,11 +119,13 @@ async function install({
   const { createdAt, temporal, ledger } = manifest;
   const staged = path.join(staging, DATABASE);
   await copyDurably(path.join(folder, DATA, DATABASE), staged);
-  const held = await withSnapshot(staged, async (snapshot) => {
+  const hasSurvived =
+    !isTemporalConfigured(process.env) && (await existsSince(path.join(dataFolder, TEMPORAL_DATABASE), createdAt));
+  const { held, gap } = await withSnapshot(staged, async (snapshot) => {
     if (ledger.intact && !(await checkLedger(snapshot, ledger.head)).intact)
       throw damagedBackup(folder, 'its ledger does not match the manifest');
     await migrate(snapshot);
-    return holdOpenWork(snapshot, createdAt, by);
+    return { held: await holdOpenWork(snapshot, createdAt, by, hasSurvived), gap: await snapshot.read(readGap) };
   });
   const kept: string[] = [];
   for await (const { name } of listFiles(folder)) {
@@ -139,7 +147,14 @@ async function install({
     await removeJournal(path.join(dataFolder, DATABASE));
     await rename(staged, path.join(dataFolder, DATABASE));
   }
-  return { createdAt, temporal, ledger, held, kept };
+  return { createdAt, temporal, ledger, held, ...omitUndefined({ gap }), kept };
+}
+
+/** Returns whether a file was created before a time. A copy, such as that of a killed restore, was created later. */
+async function existsSince(file: string, time: string): Promise<boolean> {
+  // Some file systems do not record the creation.
+  const { birthtimeMs = 0 } = (await stat(file).catch(() => undefined)) ?? {};
+  return birthtimeMs > 0 && birthtimeMs < Date.parse(time);
 }
 
 /** SQLite would apply the journal of a lost database to the restored one. */

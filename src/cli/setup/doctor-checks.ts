@@ -141,10 +141,10 @@ async function checkTemporalServer(config: Config, env: NodeJS.ProcessEnv): Prom
 async function checkOutages(config: Config): Promise<Diagnosis[]> {
   const running = await findRunningPageServer(config.dataFolder, { wakes: false });
   // The check of the database reports why it cannot be read.
-  const globalStop = await withOptionalStore(config, (store) => store.globalStops.getGlobalStop()).catch(
+  const view = await withOptionalStore(config, (store) => store.globalStops.readGlobalStopView()).catch(
     () => undefined,
   );
-  const outages = await listOutages(config, { page: running?.page, globalStop });
+  const outages = await listOutages(config, { page: running?.page, globalStop: view?.standstill, gap: view?.gap });
   return outages.map(({ check, detail, todo }) => ({ check, ...failureWithFix(detail, todo) }));
 }
 

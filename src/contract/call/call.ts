@@ -35,6 +35,8 @@ export const ToolCall = z.strictObject({
   waitSeconds: z.number().min(0).max(50).default(0),
   /** How long the caller will go on asking, for the countdown in the inbox. Default: `waitSeconds`. */
   totalWaitSeconds: z.number().min(0).optional(),
+  /** Reports that this attempt has given up without an answer, and will never start. Gives its claim back. */
+  unstarted: z.boolean().optional(),
 });
 export type ToolCall = z.infer<typeof ToolCall>;
 export type ToolCallInput = z.input<typeof ToolCall>;
@@ -83,6 +85,8 @@ export const CallOutcome = z.strictObject({
   outcome: z.enum(['happened', 'failed', 'unknown']),
   result: JsonValue.optional(),
   error: z.string().max(10_000).optional(),
+  /** With `failed`: the tool was never started. Gives the claim back, so that an approval stays usable. */
+  unstarted: z.boolean().optional(),
 });
 export type CallOutcome = z.infer<typeof CallOutcome>;
 

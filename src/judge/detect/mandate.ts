@@ -1,6 +1,6 @@
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
-import { getProgramName, hasOption } from '../shell/arguments.ts';
+import { getProgramName } from '../shell/arguments.ts';
 import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';
 
@@ -54,7 +54,8 @@ export function isHarmlessMandateCommand(args: readonly string[]): boolean {
   if (args.every((arg) => /^(?:help|-h|--help|--all)$/.test(arg))) return true;
   // After another option, `--help` may be its value.
   if (/^(?:-h|--help)$/.test(args.find((arg) => arg.startsWith('-')) ?? '')) return true;
-  if (command === 'restored' && hasOption(args, '--accept')) return false;
+  if (command === 'restored' && args.some((arg) => hasPlaceholder(arg) || /^--(?:accept|close-gap)/.test(arg)))
+    return false;
   if (command === 'new' && args.some(mayNamePlayground)) return false;
   if (HARMLESS_COMMANDS.includes(command) || HARMLESS_COMMANDS.includes(`${command} ${second}`)) return true;
   // Without a subcommand, a group prints its list or its help.

@@ -41,6 +41,10 @@ export interface ApprovalQuestion {
   readonly lastRefusal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;
+  /** The earlier request in which people approved the same call, if an outage kept it from running. */
+  readonly approvedIn?: string;
+  /** The end of the gap of which approvers are told. */
+  readonly gapUntil?: string;
   /** Restricted effects of an edited action, which would be refused even after an approval. */
   readonly nonDelegable?: readonly string[];
 }

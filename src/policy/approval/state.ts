@@ -70,6 +70,12 @@ export function mergeApprovers(...lists: readonly (readonly Approver[])[]): Appr
   return Array.from(groupsById, ([id, groups]) => ({ id, groups: [...groups] }));
 }
 
+/** Returns the rejections that a text of `rejectionReasonsText` names. */
+export function parseRejectionReasons(text: string): Pick<Vote, 'by' | 'reason'>[] {
+  const found = [...text.matchAll(/(?:^|; )Rejected by (.+?): (.*?)(?=; Rejected by |$)/gs)];
+  return found.map(([, by = '', reason = '']) => ({ by, reason }));
+}
+
 /** Describes who rejected the request and why. */
 export function rejectionReasonsText(approval: ApprovalState): string {
   return listValidVotes(approval)

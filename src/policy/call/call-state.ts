@@ -32,8 +32,12 @@ export interface CallState {
   readonly serverTool?: ServerTool | undefined;
   /** The digest of the attempt that has claimed the call. */
   readonly holder?: string | undefined;
-  /** Set once the holder has asked for its claim a second time. */
-  readonly isRepeated?: true;
-  /** Set if a change of the rules has ended the action. It answers no call, so that an equal one is judged anew. */
+  /** How often the holder has asked for its claim again. */
+  readonly repeats?: number;
+  /** The versions written for those of the holder's requests whose answer was never sent. */
+  readonly unanswered?: readonly number[];
+  /** Set with `isWithdrawn` if an outage has ended the action. Its successor gets its approval. */
+  readonly isInterrupted?: true;
+  /** Set if a change of the rules or an outage has ended the action. It answers no call, so that an equal one is judged anew. */
   readonly isWithdrawn?: true;
 }

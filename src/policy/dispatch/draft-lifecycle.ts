@@ -51,7 +51,8 @@ export class DraftLifecycle {
     this.changes = changes;
   }
 
-  recordCreation(needsApproval = this.draft.request.approval !== 'none'): void {
+  /** `approvedIn` is the earlier request whose approval the draft has inherited. */
+  recordCreation(needsApproval = this.draft.request.approval !== 'none', approvedIn?: string): void {
     const { action, requester, stage, declared } = this.draft.request;
     this.addFact('draft.created', {
       action,
@@ -59,7 +60,7 @@ export class DraftLifecycle {
       requester,
       needsApproval,
       expiresAt: new Date(this.draft.expiresAtMs).toISOString(),
-      ...omitUndefined({ stage }),
+      ...omitUndefined({ stage, approvedIn }),
       ...(declared.length === 0 ? {} : { declared }),
     });
   }
@@ -146,19 +147,19 @@ export class DraftLifecycle {
   }
 
   /** Defers a draft that may have happened after a restored backup, and asks operators once. */
-  awaitConfirmation(nowMs: number): void {
+  awaitConfirmation(restoredFrom: string, nowMs: number): void {
     const { id, kind } = this.name;
-    const error = `The backup of ${this.draft.restoredFrom ?? ''} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
+    const error = `The backup of ${restoredFrom} was restored, and this action may have happened after it. Check that, then add "happened", or "did-not-happen" to execute it, to: mandate reconcile ${id}`;
     if (this.draft.deferred?.reason !== error)
       this.addNotification('effect_unknown', id, `${kind} ${id} waits. ${error}`, { kind, error });
     this.deferExecution({ result: 'frozen', error }, nowMs);
-    this.draft = { ...this.draft, error };
+    this.draft = { ...this.draft, restoredFrom, error };
   }
 
   /** Allows the claim of a held draft, because an operator has found that it did not happen. */
-  confirmNotExecuted(by: string, reason: string | undefined): void {
+  confirmNotExecuted(by: string, reason: string | undefined, confirmedGapUntil?: string): void {
     const { restoredFrom, deferred: _deferred, error: _error, ...draft } = this.draft;
-    this.draft = { ...draft, waits: 0 };
+    this.draft = { ...draft, ...omitUndefined({ confirmedGapUntil }), waits: 0 };
     this.addFact('draft.confirmed', { by, ...omitUndefined({ backup: restoredFrom, reason }) });
   }
 

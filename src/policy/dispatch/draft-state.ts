@@ -50,6 +50,8 @@ export interface DraftState {
   readonly call?: CallState;
   /** The time of a restored backup after which the action may have happened. Prevents its claim. */
   readonly restoredFrom?: string;
+  /** The end of the gap that was open when an operator confirmed that the action had not happened. */
+  readonly confirmedGapUntil?: string;
 }
 
 export type Outcome = { readonly receipt: JsonObject } | { readonly error: string };

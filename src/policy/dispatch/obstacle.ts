@@ -1,4 +1,7 @@
+import type { Gap } from '../../contract/global-stop.ts';
+import type { RequestState } from '../approval/request-state.ts';
 import type { Coverage } from '../standing-approval/coverage.ts';
+import { explainGap, wasToldOfGap } from './gap.ts';
 
 /** What is read about an approved action before an executor or a caller claims it. */
 export interface ClaimFacts {
@@ -26,4 +29,20 @@ export function findObstacle(facts: ClaimFacts, nowMs: number): Obstacle | undef
   if (scopeViolation !== undefined) return { why: 'out_of_scope', reason: scopeViolation };
   if (coverage?.ok === false) return { why: 'not_covered', reason: coverage.reason };
   return ruleViolation === undefined ? undefined : { why: 'approval_rules', reason: ruleViolation };
+}
+
+/** Why an action waits for a person after a restore: for an operator's confirmation, or for approvers. */
+export type RestoreObstacle =
+  | { readonly why: 'unconfirmed'; readonly restoredFrom: string }
+  | { readonly why: 'not_covered'; readonly reason: string };
+
+/** Returns an obstacle if an approved action may have happened before a restore, and no person has ruled that out. */
+export function findRestoreObstacle(request: RequestState, gap: Gap | undefined): RestoreObstacle | undefined {
+  const restoredFrom = request.draft?.restoredFrom;
+  if (restoredFrom !== undefined) return { why: 'unconfirmed', restoredFrom };
+  if (gap === undefined || wasToldOfGap(request, gap)) return undefined;
+  // A request asks its approvers only once.
+  return request.question === undefined
+    ? { why: 'not_covered', reason: explainGap(gap) }
+    : { why: 'unconfirmed', restoredFrom: gap.from };
 }

@@ -41,6 +41,7 @@ export function phoneText(
   if (request === undefined || !isDecisionNeeded)
     return escapeControls(truncate(summaryIfNoDecisionNeeded, MAX_SUMMARY));
   const { kind, requester, deadline, requestId, irreversible } = request;
+  const { concern } = request.context;
   const howToDecide =
     link === undefined ? `Decide with: mandate approve ${requestId}` : 'To decide on the page, tap this message.';
   const call = readCodingAgentCall(request);
@@ -49,6 +50,7 @@ export function phoneText(
     call === undefined
       ? [
           `${escapeControls(truncate(kind, 60))}, requested by ${escapeControls(truncate(requester, 60))}`,
+          ...(typeof concern === 'string' ? [escapeControls(truncate(redactSecrets(concern), MAX_LINE))] : []),
           ...(irreversible ? ['This action cannot be undone.'] : []),
           `Needed: ${truncate(missingVotesText(request), 120)}`,
         ]

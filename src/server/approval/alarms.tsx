@@ -1,5 +1,7 @@
 import type { PropsWithChildren } from 'hono/jsx';
+import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
+import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { describePausedScope } from '../../policy/pause.ts';
 import type { Store } from '../../store/open.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -12,6 +14,7 @@ import type { FoundRequest } from './requests.tsx';
 
 /** Problems that concern more than one request. */
 export interface Alarms {
+  readonly gap: Gap | undefined;
   readonly pauses: readonly PauseView[];
   /** Open requests whose approvers no notification has reached. */
   readonly undelivered: readonly FoundRequest[];
@@ -20,28 +23,39 @@ export interface Alarms {
 const MAX_SHOWN = 3;
 
 export async function loadAlarmsExceptGlobalStop(store: Store): Promise<Alarms> {
-  const [pauses, ids] = await Promise.all([
+  const [gap, pauses, ids] = await Promise.all([
+    store.gaps.get(),
     store.pauses.list(),
     // Loads more than are shown, because another channel may have reached the approvers of some requests.
     store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
   ]);
   const found = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
   return {
+    gap,
     // Every page already shows a global stop.
     pauses: pauses.filter(({ scope }) => scope !== 'everything'),
     undelivered: found.flatMap((each) => (each?.item.undelivered === undefined ? [] : [each])),
   };
 }
 
-/** Shows unknown outcomes, pauses and undelivered requests. */
+/** Shows a gap, unknown outcomes, pauses and undelivered requests. */
 export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }): Html {
-  const { pauses, undelivered } = alarms;
+  const { gap, pauses, undelivered } = alarms;
   const { unknown } = viewer.counts;
   return (
     <div data-live="alarms">
-      {unknown + pauses.length + undelivered.length > 0 && (
+      {(gap !== undefined || unknown + pauses.length + undelivered.length > 0) && (
         <section class="warnings" aria-label="Alarms">
           <ul>
+            {gap !== undefined && (
+              <Alarm>
+                <b>
+                  No record from {viewer.clock.formatDateTime(gap.from)} to {viewer.clock.formatDateTime(gap.until)}.
+                </b>{' '}
+                Mandate was restored, so all calls and actions ask. An operator checks that time, then runs{' '}
+                <code>{CLOSE_GAP}</code>
+              </Alarm>
+            )}
             {unknown > 0 && (
               <Alarm>
                 <b>{unknown === 1 ? '1 unknown outcome.' : `${unknown} unknown outcomes.`}</b>{' '}

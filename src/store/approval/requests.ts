@@ -10,12 +10,14 @@ import type { Fact, RequestChanges, RequestState } from '../../policy/approval/r
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import { claimEffect, countLostEffect, PreventedClaim, restoreClaim, settleClaim } from '../dispatch/claims.ts';
 import type { ClaimEnd, ClaimResult, ClaimTerms, PastEffect, SettleClaim, SettleResult } from '../dispatch/claims.ts';
 import type { ClaimRequest } from '../dispatch/claim.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
+import { readGap } from '../gaps.ts';
 import { appendFacts } from '../ledger.ts';
 import { saveStandingApprovals } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
@@ -133,12 +135,18 @@ export function createRequests(database: Database, notices: Notifications) {
             const request = created === undefined ? current : current === undefined ? created : undefined;
             if (request?.version !== caller.version || Date.now() >= caller.byMs)
               return { createCallerAnswer: () => 'changed' };
-            const refusal = request.state.draft?.restoredFrom === undefined ? prevented : UNCONFIRMED;
+            const hold = findRestoreObstacle(request.state, undefined);
+            const refusal: ClaimResult | undefined = hold === undefined ? prevented : { claimed: false, ...hold };
             const { result, end } = refusal ? { result: refusal } : await claimEffect(database, tx, claim, terms);
             const update = createUpdate(request.state, result);
             const changes = createEmptyChanges();
             for (const each of [created?.unsaved, update.changes]) if (each !== undefined) appendChanges(changes, each);
-            return { ...update, changes, versionFrom: request.version, claimEnd: end };
+            return {
+              ...update,
+              changes,
+              versionFrom: request.version,
+              claimEnd: end && addGapCheck(end, tx, request.state),
+            };
           },
           created,
         );
@@ -211,7 +219,17 @@ export function createRequests(database: Database, notices: Notifications) {
   };
 }
 
-const UNCONFIRMED: ClaimResult = { claimed: false, why: 'unconfirmed' };
+/** Checks the gap under the ledger's lock, which each change of a gap takes too. */
+function addGapCheck(end: ClaimEnd, tx: Transaction<Tables>, state: RequestState): ClaimEnd {
+  return {
+    ...end,
+    async check() {
+      const [, gap] = await Promise.all([end.check(), readGap(tx)]);
+      const obstacle = findRestoreObstacle(state, gap);
+      if (obstacle !== undefined) throw new PreventedClaim({ claimed: false, ...obstacle });
+    },
+  };
+}
 
 async function lockRequestRow(database: Database, tx: Transaction<Tables>, id: string) {
   return (

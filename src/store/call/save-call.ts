@@ -19,7 +19,7 @@ export async function saveCall(
 ): Promise<RecordedCall | undefined> {
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
   const { status, begunAtMs, call } = draft;
-  if (status === before?.status) return undefined;
+  if (status === before?.status && before.call !== undefined) return undefined;
   const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because } = call;
   const columns = {
     callId,

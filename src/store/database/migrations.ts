@@ -25,6 +25,7 @@ import { toolCalls } from './migrations/0026-tool-calls.ts';
 import { operations } from './migrations/0030-operations.ts';
 import { overview } from './migrations/0031-overview.ts';
 import { rules } from './migrations/0032-rules.ts';
+import { gaps } from './migrations/0035-gaps.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
 
 export interface SchemaChange extends Migration {
@@ -68,5 +69,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0031_overview': { ...overview, worksFrom: '0012_compatibility' },
   // Older programs would ignore the stored rules.
   '0032_rules': rules,
+  '0035_gaps': gaps,
   '0037_budget_totals': budgetTotals,
 };

@@ -629,6 +629,14 @@ export const TABLES = {
     comparedUntil: text,
   },
 
+  /** Times that a restore has lost. They are `open` once Temporal has turned out to lack them too. */
+  gaps: {
+    id: asKey(text),
+    since: text,
+    until: text,
+    status: textOf<'lost' | 'survived' | 'open'>(),
+  },
+
   /** Completed workflows whose results are missing, because the database was restored. */
   lost_workflows: {
     id: asKey(text),

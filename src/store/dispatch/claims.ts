@@ -3,6 +3,7 @@ import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts'
 import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
+import type { RestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import { sumSpent, useBudget } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
@@ -39,10 +40,10 @@ export type ClaimResult =
       readonly answer: Exclude<LimitAnswer, { kind: 'granted' }>;
       readonly alerts: readonly LimitAlert[];
     }
-  /** The draft may have been executed after a restored backup. */
-  | { readonly claimed: false; readonly why: 'unconfirmed' }
+  /** The draft may have been executed before a restore. */
+  | ({ readonly claimed: false } & RestoreObstacle)
   /** Another draft has used the attestation, the standing approval has ended, or the budget is spent. */
-  | { readonly claimed: false; readonly why: 'attestation_used' | 'not_covered' };
+  | { readonly claimed: false; readonly why: 'attestation_used' | 'not_covered'; readonly reason?: undefined };
 
 /** An unknown outcome only counts for the limits. The claim stays open. */
 export interface SettleClaim extends Omit<Settlement, 'outcome'> {

@@ -2,23 +2,27 @@ import { randomUUID } from 'node:crypto';
 import { sql } from 'kysely';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { holdDraft } from '../../policy/dispatch/draft-state.ts';
+import { warnApprovers } from '../../policy/dispatch/gap.ts';
 import { toRequestColumns } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
+import { saveRestoredLoss } from '../gaps.ts';
 import { SET_BACK_BY } from '../recovery.ts';
 import { createGlobalStops } from '../run/global-stop.ts';
 import { PAGE, readPages } from './pages.ts';
 
 /**
- * Prepares a backup for its restore: stops everything, and marks the open runs and the actions that had not started,
+ * Prepares a backup for its restore: stops everything, records the lost time, and marks the open runs and the actions that had not started,
  * because they may have gone on after `backupAt`. Returns their numbers.
  */
 export async function holdOpenWork(
   database: Database,
   backupAt: string,
   by: string,
+  hasTemporalSurvived = false,
 ): Promise<{ runs: number; actions: number }> {
   const held = await database.write(async (tx) => {
     await tx.deleteFrom('executors').execute();
+    await saveRestoredLoss(tx, backupAt, hasTemporalSurvived);
     const runs = await tx
       .updateTable('runs')
       .set({ restoredFrom: sql`coalesce(restored_from, ${backupAt})` })
@@ -37,8 +41,10 @@ export async function holdOpenWork(
       for (const { id, state: text } of page) {
         const before = JSON.parse(text) as RequestState;
         if (before.draft?.status !== 'pending' && before.draft?.status !== 'approved') continue;
+        const cause = `The backup of ${backupAt} was restored. This action may have happened after it.`;
+        const question = before.draft.status === 'pending' && before.question && warnApprovers(before.question, cause);
         // The version stays, because workflows recognize a database that is older than Temporal by it.
-        const state = { ...before, draft: holdDraft(before.draft, backupAt) };
+        const state = { ...before, ...(question && { question }), draft: holdDraft(before.draft, backupAt) };
         await tx
           .updateTable('requests')
           .set({ state: JSON.stringify(state), ...toRequestColumns(state) })

@@ -28,7 +28,8 @@ interface HabitRow extends Readonly<Record<'subject' | 'place' | 'approvers', st
 
 /** Saves the decision about a request in the transaction that closes it. */
 export async function saveDecision(tx: Transaction<Tables>, state: RequestState, before?: RequestState): Promise<void> {
-  const row = before?.question?.approval.endedAtMs === undefined ? toDecisionRow(state) : undefined;
+  const isNew = before?.question?.approval.endedAtMs === undefined && state.question?.approvedIn === undefined;
+  const row = isNew ? toDecisionRow(state) : undefined;
   if (row === undefined) return;
   await tx
     .insertInto('decisions')

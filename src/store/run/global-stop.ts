@@ -5,6 +5,7 @@ import { GlobalStopStep as Steps } from '../../contract/global-stop.ts';
 import type { Database } from '../database/database.ts';
 import { tryParseJson } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
+import { readGap } from '../gaps.ts';
 import { appendFacts, isRecorded, isOverruled } from '../ledger.ts';
 import { readRunningWork } from './activity.ts';
 import { addPause } from './pauses.ts';
@@ -75,6 +76,7 @@ export function createGlobalStops(database: Database) {
     readGlobalStopView: (): Promise<GlobalStopView> =>
       database.read(async (db) => {
         const globalStop = await readGlobalStop(db);
+        const gap = await readGap(db);
         const runs = await db
           .selectFrom('runs')
           .select(['id', 'pipeline'])
@@ -86,6 +88,7 @@ export function createGlobalStops(database: Database) {
         const [workingIn, begunIn] = [groupByRun(working), groupByRun(begun)];
         return {
           ...(globalStop !== undefined && { standstill: globalStop }),
+          ...(gap !== undefined && { gap }),
           runs: runs.map(({ id, pipeline }) => ({
             runId: id,
             pipeline,

@@ -115,6 +115,7 @@ export async function checkRestore(frameworks: readonly Framework[], fresh: Fres
       });
       expect(agent.payments()).toEqual([`250 ${id}`]);
     }
+    if (loss === 'data folder') await installation.run('restored', '--close-gap', '--reason', 'checked');
     for (const framework of frameworks) {
       const agent = addAgent(framework);
       if (agent !== undefined) await CI_CHECKS[framework](agent, world);

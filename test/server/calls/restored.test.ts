@@ -10,6 +10,7 @@ import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { openStore } from '../../../src/store/open.ts';
 import type { Store } from '../../../src/store/open.ts';
+import { issueAgentKey } from '../../support/agent-key.ts';
 import { backUp, copyPostgresql } from '../../support/backup.ts';
 import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
@@ -23,6 +24,9 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
   const stores: Store[] = [];
   beforeAll(async () => {
     world = await CallWorld.start({ rules: RULES, env: await useDatabase(), roles: [] });
+    // As each process does when it starts.
+    await guardAgainstLoss({ workflows: world.mandate.client.workflow, store: world.mandate.store });
+    await issueAgentKey(world.mandate.store, 'other');
   });
   afterAll(async () => {
     for (const store of stores) await store.close();

@@ -12,6 +12,7 @@ import type { JsonObject } from '../../../contract/json.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
 import { INCIDENTAL_FIELDS, isShellTool } from '../../../judge/tools.ts';
 import { meetsTerms } from '../../../policy/call/terms.ts';
+import { wasToldOfGap } from '../../../policy/dispatch/gap.ts';
 import { listTexts } from '../../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
 import type { Store } from '../../../store/open.ts';
@@ -35,7 +36,7 @@ export interface AskingTerms extends Omit<Connection, 'signal'> {
 
 export interface AskingDeps {
   readonly calls: Calls;
-  readonly store: Pick<Store, 'agentSessions' | 'requests' | 'toolCalls' | 'usedApprovals'>;
+  readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
 /** The model reads `reason`. After `waiting`, the same call finds its request again. */
@@ -121,13 +122,16 @@ function toToolCall(call: HookCall, place: JsonObject): ToolCall {
 /** Returns the approval with which people have allowed a call for the rest of a session, unless it waits for its claim. */
 async function findSessionApproval(
   call: Call,
-  { toolCalls }: AskingDeps['store'],
+  { gaps, toolCalls }: AskingDeps['store'],
 ): Promise<{ readonly status: 'covered'; readonly id: string } | undefined> {
   const decided = await toolCalls.listAsked(call.identity, MAX_DECISIONS);
   const ruling = await call.entrance.judge(call.given.input);
+  const gap = decided.length === 0 ? undefined : await gaps.get();
   const found = decided.find(({ state }) => {
     const result = readDecision(state);
     if (result?.status !== 'approved' || result.action.payload[ALLOWED_FOR] !== call.sessionId) return false;
+    if (gap !== undefined && !wasToldOfGap(state, gap)) return false;
+    if (state.draft.restoredFrom !== undefined && state.draft.status !== 'completed') return false;
     return !state.draft.call.isWithdrawn && (ruling.isFaulty === true || meetsTerms(state, toQuestion(call, ruling)));
   });
   return found === undefined || ruling.verdict === 'deny' || found.state.draft.status === 'approved'

@@ -24,7 +24,7 @@ const LOOK_EVERY_MS = 500;
 export async function findEarlierRequest(
   { sessionId, target, input }: EarlierCall,
   { waitSeconds }: { readonly waitSeconds: number },
-  { requests, usedApprovals }: Pick<Store, 'requests' | 'usedApprovals'>,
+  { gaps, requests, usedApprovals }: Pick<Store, 'gaps' | 'requests' | 'usedApprovals'>,
   signal: AbortSignal,
 ): Promise<CallAnswer | { readonly status: 'covered'; readonly id: string } | undefined> {
   const payload = { ...(redactSecretsIn(input) as JsonObject), [ALLOWED_FOR]: ONE_CALL };
@@ -46,6 +46,8 @@ export async function findEarlierRequest(
     repetition += 1;
     if (!isSame || result === undefined || !appliesToSession(result, sessionId)) continue;
     if (result.status === 'rejected') return { status: 'rejected', id, message: '' };
+    // Its approvers knew nothing of a later restore.
+    if ((await gaps.get()) !== undefined) continue;
     const isForSession = result.action.payload[ALLOWED_FOR] === sessionId;
     if (isForSession || (await usedApprovals.markUsed(id))) return { status: 'covered', id };
   }

@@ -1,0 +1,93 @@
+import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
+import { identifyCall, isCall } from '../policy/call/call-request.ts';
+import type { CallDraft } from '../policy/call/call-request.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { buildCallUpdate, changeCall, createCaller } from './change.ts';
+import { endCopy, storeCopy } from './copy.ts';
+import type { OutcomeDeps } from './deps.ts';
+import { endWorkflow } from './workflow.ts';
+
+// An action never has a second claim. One that is given back ends its action, whose successor gets the approval.
+
+export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
+// Stored by earlier releases.
+const TEMPORAL_AWAY = 'Mandate could not reach its Temporal server, so the tool was not started.';
+
+export const LOST_CLAIM = 'The database was restored to a time before an earlier execution of this call.';
+
+export const GIVEN_BACK = {
+  status: 'failed',
+  message: `Not executed: ${UNSTARTED} You may call it again.`,
+} as const satisfies CallAnswer;
+
+export function isGivenBack({ status, error, call }: CallDraft): boolean {
+  return (status === 'completed_with_error' && call.isInterrupted === true) || error === TEMPORAL_AWAY;
+}
+
+/** Gives a claim back whose answer was not written, unless another request of its attempt may have received it. */
+export async function leaveUnanswered({ state: { requestId }, version }: StoredCall, deps: OutcomeDeps): Promise<void> {
+  // Each request that gets the claim writes a version of its own.
+  const listUnanswered = ({ call }: CallDraft): number[] => [...new Set([...(call.unanswered ?? []), version])];
+  const isUnused = (draft: CallDraft): boolean => listUnanswered(draft).length > (draft.call.repeats ?? 0);
+  while (!(await giveBack(requestId, isUnused, deps))) {
+    const stored = await deps.store.requests.get(requestId);
+    if (stored === undefined || !isCall(stored.state) || !isOpenClaim(stored.state.draft)) return;
+    const { state } = stored;
+    if (isUnused(state.draft)) continue;
+    const noted = await changeCall({ ...stored, state }, deps.store, () => ({
+      unanswered: listUnanswered(state.draft),
+    }));
+    if (noted !== 'changed') return;
+  }
+}
+
+/** Gives back the claim of an attempt that never got an answer, and so does not know its action. */
+export async function giveBackAttempt(agent: string, call: ToolCall, deps: OutcomeDeps): Promise<CallAnswer> {
+  const holder = digestOf(call.attempt ?? null);
+  for (const { state } of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
+    if (state.draft.call.holder === holder) await giveBack(state.requestId, () => true, deps);
+  return GIVEN_BACK;
+}
+
+class ClaimInUse extends Error {}
+
+/** Ends a claimed action without an effect, and returns its budget. Returns false if the claim stays. */
+export async function giveBack(
+  id: string,
+  isUnused: (draft: CallDraft) => boolean,
+  deps: OutcomeDeps,
+): Promise<boolean> {
+  const time = new Date().toISOString();
+  const settlement = { draftId: id, outcome: 'completed_with_error', by: 'attempt', time, error: UNSTARTED } as const;
+  try {
+    await deps.store.requests.settleRequestEffect(createCaller(id), settlement, deps.limits, (state, { alerts }) => {
+      if (!isCall(state) || !isOpenClaim(state.draft) || !isUnused(state.draft)) throw new ClaimInUse();
+      return buildCallUpdate(state, (draft) => {
+        draft.addLimitAlertNotifications(alerts);
+        draft.recordOutcome({ error: UNSTARTED }, { source: 'attempt', by: 'attempt' });
+        return { isWithdrawn: true, isInterrupted: true };
+      });
+    });
+  } catch (error) {
+    if (error instanceof ClaimInUse) return false;
+    throw error;
+  }
+  // Temporal may be the cause, so the caller does not wait for it. A copy without an outcome is restored as unknown.
+  void tellTemporal(id, deps).catch(() => undefined);
+  return true;
+}
+
+/** The holder of a second claim in a restored database cannot know how the first one went. */
+function isOpenClaim({ status, error }: CallDraft): boolean {
+  return status === 'executing' || (status === 'needs_reconciliation' && error !== LOST_CLAIM);
+}
+
+async function tellTemporal(id: string, deps: OutcomeDeps): Promise<void> {
+  const stored = await deps.store.requests.get(id);
+  if (stored === undefined || !isCall(stored.state)) return;
+  const { state, version } = stored;
+  await endWorkflow(deps.client, state);
+  // The copy may belong to a claim that a restored database has lost.
+  if (await storeCopy({ state, version }, deps)) await endCopy(id, 'failed', deps);
+}

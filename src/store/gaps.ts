@@ -1,0 +1,92 @@
+import { randomUUID } from 'node:crypto';
+import type { Kysely, Transaction } from 'kysely';
+import type { Gap } from '../contract/global-stop.ts';
+import type { JsonObject } from '../contract/json.ts';
+import type { Database } from './database/database.ts';
+import type { Tables } from './database/tables.ts';
+import { appendFacts } from './ledger.ts';
+
+/** The time that a restored database has lost, before it was compared with Temporal. */
+export interface Loss extends Gap {
+  readonly id: string;
+  /** Whether the restore has found the local Temporal server's data in place. */
+  readonly hasTemporalSurvived: boolean;
+}
+
+/** The time that neither the database nor Temporal knows about after a restore. */
+export function createGaps(database: Database) {
+  const record = (tx: Transaction<Tables>, type: 'gap.opened' | 'gap.closed', body: JsonObject): Promise<void> => {
+    const [entryId, time] = [`gap/${randomUUID()}`, new Date().toISOString()];
+    return appendFacts(database, tx, [{ entryId, run: 'everything', agent: null, type, time, body }]);
+  };
+
+  return {
+    get: (): Promise<Gap | undefined> => database.read(readGap),
+
+    async getLoss(): Promise<Loss | undefined> {
+      const row = await database.read(readLoss);
+      return row && { id: row.id, from: row.since, until: row.until, hasTemporalSurvived: row.status === 'survived' };
+    },
+
+    /** Replaces a loss by the part of it that Temporal lacks too. Of several processes, the first one counts. */
+    settleLoss: ({ id }: Loss, gap: Gap | undefined): Promise<void> =>
+      database.write(async (tx) => {
+        await database.lockLedger(tx);
+        const removed = await tx.deleteFrom('gaps').where('id', '=', id).returning('id').execute();
+        if (removed.length === 0 || gap === undefined) return;
+        const row = { id: randomUUID(), since: gap.from, until: gap.until, status: 'open' } as const;
+        await tx.insertInto('gaps').values(row).execute();
+        await record(tx, 'gap.opened', { ...gap });
+      }),
+
+    /** Closes the gap and returns it. A loss that was not yet compared with Temporal stays. */
+    close: ({ by, reason }: { readonly by: string; readonly reason: string }): Promise<Gap | undefined> =>
+      database.write(async (tx) => {
+        await database.lockLedger(tx);
+        const gap = span(await tx.deleteFrom('gaps').where('status', '=', 'open').returningAll().execute());
+        if (gap !== undefined) await record(tx, 'gap.closed', { ...gap, by, reason });
+        return gap;
+      }),
+  };
+}
+
+/** Returns the gap. A loss counts as one until Temporal turns out to know that time. */
+export async function readGap(db: Kysely<Tables>): Promise<Gap | undefined> {
+  return span(await db.selectFrom('gaps').selectAll().where('status', '<>', 'survived').execute());
+}
+
+/** Records that the database lacks the time from a backup until now. The backup may contain an earlier loss. */
+export async function saveRestoredLoss(
+  tx: Transaction<Tables>,
+  backupAt: string,
+  hasTemporalSurvived: boolean,
+): Promise<void> {
+  const earlier = await tx.deleteFrom('gaps').where('status', '<>', 'open').returningAll().execute();
+  const hasSurvived = hasTemporalSurvived && earlier.every(({ status }) => status === 'survived');
+  await insertLoss(tx, span(earlier)?.from ?? backupAt, hasSurvived ? 'survived' : 'lost');
+}
+
+/** Records that the database lacks the time since its last ledger entry, unless that is known. */
+export async function saveDetectedLoss(database: Database, tx: Transaction<Tables>): Promise<void> {
+  await database.lockLedger(tx);
+  if ((await readLoss(tx)) !== undefined) return;
+  const last = await tx.selectFrom('ledger').select('time').orderBy('position', 'desc').limit(1).executeTakeFirst();
+  await insertLoss(tx, last?.time ?? new Date(0).toISOString(), 'lost');
+}
+
+async function insertLoss(tx: Transaction<Tables>, since: string, status: 'survived' | 'lost'): Promise<void> {
+  await tx.insertInto('gaps').values({ id: randomUUID(), since, until: new Date().toISOString(), status }).execute();
+}
+
+function readLoss(db: Kysely<Tables>): Promise<Tables['gaps'] | undefined> {
+  return db.selectFrom('gaps').selectAll().where('status', '<>', 'open').executeTakeFirst();
+}
+
+function span(rows: readonly Tables['gaps'][]): Gap | undefined {
+  const [from] = rows.map(({ since }) => since).toSorted();
+  const until = rows
+    .map((row) => row.until)
+    .toSorted()
+    .at(-1);
+  return from === undefined || until === undefined ? undefined : { from, until };
+}

@@ -1,0 +1,27 @@
+import { randomUUID } from 'node:crypto';
+import { expect, it, onTestFinished } from 'vitest';
+import { CallWorld } from '../../support/call-world.ts';
+import { closeGap, openGap } from '../../support/gap.ts';
+import { until } from '../../support/until.ts';
+
+it('runs an allowed call during a gap only after a person was told that it may have happened', async () => {
+  const world = await CallWorld.start({ rules: 'allow: [{ tool: pay }]' });
+  onTestFinished(() => world.stop());
+  const { store } = world.mandate;
+  const call = { session: randomUUID(), tool: 'pay', input: { amount: 900 } };
+  const gap = await openGap(store);
+
+  const { id = '', status } = await world.call(call);
+  expect(status).toBe('waiting');
+  const request = await until('the request', async () => (await world.client.inbox())[0]);
+  expect(request).toMatchObject({
+    requestId: id,
+    title: 'May have happened: pay(amount: 900)',
+    warning: `Mandate was restored, and has no record of the time from ${gap.from} to ${gap.until}. This action may have happened in that time.`,
+  });
+  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  expect(await world.call(call)).toMatchObject({ status: 'run', id });
+
+  await closeGap(store);
+  expect(await world.call({ ...call, session: randomUUID() })).toMatchObject({ status: 'run' });
+});
