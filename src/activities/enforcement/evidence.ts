@@ -1,4 +1,5 @@
 import { readdir, stat } from 'node:fs/promises';
+import { devNull } from 'node:os';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { WorkClaim } from '../../policy/enforcement/claims.ts';
@@ -72,15 +73,18 @@ async function mayHavePushedLastCommit(spec: AgentRunInput, deps: EvidenceDeps):
   const answers = await Promise.all(
     folders.map(async (folder) => {
       if ((await stat(path.join(folder, '.git')).catch(() => undefined)) === undefined) return undefined;
-      const [commit, refs] = await Promise.all([
-        runGit(folder, ['rev-parse', 'HEAD'], deps),
-        runGit(folder, ['ls-remote'], deps),
-      ]);
+      const [commit, refs] = await Promise.all([runGit(folder, ['rev-parse', 'HEAD'], deps), listRefs(folder, deps)]);
       return commit === undefined || refs === undefined ? undefined : refs.includes(commit);
     }),
   );
   const known = answers.filter((each) => each !== undefined);
   return known.length === 0 || known.includes(true);
+}
+
+/** Asks the remote without the repository's settings, in which the agent can name programs that git would start. */
+async function listRefs(folder: string, deps: EvidenceDeps): Promise<string | undefined> {
+  const url = await runGit(folder, ['ls-remote', '--get-url'], deps);
+  return url === undefined ? undefined : runGit(folder, [`--git-dir=${devNull}`, 'ls-remote', '--', url], deps);
 }
 
 // A slower remote counts as not answering.
@@ -89,7 +93,6 @@ const GIT_MS = 5_000;
 /** Runs git as the agent's user. Returns undefined if it fails. */
 function runGit(cwd: string, args: readonly string[], { user, hostEnv }: EvidenceDeps): Promise<string | undefined> {
   const env = selectAgentEnvironment(hostEnv, []);
-  // Overrides a command that the agent has put into the repository's settings.
   const variables = { GIT_SSH_COMMAND: 'ssh -oBatchMode=yes' };
   const signal = AbortSignal.timeout(GIT_MS);
   return askGit(args, { cwd, env, user, asUser: true, variables, signal }).catch(() => undefined);

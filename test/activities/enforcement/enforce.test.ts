@@ -1,4 +1,5 @@
 import { execFileSync } from 'node:child_process';
+import { existsSync } from 'node:fs';
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -64,7 +65,10 @@ describeOnSqlite('judging a proposal', (fresh) => {
       note: expect.stringContaining('the git remote lacks the last commit'),
     });
     git('push', '--quiet', 'origin', 'main');
+    const marker = path.join(workspaces, 'started');
+    git('config', 'remote.origin.uploadpack', `touch '${marker}'; git-upload-pack`);
     expect(await judge(claim)).toBeUndefined();
+    expect(existsSync(marker), "a program of the repository's settings has run").toBe(false);
   });
 
   it('takes an output about tests as evidence, but not one named latest', async () => {
