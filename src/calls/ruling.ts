@@ -18,14 +18,14 @@ type Citation = Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>;
 /** The rules that have judged a call. */
 export interface RulesSource {
   readonly loaded: LoadedRules;
-  /** A folder of the project whose file they are. Empty for the rules of an agent. */
+  /** A folder of the project whose file they are. Empty if their version is already stored. */
   readonly folder: string;
 }
 
 /** What the rules say about a call now, at any entrance. */
 export interface Ruling extends Pick<CallState, 'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool'> {
   readonly verdict: Permission;
-  /** Missing if a hook on another machine, or the copy of the rules in a task, has decided. */
+  /** Missing if a hook on another machine has decided. */
   readonly source?: RulesSource | undefined;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if something else requires people. */
   readonly terms: LineTerms;

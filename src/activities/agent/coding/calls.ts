@@ -1,5 +1,6 @@
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../../adapters/shared/task.ts';
+import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { withConditions } from '../../../judge/conditions.ts';
@@ -55,11 +56,14 @@ export class Calls {
   private waiting = 0;
   private readonly options: CallOptions;
   private readonly rules: RuleSet;
+  private readonly version: string | undefined;
 
   constructor(options: CallOptions) {
     this.options = options;
+    const { version, ...rules } = JSON.parse(options.coding.rules) as RuleSet & { readonly version?: string };
+    this.version = version;
     // Trying rules out is for people who watch their agent.
-    this.rules = withConditions({ ...(JSON.parse(options.coding.rules) as RuleSet), isShadow: false });
+    this.rules = withConditions({ ...rules, isShadow: false });
   }
 
   /** Returns why a call is refused, or undefined if it may run. */
@@ -67,7 +71,8 @@ export class Calls {
     const call = readHookCall(this.options.adapter, message);
     const { decision, refusal } = this.decide(call);
     const after = await this.options.events.updateAgent((changing) => {
-      if (isAgentWorking(changing.agent) && !askAboutBudget(changing)) recordCall(changing, call, decision);
+      if (isAgentWorking(changing.agent) && !askAboutBudget(changing))
+        recordCall(changing, call, decision, this.version);
     });
     if (refusal !== undefined) return refusal;
     if (!isAgentWorking(after)) return STOPPED;
@@ -124,7 +129,9 @@ export class Calls {
     };
     if ((this.waiting += 1) === 1) this.onWaiting(true);
     try {
-      const answer = await askAboutCall(call, decision, terms, deps, gone);
+      // The version was stored when the run began.
+      const source = { loaded: { rules: this.rules, ...omitUndefined({ version: this.version }) }, folder: '' };
+      const answer = await askAboutCall(call, { ...decision, source }, terms, deps, gone);
       if (answer.verdict !== 'allow') return answer.reason;
       // The agent may have been revoked while the call waited.
       return isAgentWorking(await events.updateAgent(() => undefined)) ? undefined : STOPPED;
@@ -134,11 +141,16 @@ export class Calls {
   }
 }
 
-function recordCall(changing: AgentLifecycle, call: HookCall, { verdict, rule, line, because }: Decision): void {
+function recordCall(
+  changing: AgentLifecycle,
+  call: HookCall,
+  { verdict, rule, line, because }: Decision,
+  rulesVersion: string | undefined,
+): void {
   const { phase } = changing.agent;
   const title = createCallTitle(call);
   addUsage(changing, { calls: 1 });
-  const why = verdict === 'allow' ? {} : { rule, because, ...(line !== undefined && { line }) };
+  const why = verdict === 'allow' ? {} : { rule, because, ...omitUndefined({ line, rulesVersion }) };
   changing.addFact('agent.event', { phase, event: 'call', tool: call.tool, title, verdict, ...why });
   // An agent cannot know which of its client's tools count as reading.
   if (verdict !== 'deny' || rule === 'plan') return;

@@ -6,6 +6,7 @@ import { nameFallback } from '../../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
 import type { CodingState } from '../../../policy/agent/record.ts';
+import { storeProjectRules } from '../../../rules/project.ts';
 import { findBase } from '../../git/base.ts';
 import { addAccess } from '../../git/remote.ts';
 import { createClone } from '../../git/clone.ts';
@@ -71,9 +72,12 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     const access = await addAccess(folder, remote, options);
     if (actions.some(({ kind }) => kind === 'git_push'))
       await requirePushable({ folder, base, branch: branchOf(spec) }, access);
-    const { rules, faults, isKept } = deps.loadRules(findProjectFolder(folder));
+    const project = findProjectFolder(folder);
+    const loaded = deps.loadRules(project);
+    const { rules, version, faults, isKept } = loaded;
     if (faults !== undefined && isKept !== true)
       return { fault: `the rules file has mistakes; correct them and start again: ${faults}` };
+    await storeProjectRules({ folder: project, loaded }, deps.store);
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
     await createClone({ folder, base, tree, gitFolder }, access);
@@ -82,7 +86,7 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     const results = await runChecksIn(tree, 'PREFLIGHT', spec, deps, signal);
     const startDigest = await treeDigest({ tree, gitFolder }, options);
     const warning = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
-    return { results, coding: { base, tree, startDigest, rules: JSON.stringify(rules) }, warning };
+    return { results, coding: { base, tree, startDigest, rules: JSON.stringify({ ...rules, version }) }, warning };
   } catch (error) {
     if (error instanceof GitError && !signal.aborted) return { fault: error.message };
     throw error;

@@ -116,6 +116,12 @@ it('refuses a call that the rules deny, and a push by the agent', async () => {
 
   expect(await stage.takeTurn('EXECUTE')).toMatchObject({ hasWorked: true });
   expect(existsSync(path.join(stage.agent.coding?.tree ?? '', 'ran'))).toBe(false);
+  const [entry] = await mandate.store.ledger.listEntries({
+    run: stage.agent.spec.runId,
+    fields: { rule: 'make erase', verdict: 'deny' },
+  });
+  expect(entry?.body).toMatchObject({ line: 1 });
+  expect(await mandate.store.rules.getText(entry?.body['rulesVersion'] as string)).toContain('make erase');
 });
 
 it('fails a turn with a call that the hook has not judged', async () => {
