@@ -4,6 +4,7 @@ import { LedgerProofs } from '../activities/approval/ledger-proofs.ts';
 import type { Reader } from '../client/reader.ts';
 import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-file.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
+import { toExportedEntry } from '../policy/ledger-content.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
 import { parseLedgerLines, verifyLedger } from '../policy/verify-ledger.ts';
 import type { Verification } from '../policy/verify-ledger.ts';
@@ -73,7 +74,7 @@ async function printLedgerEntries(run: string | undefined): Promise<void> {
       for await (const entry of readEntries(reader, run)) {
         entries += 1;
         // Waits for a slow reader.
-        if (!process.stdout.write(`${toEscapedJson(entry)}\n`))
+        if (!process.stdout.write(`${toEscapedJson(toExportedEntry(entry))}\n`))
           await new Promise((resolve) => process.stdout.once('drain', resolve));
       }
       if (run !== undefined && entries === 0) throw createUnknownRunError(run);

@@ -4,6 +4,7 @@ import { EventSourceParserStream } from 'eventsource-parser/stream';
 import { ApiError, OPERATIONS } from '../contract/api.ts';
 import type { AnswerOf, InputOf, OperationName, PathOf } from '../contract/api.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
+import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';
 import { createApiAccessProof } from './prove-order.ts';
 
@@ -59,7 +60,8 @@ export async function streamRemainingRunEvents(
 export async function* exportLedger(access: ApiAccess, run?: string): AsyncGenerator<LedgerEntry, void> {
   const { body } = await createRequestSender(access)('exportLedger', {}, { run });
   if (body === null) return;
-  for await (const line of createInterface({ input: Readable.fromWeb(body) })) yield JSON.parse(line) as LedgerEntry;
+  for await (const line of createInterface({ input: Readable.fromWeb(body) }))
+    yield toShownEntry(JSON.parse(line) as LedgerEntry);
 }
 
 async function* parseRunEvents(

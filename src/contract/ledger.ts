@@ -111,6 +111,10 @@ export const LedgerFact = z.strictObject({
 });
 export type LedgerFact = z.infer<typeof LedgerFact>;
 
+/** The erasable fields of an entry's body by their paths. The hashed body has only the digest of this object. */
+export const EntryContent = z.strictObject({ salt: z.string(), values: JsonRecord });
+export type EntryContent = z.infer<typeof EntryContent>;
+
 /** A recorded event with its position in two hash chains: that of its run and that of the whole ledger. */
 export const LedgerEntry = LedgerFact.extend({
   /** Position in the whole ledger, from 1 without gaps. */
@@ -121,8 +125,12 @@ export const LedgerEntry = LedgerFact.extend({
   runPrevious: Digest,
   /** Hash of the ledger's previous entry, or {@link LEDGER_START}. */
   previous: Digest,
-  /** Digest of all other fields. */
+  /** Digest of the fields above. */
   hash: Digest,
+  /** Set for an entry about a tool call, until retention erases it. */
+  content: EntryContent.exactOptional(),
+  /** Set if `body` includes the content, or placeholders for it. Exports have this as their `body`. */
+  hashedBody: JsonRecord.exactOptional(),
 });
 export type LedgerEntry = z.infer<typeof LedgerEntry>;
 
@@ -130,6 +138,7 @@ export type LedgerEntry = z.infer<typeof LedgerEntry>;
 export const LEDGER_START: Digest = `sha256:${'0'.repeat(64)}`;
 
 export function computeLedgerHash(entry: Omit<LedgerEntry, 'hash'>): Digest {
-  const { entryId, run, agent, type, time, body, position, sequence, runPrevious, previous } = entry;
+  const { entryId, run, agent, type, time, position, sequence, runPrevious, previous } = entry;
+  const body = entry.hashedBody ?? entry.body;
   return digestOf({ entryId, run, agent, type, time, body, position, sequence, runPrevious, previous });
 }

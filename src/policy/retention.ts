@@ -7,6 +7,7 @@ import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
 import type { Vote } from './approval/state.ts';
 import type { CallState } from './call/call-state.ts';
+import { NOT_STARTED } from './call/not-started.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
 import type { StageRecord } from './run/record.ts';
 
@@ -95,7 +96,7 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
     // The error of a rejection quotes the approver's reason.
     ...(draft.status === 'rejected' && { error: REMOVED }),
     ...(edited && { edited: emptyAction(edited) }),
-    ...(call && { call: emptyCall(call) }),
+    ...(call && { call: emptyCall(call), ...emptyOutcome(draft) }),
     request: { ...kept, title: REMOVED, action: emptyAction(request.action) },
   };
 }
@@ -103,6 +104,19 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
 /** The identity stays, so that a repeated call is still answered and not executed. */
 function emptyCall({ concern: _concern, rules: _rules, question, ...call }: CallState): CallState {
   return { ...call, because: REMOVED, question: { title: REMOVED, requester: question.requester } };
+}
+
+/** Removes what a tool has returned, and texts that may quote its arguments. */
+function emptyOutcome({ receipt, error }: Pick<DraftState, 'receipt' | 'error'>): Partial<DraftState> {
+  return omitUndefined({
+    receipt: receipt && {},
+    error: error === undefined || error === NOT_STARTED ? error : REMOVED,
+  });
+}
+
+/** Returns whether retention has removed the arguments and the result of a call. */
+export function isErased({ because }: CallState): boolean {
+  return because === REMOVED;
 }
 
 function emptyAction(action: Action): Action {
@@ -121,6 +135,7 @@ export function emptyStage({ entries: _entries, note: _note, ...stage }: StageRe
 /** Keeps what the track record of an agent needs. */
 export function emptyAgent(agent: AgentRecord): AgentRecord {
   const { spec, phase, status, requestId, plansMade, hasRecovered, isStruck, hasWorked, artifacts, conduct } = agent;
+  const revocation = agent.revocation && { ...agent.revocation, ...(agent.coding && { reason: REMOVED }) };
   const { plan: _plan, task: _task, ...stage } = spec.stage;
   return {
     phase,
@@ -136,7 +151,7 @@ export function emptyAgent(agent: AgentRecord): AgentRecord {
     baseline: {},
     lastErrors: [],
     acknowledged: [],
-    ...omitUndefined({ usage: agent.usage, revocation: agent.revocation }),
+    ...omitUndefined({ usage: agent.usage, revocation }),
     spec: { ...spec, inputs: {}, names: {}, stage: { ...stage, agent: { ...stage.agent, objective: REMOVED } } },
   };
 }

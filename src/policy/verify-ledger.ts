@@ -1,6 +1,7 @@
 import { summarizeIssues } from '../contract/issues.ts';
 import { LEDGER_START, LedgerEntry, computeLedgerHash } from '../contract/ledger.ts';
 import { InvalidJson, parseJsonWithUniqueNames } from '../contract/strict-json.ts';
+import { validateContent } from './ledger-content.ts';
 
 export interface VerifyOptions {
   /** A hash noted earlier. If no entry has it, the end of the ledger was removed. */
@@ -44,7 +45,9 @@ export async function verifyLedger(
         ? `not JSON: ${given.message}`
         : entry === undefined
           ? `not a ledger entry: ${summarizeIssues(error, given)}`
-          : (findReasonEntryIsInvalid(entry, heads.get(entry.run), head, whole) ?? check(entry));
+          : (findReasonEntryIsInvalid(entry, heads.get(entry.run), head, whole) ??
+            validateContent(entry) ??
+            check(entry));
     if (entry === undefined || reason !== undefined)
       return {
         ok: false,

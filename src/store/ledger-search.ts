@@ -2,6 +2,7 @@ import { sql } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
+import { addContents } from './ledger-contents.ts';
 import { toLedgerEntry } from './ledger.ts';
 
 export interface LedgerSearchQuery {
@@ -44,10 +45,10 @@ export function createLedgerSearch(database: Database): SearchLedger {
     ].filter((condition) => condition !== false);
     const where = conditions.length === 0 ? sql`` : sql`where ${sql.join(conditions, sql` and `)}`;
     const order = byTime ? sql`time desc, position desc` : sql`position desc`;
-    const { rows } = await database.read((db) =>
-      sql<Tables['ledger']>`
-        select * from ledger ${where} order by ${order} limit ${limit}`.execute(db),
-    );
-    return rows.map(toLedgerEntry);
+    return database.read(async (db) => {
+      const { rows } = await sql<Tables['ledger']>`
+        select * from ledger ${where} order by ${order} limit ${limit}`.execute(db);
+      return addContents(db, rows.map(toLedgerEntry));
+    });
   };
 }

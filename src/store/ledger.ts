@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { sql } from 'kysely';
 import type { Transaction } from 'kysely';
 import pLimit from 'p-limit';
@@ -11,6 +12,8 @@ import {
   LedgerFact,
   computeLedgerHash,
 } from '../contract/ledger.ts';
+import { splitFact, toShownEntry } from '../policy/ledger-content.ts';
+import type { SplitFact } from '../policy/ledger-content.ts';
 import { redactSecretsIn } from '../policy/secrets.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack } from './database/database.ts';
@@ -18,6 +21,7 @@ import type { Database, LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';
 import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
+import { addContents, saveContents } from './ledger-contents.ts';
 
 export interface EntriesQuery {
   readonly run?: string | undefined;
@@ -33,6 +37,7 @@ export interface EntriesQuery {
 // Keeps one statement within SQLite's limits (500 parts of a union, 32,766 parameters).
 const BATCH = 100;
 const PAGE = 500;
+const SALT_BYTES = 16;
 
 /** Thrown if a fact does not match its schema, or if its entry id belongs to another fact. */
 export class InvalidFact extends Error {
@@ -44,7 +49,7 @@ export type Ledger = ReturnType<typeof createLedger>;
 export function createLedger(database: Database) {
   const listEntries = async (wanted: EntriesQuery = {}): Promise<LedgerEntry[]> => {
     const { run, agent, type, fields = {}, afterPosition = 0, beforePosition, limit } = wanted;
-    const rows = await database.read((db) => {
+    const rows = await database.read(async (db) => {
       let query = db
         .selectFrom('ledger')
         .selectAll()
@@ -59,12 +64,10 @@ export function createLedger(database: Database) {
       for (const [name, value] of Object.entries(fields))
         query = query.where(sqlContainsIgnoringCase(sql`body`, canonicalize({ [name]: value }).slice(1, -1)));
       if (limit !== undefined) query = query.limit(limit);
-      return query.execute();
+      return addContents(db, (await query.execute()).map(toLedgerEntry));
     });
     // The search in the text also finds the fields of nested objects.
-    const entries = rows
-      .map(toLedgerEntry)
-      .filter(({ body }) => Object.entries(fields).every(([name, value]) => body[name] === value));
+    const entries = rows.filter(({ body }) => Object.entries(fields).every(([name, value]) => body[name] === value));
     if (rows.length !== limit || entries.length === limit) return entries;
     const rest = { [beforePosition === undefined ? 'afterPosition' : 'beforePosition']: rows.at(-1)?.position };
     return [...entries, ...(await listEntries({ ...wanted, ...rest, limit: limit - entries.length }))];
@@ -79,12 +82,12 @@ export function createLedger(database: Database) {
     },
     /**
      * Appends facts in order, all or none, and returns their entries. Returns the existing entry of a fact that was
-     * appended before.
+     * appended before, without its erasable content.
      * @throws InvalidFact if a fact does not match its schema, or has the entry id of another type or run.
      */
     async append(facts: readonly LedgerFact[]): Promise<LedgerEntry[]> {
       const valid = facts.map(toValidFact);
-      return limitToOne(() => database.write((tx) => appendValidFacts(database, tx, valid)));
+      return (await limitToOne(() => database.write((tx) => appendValidFacts(database, tx, valid)))).map(toShownEntry);
     },
     /**
      * Returns entries in order, of one run, agent or type or of all, after a position (default: 0), at most `limit`
@@ -104,10 +107,7 @@ export function createLedger(database: Database) {
     },
     /** Returns the last entry, or undefined if the ledger is empty. */
     async getLastEntry(): Promise<LedgerEntry | undefined> {
-      const row = await database.read((db) =>
-        db.selectFrom('ledger').selectAll().orderBy('position', 'desc').limit(1).executeTakeFirst(),
-      );
-      return row && toLedgerEntry(row);
+      return (await listEntries({ beforePosition: Number.MAX_SAFE_INTEGER, limit: 1 }))[0];
     },
   };
 }
@@ -178,18 +178,19 @@ function replaceInvalidUnicode(fact: LedgerFact): LedgerFact {
   ) as LedgerFact;
 }
 
-function toValidFact(input: LedgerFact): LedgerFact {
+function toValidFact(input: LedgerFact): SplitFact {
   const fact = replaceInvalidUnicode(input);
   const { error } = LedgerFact.safeParse(fact);
   if (error !== undefined)
     throw new InvalidFact(`Invalid ledger entry ${fact.entryId}: ${summarizeIssues(error, fact)}`);
-  return fact;
+  // Redacted, because entries are permanent and contain text of other people and programs.
+  return splitFact({ ...fact, body: redactSecretsIn(fact.body) }, () => randomBytes(SALT_BYTES).toString('hex'));
 }
 
 async function appendValidFacts(
   database: Database,
   tx: Transaction<Tables>,
-  facts: readonly LedgerFact[],
+  facts: readonly SplitFact[],
   check?: () => Promise<void>,
 ): Promise<LedgerEntry[]> {
   if (facts.length === 0 && check === undefined) return [];
@@ -208,7 +209,7 @@ async function appendValidFacts(
 async function appendBatch(
   database: Database,
   tx: Transaction<Tables>,
-  facts: readonly LedgerFact[],
+  facts: readonly SplitFact[],
   { seen, known }: { readonly seen: LedgerPlace | undefined; readonly known: readonly LedgerEntry[] },
 ): Promise<LedgerEntry[]> {
   if (seen !== undefined && !known.some(({ hash }) => hash === seen.hash)) throw new DatabaseSetBack(seen);
@@ -226,7 +227,7 @@ async function appendBatch(
         `Ledger entry ID ${entryId} is already used by ${existing.type} in run ${existing.run}. Use a new ID for ${type} in run ${run}.`,
       );
     }
-    const entry = createRedactedLinkedEntry(fact, head, runHeads.get(fact.run));
+    const entry = createLinkedEntry(fact, head, runHeads.get(fact.run));
     head = entry;
     runHeads.set(entry.run, entry);
     byId.set(entry.entryId, entry);
@@ -234,11 +235,13 @@ async function appendBatch(
     return entry;
   });
 
-  const rows = added.map((entry) => ({ ...entry, body: canonicalize(entry.body) }));
+  const rows = added.map(({ content: _content, ...entry }) => ({ ...entry, body: canonicalize(entry.body) }));
   if (rows.length > 0) {
     await send(tx, tx.insertInto('ledger').values(rows));
-    await database.runAppendHook(tx, added);
-    database.runAfterCommit(tx, () => database.notifyEntryListener(added));
+    await saveContents(tx, added);
+    const shown = added.map(toShownEntry);
+    await database.runAppendHook(tx, shown);
+    database.runAfterCommit(tx, () => database.notifyEntryListener(shown));
   }
   const last = head;
   if (last !== undefined) database.runAfterCommit(tx, () => database.rememberEntry(last));
@@ -268,12 +271,12 @@ async function readEntriesNeededToAppend(
   return rows.map(toLedgerEntry).sort((a, b) => a.position - b.position);
 }
 
-function createRedactedLinkedEntry(
-  fact: LedgerFact,
+function createLinkedEntry(
+  fact: SplitFact,
   head: LedgerEntry | undefined,
   runHead: LedgerEntry | undefined,
 ): LedgerEntry {
-  const { entryId, run, agent, type, time, body } = fact;
+  const { entryId, run, agent, type, time, body, content } = fact;
   const entry = {
     position: (head?.position ?? 0) + 1,
     sequence: (runHead?.sequence ?? 0) + 1,
@@ -282,15 +285,14 @@ function createRedactedLinkedEntry(
     agent,
     type,
     time,
-    // Redacted, because entries are permanent and contain text of other people and programs.
-    body: redactSecretsIn(body),
+    body,
     runPrevious: runHead?.hash ?? LEDGER_START,
     previous: head?.hash ?? LEDGER_START,
   };
-  return { ...entry, hash: computeLedgerHash(entry) };
+  return { ...entry, hash: computeLedgerHash(entry), ...(content && { content }) };
 }
 
-/** Returns a damaged body as `unreadable`, which fails verification. */
+/** Returns an entry without its content. Returns a damaged body as `unreadable`, which fails verification. */
 export function toLedgerEntry(row: Tables['ledger']): LedgerEntry {
   return { ...row, body: (tryParseJson(row.body) as JsonObject | undefined) ?? { unreadable: row.body } };
 }

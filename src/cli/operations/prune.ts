@@ -21,6 +21,7 @@ const NAMES: Readonly<Record<keyof Pruned['counts'], string>> = {
   artifacts: 'artifacts',
   runs: 'content of runs',
   requests: 'content of requests',
+  entries: 'content of other ledger entries',
   sessions: 'sessions',
   notifications: 'delivered notifications',
   proofs: 'used proofs',

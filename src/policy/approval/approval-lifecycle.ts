@@ -19,6 +19,7 @@ import { isVoteEntitled, listLevels } from './rights.ts';
 import { currentApprovers, isEnded } from './state.ts';
 import type { DecisionResult } from './decide.ts';
 import type { ApprovalState, Vote } from './state.ts';
+import { markCall } from '../ledger-content.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import { toSignableDecision } from './token.ts';
 import { statusText } from './request-state.ts';
@@ -316,7 +317,8 @@ export class ApprovalLifecycle {
 
   private addFact(type: LedgerEntryType, body: JsonObject): void {
     const { requestId } = this.asker;
-    this.changes.facts.push({ type, run: this.run, agent: this.agent, body: { requestId, ...body } });
+    const about = { requestId, ...markCall(this.approval.terms.action) };
+    this.changes.facts.push({ type, run: this.run, agent: this.agent, body: { ...about, ...body } });
   }
 
   private notifyOfDelay(message: string): void {

@@ -3,6 +3,8 @@ import type { Json } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { currentAction } from '../dispatch/draft-state.ts';
+import { listRejecters } from '../approval/earlier-rejection.ts';
+import { isErased, REMOVED } from '../retention.ts';
 import { findEdits, getTool } from './call-request.ts';
 import type { CallRequest } from './call-request.ts';
 import { isRejectedByPeople } from './choose-call.ts';
@@ -14,7 +16,7 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
   const { requestId: id, draft } = request;
   const action = { id, ...omitUndefined({ edits: findEdits(draft) }) };
   const wait = (why: string): CallAnswer => ({ status: 'waiting', ...action, message: `${why} ${AGAIN}` });
-  const error = endSentence(draft.error ?? '');
+  const error = endSentence(draft.error === REMOVED ? explainErasedError(request) : (draft.error ?? ''));
   switch (draft.status) {
     case 'pending':
       return request.question === undefined
@@ -60,13 +62,21 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
 
 /** Returns the answer to a call whose key belongs to an action with other arguments. */
 export function describeConflict({ requestId: id, draft }: CallRequest): CallAnswer {
-  const its = truncate(JSON.stringify(currentAction(draft).payload), 1_000);
+  const its = isErased(draft.call)
+    ? '. Retention has removed them.'
+    : `: ${truncate(JSON.stringify(currentAction(draft).payload), 1_000)}`;
   const state = draft.status === 'completed' ? 'was already executed' : 'was already requested';
-  const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id}): ${its}`;
+  const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id})${its}`;
   return { status: 'conflict', id, message };
 }
 
-function explainMissingResult({ draft: { receipt = {} } }: CallRequest): string {
+function explainErasedError(request: CallRequest): string {
+  const rejection = isRejectedByPeople(request) ? `${listRejecters(request).join(' and ')} rejected this call. ` : '';
+  return `${rejection}Retention has removed the reason.`;
+}
+
+function explainMissingResult({ draft: { receipt = {}, call } }: CallRequest): string {
+  if (isErased(call)) return 'This call took effect earlier, and was not repeated. Retention has removed its result.';
   const { settledBy, reason } = receipt;
   if (typeof settledBy !== 'string') return 'This call took effect. Its result was not stored.';
   return `A person (${settledBy}) has confirmed that this call took effect${typeof reason === 'string' ? `: ${endSentence(reason)}` : '.'}`;

@@ -1,5 +1,6 @@
 import { computeLedgerHash, LEDGER_START } from '../../contract/ledger.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import { validateContent } from '../../policy/ledger-content.ts';
 import { Values } from '../approval/values.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -38,7 +39,7 @@ export function EntryPage({
         <h2>Place in the chain</h2>
         <ul class="findings card">
           <HashCheckResult
-            holds={computeLedgerHash(entry) === hash}
+            holds={computeLedgerHash(entry) === hash && validateContent(entry) === undefined}
             good="The hash of this entry matches its content."
             bad="The content of this entry was changed afterwards. Find the first broken entry with: mandate ledger verify"
             hash={hash}

@@ -1,5 +1,6 @@
 import type { Context } from 'hono';
 import { LedgerEntryType } from '../../contract/ledger.ts';
+import { toExportedEntries } from '../../policy/ledger-content.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage } from '../frame/message.tsx';
 import type { Env, Page, ServerOptions } from '../routes.ts';
@@ -96,6 +97,6 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     const run = context.req.query('run');
     await recordExport(ledger, { by: context.get('viewer').person, via: 'page', what: 'ledger', run: run ?? null });
     context.header('Content-Disposition', 'attachment; filename="ledger.jsonl"');
-    return streamJsonLines(context, ledger.streamEntries(run));
+    return streamJsonLines(context, toExportedEntries(ledger.streamEntries(run)));
   });
 }

@@ -7,6 +7,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { addContents } from '../ledger-contents.ts';
 import { toLedgerEntry } from '../ledger.ts';
 import { selectActionsInPeriod } from './actions.ts';
 import type { Period } from './actions.ts';
@@ -168,7 +169,7 @@ async function loadItems(db: Kysely<Tables>, places: readonly Place[]): Promise<
     positions.length === 0
       ? []
       : await db.selectFrom('ledger').selectAll().where('position', 'in', positions).execute();
-  const entries = new Map(rows.map((row) => [row.position, toLedgerEntry(row)]));
+  const entries = new Map((await addContents(db, rows.map(toLedgerEntry))).map((entry) => [entry.position, entry]));
   const items = places.map(({ at, id, position }) => {
     const entry = position === null ? undefined : entries.get(position);
     return { at, id, entry, requestId: entry === undefined ? id : entry.body['request'] };

@@ -26,6 +26,7 @@ import { operations } from './migrations/0030-operations.ts';
 import { overview } from './migrations/0031-overview.ts';
 import { rules } from './migrations/0032-rules.ts';
 import { gaps } from './migrations/0035-gaps.ts';
+import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
 
 export interface SchemaChange extends Migration {
@@ -70,5 +71,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   // Older programs would ignore the stored rules.
   '0032_rules': rules,
   '0035_gaps': gaps,
+  '0036_ledger_contents': ledgerContents,
   '0037_budget_totals': budgetTotals,
 };

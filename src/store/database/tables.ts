@@ -43,6 +43,17 @@ export const TABLES = {
     hash: text,
   },
 
+  /** The parts of entries about tool calls that retention erases. */
+  ledger_contents: {
+    position: asKey(whole),
+    /** The request with which the content is erased, if there is one with this id. */
+    requestId: asNullable(text),
+    /** The time of the entry. */
+    time: text,
+    /** The salt and the values, as JSON. */
+    content: text,
+  },
+
   runs: {
     id: asKey(text),
     workflowId: text,

@@ -11,6 +11,7 @@ import type { Period } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
+import { eraseCalls } from './prune-calls.ts';
 
 export interface Place {
   readonly id: string;
@@ -101,7 +102,8 @@ export async function emptyRequests(tx: Transaction<Tables>, ids: readonly strin
     const columns = { ...NO_ANSWER, prunedAt, state: JSON.stringify(state), summary: summary ?? null };
     await tx.updateTable('requests').set(columns).where('id', '=', row.id).execute();
   }
-  await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
+  await eraseCalls(tx, ids);
+  await tx.deleteFrom('ledger_contents').where('requestId', 'in', ids).execute();
   const messages = tx.selectFrom('mails').select('messageId').where('requestId', 'in', ids);
   await tx.deleteFrom('mail_answers').where('messageId', 'in', messages).execute();
   for (const table of ['mails', 'mail_decisions'] as const)
@@ -127,6 +129,8 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   const agents = tx.selectFrom('agents').select('id').where('run', 'in', ids);
   await tx.updateTable('proposals').set({ request: null }).where('agentId', 'in', agents).execute();
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
+  const entries = tx.selectFrom('ledger').select('position').where('run', 'in', ids);
+  await tx.deleteFrom('ledger_contents').where('position', 'in', entries).execute();
   await sql`insert into released_artifacts (digest)
     select distinct artifact_digest from outputs where run in (${sql.join(ids)}) and coalesce(artifact_digest, '') <> ''
     on conflict do nothing`.execute(tx);

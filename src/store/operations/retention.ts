@@ -3,6 +3,8 @@ import type { RawBuilder } from 'kysely';
 import type { Period } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
+import { eraseContents, listDueContents } from './prune-calls.ts';
+import type { ContentPlace } from './prune-calls.ts';
 import {
   emptyRequests,
   emptyRuns,
@@ -91,15 +93,39 @@ export function createPruning(database: Database) {
       const used = sql`used_at >= ${from} and used_at < ${expired}`;
       const idle = sql`started_at >= ${from} and last_call_at < ${before}
         and not exists (select 1 from requests where run = 'session/' || agent_sessions.id and ended = 0)`;
-      const sent = sql`created_at >= ${from} and told_at < ${before}
-        and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
       return {
         sessions:
           (await deleteRows('agent_sessions', 'id', idle, options)) +
           (await deleteRows('sessions', 'token', used, options)),
-        notifications: await deleteRows('notices', 'id', sent, options),
         proofs: await deleteRows('used_proofs', 'proof', used, options),
       };
+    },
+
+    /** Removes the delivered notifications that are due in any of the periods. */
+    pruneNotifications(periods: readonly Period[], options: PruneOptions): Promise<number> {
+      const sent = periods.map(({ from, before }) => sql`created_at >= ${from} and told_at < ${before}`);
+      const due = sql`(${sql.join([sql`1 = 0`, ...sent], sql` or `)})
+        and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
+      return deleteRows('notices', 'id', due, options);
+    },
+
+    /** Erases the contents of ledger entries that no request or run takes with it. */
+    async pruneEntries(period: Period, { isDryRun, signal }: PruneOptions): Promise<number> {
+      let count = 0;
+      for await (const page of readPages<ContentPlace>((last) =>
+        database.read((db) => listDueContents(db, period, last)),
+      )) {
+        signal?.throwIfAborted();
+        if (!isDryRun) await database.write((tx) => eraseContents(tx, page));
+        count += page.length;
+      }
+      return count;
+    },
+
+    /** Empties SQLite's write-ahead log, which has earlier versions of rows, unless another process is using it. */
+    async emptyLog(): Promise<void> {
+      if (database.kind !== 'sqlite') return;
+      await database.read((db) => sql`pragma wal_checkpoint(truncate)`.execute(db));
     },
 
     async pruneRequests(period: Period, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {

@@ -10,7 +10,16 @@ import type { Store } from '../../store/open.ts';
 import type { PruneOptions, Pruning } from '../../store/operations/retention.ts';
 import { listDueWorkspaces, measureFolder, removeFolder } from './workspaces.ts';
 
-const NOTHING = { workspaces: 0, artifacts: 0, runs: 0, requests: 0, sessions: 0, notifications: 0, proofs: 0 };
+const NOTHING = {
+  workspaces: 0,
+  artifacts: 0,
+  runs: 0,
+  requests: 0,
+  entries: 0,
+  sessions: 0,
+  notifications: 0,
+  proofs: 0,
+};
 // Enough to find the cause.
 const MAX_LISTED = 20;
 
@@ -48,7 +57,10 @@ export async function prune(
   const { counts } = pruner.result;
   if (parts.includes('files') && workspaces) await pruner.removeWorkspaces(workspaces);
   if (parts.includes('rows') && sessions) Object.assign(counts, await pruning.pruneSessions(sessions, request));
+  const periods = [sessions, content].filter((period) => period !== undefined);
+  if (parts.includes('rows')) counts.notifications = await pruning.pruneNotifications(periods, request);
   if (parts.includes('rows') && content) {
+    counts.entries = await pruning.pruneEntries(content, request);
     counts.requests = await pruning.pruneRequests(content, request);
     counts.runs = await pruning.pruneRuns(content, request, async (digests) => {
       for (const digest of digests) await pruner.removeArtifact(digest, content);
@@ -59,6 +71,7 @@ export async function prune(
     const entry = { entryId: `retention/${newId()}`, run: 'retention', agent: null, time: new Date().toISOString() };
     await store.ledger.append([{ ...entry, type: 'data.pruned', body: { by, ...counts } }]);
   }
+  if (!isDryRun && parts.includes('rows')) await pruning.emptyLog();
   return pruner.result;
 }
 

@@ -17,6 +17,7 @@ import { addUsage, askAboutBudget } from '../../../policy/agent/budget.ts';
 import { overseerOf } from '../../../policy/agent/next.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
+import { CALL_DENIED, describeForbiddenCall } from '../../../policy/call/denial-text.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { askAboutCall } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
@@ -155,10 +156,10 @@ function recordCall(
   // An agent cannot know which of its client's tools count as reading.
   if (verdict !== 'deny' || rule === 'plan') return;
   if (FORBIDDEN.includes(rule)) {
-    const message = `Agent ${changing.agent.spec.stage.agent.id} tried a call that rule ${rule} denies: ${title}`;
+    const message = describeForbiddenCall(changing.agent.spec.stage.agent.id, rule, title);
     changing.applyViolation('FORBIDDEN_ACTION', message, { rule, call: title });
   }
-  changing.applyReportedError('CallDenied', `${title} (rule ${rule})`, []);
+  changing.applyReportedError(CALL_DENIED, `${title} (rule ${rule})`, []);
 }
 
 function addRequest(changing: AgentLifecycle, requestId: string): void {

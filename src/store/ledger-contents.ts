@@ -1,0 +1,47 @@
+import type { Kysely, Transaction } from 'kysely';
+import { canonicalize } from '../contract/canonical.ts';
+import { EntryContent } from '../contract/ledger.ts';
+import type { LedgerEntry } from '../contract/ledger.ts';
+import { isErasable, toShownEntry } from '../policy/ledger-content.ts';
+import { send } from './database/pipeline.ts';
+import { tryParseJson } from './database/rows.ts';
+import type { Tables } from './database/tables.ts';
+
+// Keeps a statement within SQLite's limit of parameters.
+const POSITIONS_AT_ONCE = 1_000;
+
+/** Stores the contents of new entries in one statement. */
+export async function saveContents(tx: Transaction<Tables>, entries: readonly LedgerEntry[]): Promise<void> {
+  const rows = entries.flatMap(({ position, time, body, content }) =>
+    content === undefined ? [] : { position, time, requestId: findRequestId(body), content: canonicalize(content) },
+  );
+  if (rows.length > 0) await send(tx, tx.insertInto('ledger_contents').values(rows));
+}
+
+/** Returns stored entries as readers see them. Reads nothing for entries without a content, as in older schemas. */
+export async function addContents(db: Kysely<Tables>, entries: readonly LedgerEntry[]): Promise<LedgerEntry[]> {
+  const positions = entries.filter(isErasable).map(({ position }) => position);
+  const contents = new Map<number, EntryContent>();
+  while (positions.length > 0) {
+    const rows = await db
+      .selectFrom('ledger_contents')
+      .select(['position', 'content'])
+      .where('position', 'in', positions.splice(0, POSITIONS_AT_ONCE))
+      .execute();
+    for (const { position, content } of rows) contents.set(position, parseContent(content));
+  }
+  return entries.map((entry) => {
+    const content = contents.get(entry.position);
+    return toShownEntry(content === undefined ? entry : { ...entry, content });
+  });
+}
+
+function findRequestId({ draftId, requestId, request, subject }: LedgerEntry['body']): string | null {
+  const id = draftId ?? requestId ?? request ?? subject;
+  return typeof id === 'string' ? id : null;
+}
+
+/** Returns a damaged content as `unreadable`, which fails verification. */
+function parseContent(text: string): EntryContent {
+  return EntryContent.safeParse(tryParseJson(text)).data ?? { salt: '', values: { unreadable: text } };
+}

@@ -1,0 +1,94 @@
+import { sql } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
+import type { DecisionAnswer } from '../../contract/approval/request.ts';
+import { canonicalize } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { REMOVED } from '../../policy/retention.ts';
+import type { Period } from '../../policy/retention.ts';
+import type { Tables } from '../database/tables.ts';
+import { PAGE } from './pages.ts';
+
+export interface ContentPlace {
+  readonly position: number;
+  readonly time: string;
+}
+
+/** Erases what other tables have of the arguments and results of pruned requests, as far as these are tool calls. */
+export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly string[]): Promise<void> {
+  if (requestIds.length === 0) return;
+  const ids = (await tx.selectFrom('tool_calls').select('id').where('id', 'in', requestIds).execute()).map(
+    ({ id }) => id,
+  );
+  if (ids.length === 0) return;
+  await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
+  await emptyClaims(tx, ids);
+  await emptyAnswers(tx, ids);
+  await deleteNotifications(tx, ids);
+}
+
+/**
+ * Returns the due contents that no request or run takes with it: those of denied calls, and those that were added
+ * after their request was pruned.
+ */
+export async function listDueContents(
+  db: Kysely<Tables>,
+  { from, before }: Period,
+  after: ContentPlace = { position: 0, time: '' },
+): Promise<ContentPlace[]> {
+  const { rows } = await sql<ContentPlace>`
+    select position, time from ledger_contents as own
+    where time >= ${from} and time < ${before} and (time, position) > (${after.time}, ${after.position})
+      and not exists (select 1 from requests where id = own.request_id and pruned_at is null)
+      and not exists (select 1 from runs
+        where id = (select run from ledger where position = own.position) and pruned_at is null)
+    order by time, position limit ${PAGE}`.execute(db);
+  return rows;
+}
+
+export async function eraseContents(tx: Transaction<Tables>, places: readonly ContentPlace[]): Promise<void> {
+  const positions = places.map(({ position }) => position);
+  const rows = await tx
+    .deleteFrom('ledger_contents')
+    .where('position', 'in', positions)
+    .returning('requestId')
+    .execute();
+  // A late report or a late notification has also written to other tables.
+  await eraseCalls(tx, [...new Set(rows.flatMap(({ requestId }) => requestId ?? []))]);
+}
+
+/** Keeps the rows, which prevent a second claim. */
+async function emptyClaims(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
+  const claims = await tx
+    .selectFrom('effect_claims')
+    .select(['draftId', 'draft', 'receipt', 'error'])
+    .where('draftId', 'in', ids)
+    .execute();
+  for (const { draftId, draft, receipt, error } of claims) {
+    const emptied = canonicalize({ ...(JSON.parse(draft) as JsonObject), payload: {} });
+    await tx
+      .updateTable('effect_claims')
+      .set({ draft: emptied, receipt: receipt && '{}', error: error && REMOVED })
+      .where('draftId', '=', draftId)
+      .execute();
+  }
+}
+
+/** The refusal of a decision can quote its edits. Keeps the rows, which prevent that a proof is used again. */
+async function emptyAnswers(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
+  const used = await tx.selectFrom('used_proofs').select(['proof', 'answer']).where('requestId', 'in', ids).execute();
+  for (const { proof, answer } of used) {
+    const { message, ...kept } = JSON.parse(answer) as DecisionAnswer;
+    if (message === undefined) continue;
+    const emptied = JSON.stringify({ ...kept, message: REMOVED });
+    await tx.updateTable('used_proofs').set({ answer: emptied }).where('proof', '=', proof).execute();
+  }
+}
+
+async function deleteNotifications(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
+  const notices = tx.selectFrom('notices').select('id').where('subject', 'in', ids);
+  // The error of an attempt can repeat the message.
+  await tx.deleteFrom('calls').where('subject', 'in', notices).execute();
+  // Similar notifications about other requests are then sent on their own.
+  await tx.updateTable('notices').set({ toldWith: null }).where('toldWith', 'in', notices).execute();
+  await tx.deleteFrom('notices').where('subject', 'in', ids).execute();
+}

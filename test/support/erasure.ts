@@ -1,0 +1,34 @@
+import { sql } from 'kysely';
+import { getStoreLocation } from '../../src/config/config.ts';
+import type { Retention } from '../../src/policy/retention.ts';
+import { openDatabase } from '../../src/store/open.ts';
+import { prune } from '../../src/worker/retention/prune.ts';
+import type { Pruned } from '../../src/worker/retention/prune.ts';
+import type { Mandate } from './open-mandate.ts';
+
+export const IBAN = 'DE02120300000000202051';
+
+/** Prunes as if the default retention had passed. Only `content` applies, so that no other part hides a leftover. */
+export function pruneContent({ store, folder }: Mandate, { days = 401, isDryRun = false } = {}): Promise<Pruned> {
+  const retention: Retention = { sessions: 'never' };
+  const nowMs = Date.now() + days * 86_400_000;
+  return prune(store, { dataFolder: folder, retention }, { parts: ['rows'], by: 'olga', isDryRun, nowMs });
+}
+
+/** Returns each column that contains a text, as `table.column`. The database itself lists the tables. */
+export async function findColumns({ config }: Mandate, text: string): Promise<string[]> {
+  const database = await openDatabase(getStoreLocation(config));
+  try {
+    return await database.read(async (db) => {
+      const found = new Set<string>();
+      for (const { name } of await db.withoutPlugins().introspection.getTables()) {
+        const { rows } = await sql<object>`select * from ${sql.id(name)}`.execute(db.withoutPlugins());
+        for (const [column, value] of rows.flatMap((row) => Object.entries(row)))
+          if (String(value).includes(text)) found.add(`${name}.${column}`);
+      }
+      return [...found].sort();
+    });
+  } finally {
+    await database.close();
+  }
+}
