@@ -103,7 +103,7 @@ describeOnEachDatabase('retention', (fresh) => {
       { sessionId: 'claude/1', folder: '/', startedAt: now, lastCallAt: now, allowed: 1 },
     ]);
 
-    expect(Object.values((await pruneIn(6, store)).counts)).toEqual([0, 0, 0, 0, 0, 0, 0]);
+    expect(Object.values((await pruneIn(6, store)).counts)).toEqual([0, 0, 0, 0, 0, 0, 0, 0]);
     expect((await pruneIn(8, store)).counts).toMatchObject({ workspaces: 1, sessions: 0 });
     expect((await pruneIn(31, store)).counts).toMatchObject({ workspaces: 0, sessions: 1, runs: 0, requests: 0 });
     const announced = await pruneIn(401, store, {}, true);

@@ -13,6 +13,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readSeenNames, readRulesView } from '../../rules/view.ts';
 import { mapOrders } from '../../contract/orders.ts';
 import type { Order, OrderName } from '../../contract/orders.ts';
+import { toExportedEntries } from '../../policy/ledger-content.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
@@ -196,7 +197,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     },
     async *exportLedger({ caller, input: { run } }) {
       await recordExport(store.ledger, { by: caller.id, via: 'api', what: 'ledger', run: run ?? null });
-      yield* store.ledger.streamEntries(run);
+      yield* toExportedEntries(store.ledger.streamEntries(run));
     },
 
     async periodReport({ caller, input }) {

@@ -148,6 +148,8 @@ function openDatabase(path: string): SqliteDatabase {
     // FULL writes each commit to the disk. NORMAL would save a fraction of a millisecond, but could lose a claim in a
     // power failure, and an effect could run twice.
     database.exec('pragma synchronous = full');
+    // Free pages would keep what retention has erased.
+    database.exec('pragma secure_delete = on');
     return database;
   } catch (error) {
     database.close();
