@@ -2,6 +2,7 @@ import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { identifyCall, isCall } from '../policy/call/call-request.ts';
 import type { CallDraft } from '../policy/call/call-request.ts';
+import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { buildCallUpdate, changeCall, createCaller } from './change.ts';
 import { endCopy, storeCopy } from './copy.ts';
@@ -11,8 +12,6 @@ import { endWorkflow } from './workflow.ts';
 // An action never has a second claim. One that is given back ends its action, whose successor gets the approval.
 
 export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
-// Stored by earlier releases.
-const TEMPORAL_AWAY = 'Mandate could not reach its Temporal server, so the tool was not started.';
 
 export const LOST_CLAIM = 'The database was restored to a time before an earlier execution of this call.';
 

@@ -7,7 +7,7 @@ import type { AgentRecord } from './agent/record.ts';
 import type { ApprovalQuestion, RequestState } from './approval/request-state.ts';
 import type { Vote } from './approval/state.ts';
 import type { CallState } from './call/call-state.ts';
-import { NOT_STARTED } from './call/not-started.ts';
+import { TEMPORAL_AWAY } from './call/temporal-away.ts';
 import type { DraftState } from './dispatch/draft-state.ts';
 import type { StageRecord } from './run/record.ts';
 
@@ -110,7 +110,7 @@ function emptyCall({ concern: _concern, rules: _rules, question, ...call }: Call
 function emptyOutcome({ receipt, error }: Pick<DraftState, 'receipt' | 'error'>): Partial<DraftState> {
   return omitUndefined({
     receipt: receipt && {},
-    error: error === undefined || error === NOT_STARTED ? error : REMOVED,
+    error: error === undefined || error === TEMPORAL_AWAY ? error : REMOVED,
   });
 }
 

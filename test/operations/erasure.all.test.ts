@@ -90,7 +90,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
   }
 
   async function waitForDeliveries(): Promise<void> {
-    const query = { before: '9999', limit: 1 };
+    const query = { before: new Date(Date.now() + 1_000).toISOString(), limit: 1 };
     await until('all deliveries', async () => (await world.mandate.store.notifications.listDueIds(query)).length === 0);
   }
 
@@ -278,7 +278,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
     for (const change of ['>', '>>']) await send(`echo ${IBAN} ${change} mandate.rules.yaml`);
     const { error = '' } = await store.agents.update(id, (changing) => changing.endUnsuccessfully(''));
     expect(error).toContain(IBAN);
-    await run.end({ 'stages[0]': { status: 'failed', error } });
+    await run.end({ 'stages[0]': { status: 'failed', run: 'failed', error } });
     // Work that was not pushed would keep the run.
     await store.agents.update(id, (changing) => void (changing.agent = { ...changing.agent, status: 'COMPLETED' }));
 

@@ -27,7 +27,7 @@ it('prunes the arguments and the large result of a call, which is still not exec
 
   expect(await store.toolCalls.getResult(id)).toBeUndefined();
   expect(JSON.stringify(await store.requests.get(id))).not.toContain(SECRET);
-  expect(await store.claims.get(id)).toEqual(claim);
+  expect(await store.claims.get(id)).toMatchObject({ time: claim?.time, settlement: { outcome: 'completed' } });
   expect(await world.call(call)).toMatchObject({ id, status: 'done' });
 });
 

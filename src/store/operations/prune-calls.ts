@@ -3,6 +3,8 @@ import type { Kysely, Transaction } from 'kysely';
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import type { Notification } from '../../contract/notification.ts';
+import { quotesDeniedCall } from '../../policy/call/denial-text.ts';
 import { REMOVED } from '../../policy/retention.ts';
 import type { Period } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
@@ -24,6 +26,17 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   await emptyClaims(tx, ids);
   await emptyAnswers(tx, ids);
   await deleteNotifications(tx, ids);
+}
+
+/** Removes the denied calls of these runs from notifications that are not delivered yet. */
+export async function eraseQuotedCalls(tx: Transaction<Tables>, runs: readonly string[]): Promise<void> {
+  const waiting = await tx.selectFrom('notices').select(['id', 'notification']).where('toldAt', 'is', null).execute();
+  for (const { id, notification } of waiting.filter((row) => quotesDeniedCall(row.notification))) {
+    const stored = JSON.parse(notification) as Notification;
+    if (!runs.includes(stored.run)) continue;
+    const emptied = JSON.stringify({ ...stored, message: REMOVED, details: {} });
+    await tx.updateTable('notices').set({ notification: emptied }).where('id', '=', id).execute();
+  }
 }
 
 /**

@@ -11,7 +11,7 @@ import type { Period } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
-import { eraseCalls } from './prune-calls.ts';
+import { eraseCalls, eraseQuotedCalls } from './prune-calls.ts';
 
 export interface Place {
   readonly id: string;
@@ -131,6 +131,7 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
   await tx.deleteFrom('agent_logs').where('id', 'in', agents).execute();
   const entries = tx.selectFrom('ledger').select('position').where('run', 'in', ids);
   await tx.deleteFrom('ledger_contents').where('position', 'in', entries).execute();
+  await eraseQuotedCalls(tx, ids);
   await sql`insert into released_artifacts (digest)
     select distinct artifact_digest from outputs where run in (${sql.join(ids)}) and coalesce(artifact_digest, '') <> ''
     on conflict do nothing`.execute(tx);
