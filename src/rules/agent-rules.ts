@@ -12,8 +12,8 @@ import { createSource, readInto, readSourceFile } from './source-file.ts';
 
 /** The rules of agents with a key, as one server sees them. */
 export interface AgentRules {
-  /** Records this server's setting, and the file for agents that have no source. */
-  readonly announce: (fallback: string | undefined) => Promise<void>;
+  /** Records this server's setting and fallback, for commands and for its successor. */
+  readonly announce: () => Promise<void>;
   /** Returns the rules that judge an agent's next call. Stores a change of their file first. */
   readonly load: (agent: string) => Promise<LoadedRules>;
   /** Returns the rules that an operator has applied for an agent or for all. */
@@ -27,9 +27,13 @@ const NO_RULES: LoadedRules = { rules: DEFAULT_RULES, isMissing: true };
 
 /**
  * All servers judge by the stored version, and a server that has the file stores each change that it sees. `setting` is
- * this server's MANDATE_RULES.
+ * this server's MANDATE_RULES. An agent without a source takes the file of `findFallback`.
  */
-export function createAgentRules({ rules }: Pick<Store, 'rules'>, setting?: string): AgentRules {
+export function createAgentRules(
+  { rules }: Pick<Store, 'rules'>,
+  setting?: string,
+  findFallback: () => string | undefined = () => undefined,
+): AgentRules {
   const parsed = new Map<string, LoadedRules>();
   const seen = new Map<string, { readonly stamp: string; readonly revision: number }>();
 
@@ -54,15 +58,16 @@ export function createAgentRules({ rules }: Pick<Store, 'rules'>, setting?: stri
   /** Returns the current source of an agent, or false if the sources must be read again. */
   async function follow(agent: string): Promise<SourceChange | undefined | false> {
     const sources = await rules.listSources(agent);
-    const fallback = findSource(sources, FALLBACK);
-    if (fallback !== undefined && findSource(sources, { owner: agent, kind: 'file' }) === undefined) {
-      const taken = createSource(agent, 'file', fallback.file);
+    const fallback = findSource(sources, { owner: agent, kind: 'file' }) === undefined ? findFallback() : undefined;
+    if (fallback !== undefined) {
+      const taken = createSource(agent, 'file', fallback);
       await rules.save(readSourceFile(taken) ?? taken, BY_SERVER, 0);
       return false;
     }
     if (setting !== undefined && findAppliedSource(sources, agent) === undefined)
       return followSetting(setting, findSource(sources, SETTING));
-    const others = sources.filter(({ kind }) => kind !== 'setting');
+    // What other servers have announced does not count here.
+    const others = sources.filter(({ owner, kind }) => owner === agent || kind === 'applied');
     const stored = chooseSource(others, agent);
     const read = stored && readSourceFile(stored);
     return read === undefined ? stored : store(read, stored);
@@ -80,7 +85,8 @@ export function createAgentRules({ rules }: Pick<Store, 'rules'>, setting?: stri
   }
 
   return {
-    async announce(fallback) {
+    async announce() {
+      const fallback = findFallback();
       if (setting === undefined) await rules.remove(SETTING, BY_SERVER);
       else await followSetting(setting, findSource(await rules.listSources(ALL_AGENTS), SETTING));
       if (fallback === undefined) await rules.remove(FALLBACK, BY_SERVER);

@@ -17,14 +17,19 @@ interface Start {
 // Version 0.1.0 kept its server's file here.
 const EARLIER_FILE = join('judge', 'last-rules');
 
-/** Returns the file for agents without one of their own: keys of version 0.1.0, and keys from a folder without rules. */
-export async function findFallbackFile(start: Start, { rules }: Pick<Store, 'rules'>): Promise<string | undefined> {
+/**
+ * Returns a function that finds this server's file for agents without one of their own: keys of version 0.1.0, and
+ * keys from a folder without rules.
+ */
+export async function prepareFallback(
+  start: Start,
+  { rules }: Pick<Store, 'rules'>,
+): Promise<() => string | undefined> {
   const { rulesFile, dataFolder, startedIn } = start;
-  if (rulesFile !== undefined) return rulesFile;
-  const earlier = findSource(await rules.listSources(ALL_AGENTS), { owner: ALL_AGENTS, kind: 'file' });
-  const file =
-    startedIn === undefined
-      ? (earlier?.file ?? readOptionalText(join(dataFolder, EARLIER_FILE)))
-      : findRulesFile(startedIn);
-  return [file, join(dataFolder, RULES_FILE)].find((each) => each !== undefined && existsSync(each));
+  const announced = findSource(await rules.listSources(ALL_AGENTS), { owner: ALL_AGENTS, kind: 'file' });
+  const earlier = announced?.file ?? readOptionalText(join(dataFolder, EARLIER_FILE));
+  return () => {
+    const files = [startedIn === undefined ? earlier : findRulesFile(startedIn), join(dataFolder, RULES_FILE)];
+    return rulesFile ?? files.find((each) => each !== undefined && existsSync(each));
+  };
 }

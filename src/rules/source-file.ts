@@ -1,4 +1,4 @@
-import { existsSync } from 'node:fs';
+import { lstatSync } from 'node:fs';
 import { findRulesFile, loadRulesFile } from '../config/agent-rules.ts';
 import type { SourceChange } from '../store/agent/rules.ts';
 
@@ -7,8 +7,18 @@ export function readSourceFile(source: SourceChange): SourceChange | undefined {
   if (source.kind === 'applied') return undefined;
   const own = source.folder === null ? undefined : findRulesFile(source.folder);
   const file = own ?? source.file;
-  if (file === null || !existsSync(file)) return undefined;
+  if (file === null || isGone(file)) return undefined;
   return readInto({ ...source, file, folder: own === undefined ? source.folder : null }, file);
+}
+
+/** A link without a target is not gone, but unreadable. */
+function isGone(file: string): boolean {
+  try {
+    lstatSync(file);
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 /** Returns a source with the content of a file. A file with mistakes keeps the last version. */

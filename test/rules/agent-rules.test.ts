@@ -1,4 +1,4 @@
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
@@ -9,7 +9,7 @@ import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { AgentRules } from '../../src/rules/agent-rules.ts';
-import { findFallbackFile } from '../../src/rules/fallback.ts';
+import { prepareFallback } from '../../src/rules/fallback.ts';
 import { storeProjectRules } from '../../src/rules/project.ts';
 import { createSource, readInto } from '../../src/rules/source-file.ts';
 import { readRulesView } from '../../src/rules/view.ts';
@@ -43,6 +43,12 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     return file;
   }
 
+  async function startIn(fallback: string): Promise<AgentRules> {
+    const started = createAgentRules(store, undefined, () => fallback);
+    await started.announce();
+    return started;
+  }
+
   const remember = (agent: string, file: string) =>
     store.rules.save(readInto(createSource(agent, 'file', file), file), { by: 'ana' });
   const judge = async (agent: string, rules = server) =>
@@ -59,7 +65,7 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
   it('are those of its own project, whatever the server falls back to', async () => {
     await remember('support', write('a', ALLOW));
     await remember('billing', write('b', DENY));
-    await server.announce(write('playground', ASK));
+    server = await startIn(write('playground', ASK));
 
     expect([await judge('support'), await judge('billing')]).toEqual(['allow', 'deny']);
   });
@@ -121,13 +127,21 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     expect(await judge('support')).toBe('allow');
   });
 
-  it("are the server's file at the first call of an earlier key, and stay so", async () => {
-    await server.announce(write('a', DENY));
-    expect(await judge('support')).toBe('deny');
+  it('are the file of the server that answers the first call of an earlier key, and stay so', async () => {
+    const [one, other] = [await startIn(write('a', DENY)), await startIn(write('b', ALLOW))];
+    expect(await judge('billing')).toBe('unmatched');
 
-    const restarted = createAgentRules(store);
-    await restarted.announce(write('b', ALLOW));
-    expect([await judge('support', restarted), await judge('billing', restarted)]).toEqual(['deny', 'allow']);
+    expect(await judge('support', one)).toBe('deny');
+    expect([await judge('support', other), await judge('billing', other)]).toEqual(['deny', 'allow']);
+  });
+
+  it('deny every call while the file is a link without a target', async () => {
+    const file = write('a', ALLOW);
+    await remember('support', file);
+    rmSync(file);
+    symlinkSync(join(root, 'missing'), file);
+
+    expect(await judge('support')).toBe('deny');
   });
 
   it("become the project's as soon as it has a file", async () => {
@@ -199,13 +213,14 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
   it('fall back, after a start in the background, to the file of the server before', async () => {
     const start = { rulesFile: undefined, dataFolder: join(root, 'data'), startedIn: undefined };
     const [earlier, typed, inData] = [write('a', DENY), write('b', ASK), write('data', ALLOW)];
-    expect(await findFallbackFile(start, store)).toBe(inData);
+    expect((await prepareFallback(start, store))()).toBe(inData);
 
     mkdirSync(join(root, 'data', 'judge'));
     writeFileSync(join(root, 'data', 'judge', 'last-rules'), earlier);
-    expect(await findFallbackFile(start, store)).toBe(earlier);
+    expect((await prepareFallback(start, store))()).toBe(earlier);
 
-    await server.announce(await findFallbackFile({ ...start, startedIn: join(root, 'b', 'src') }, store));
-    expect(await findFallbackFile(start, store)).toBe(typed);
+    const typedIn = await prepareFallback({ ...start, startedIn: join(root, 'b', 'src') }, store);
+    await createAgentRules(store, undefined, typedIn).announce();
+    expect((await prepareFallback(start, store))()).toBe(typed);
   });
 });

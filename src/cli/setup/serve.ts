@@ -174,6 +174,7 @@ export async function startApproverPage(
       () => server.close(),
       () => mcp.close(),
     );
+    await rules.announce();
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.
     const announced = await findRunningPageServer(config.dataFolder);
@@ -195,13 +196,11 @@ export async function startApproverPage(
 
 async function followRules({ rulesFile, dataFolder }: Config, store: Store): Promise<AgentRules> {
   const { createAgentRules } = await import('../../rules/agent-rules.ts');
-  const { findFallbackFile } = await import('../../rules/fallback.ts');
+  const { prepareFallback } = await import('../../rules/fallback.ts');
   // A server in the background runs in the data folder.
   const isInBackground = process.cwd() === (await realpath(dataFolder).catch(() => undefined));
   const startedIn = isInBackground ? process.env['MANDATE_STARTED_IN'] : process.cwd();
-  const rules = createAgentRules(store, rulesFile);
-  await rules.announce(await findFallbackFile({ rulesFile, dataFolder, startedIn }, store));
-  return rules;
+  return createAgentRules(store, rulesFile, await prepareFallback({ rulesFile, dataFolder, startedIn }, store));
 }
 
 /** Returns whether decisions count without proof. */

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 
@@ -122,6 +123,14 @@ it('applies a file for all agents until that is undone, and shows the difference
 
   await json('home', 'apply', '--undo');
   expect(await refund('generous')).toBe('run');
+});
+
+it('withdraws an open request when its file comes to deny it, although its agent is away', async () => {
+  expect(await refund('strict', 15)).toBe('waiting');
+  expect(await json('home', 'inbox')).toHaveLength(1);
+
+  write('strict', STRICT.replace('20', '10'));
+  await until('the withdrawal', async () => (await json('home', 'inbox')).length === 0);
 });
 
 it('reports a mistyped tool in rules, doctor and apply', async () => {
