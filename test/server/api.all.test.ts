@@ -208,6 +208,13 @@ describe('the API for the owner of a token', () => {
     ]);
     await call('orderPause', {}, { order: 'resume', ...agent });
     await call('orderPause', {}, { order: 'resume', executors: true, reason: 'x' });
+    const { version } = (await call('orderRules', {}, { order: 'apply', text: 'deny: [pay]' })) as { version: string };
+    expect(await call('rules', {})).toMatchObject({
+      sources: [{ owner: '*', kind: 'applied', by: 'gus', version }],
+      texts: { [version]: 'deny: [pay]' },
+    });
+    expect(await call('orderRules', {}, { order: 'undo' })).toMatchObject({ outcome: 'accepted' });
+    expect(await call('seenNames', {})).toMatchObject({ people: expect.arrayContaining(['gus']) });
 
     const schedule = { name: 'nightly', cron: '0 2 * * *' };
     await call('setSchedule', {}, { ...schedule, run: aRunRequest([aGate()]) });
