@@ -1,5 +1,6 @@
 import { z } from 'zod';
 import type { Action } from '../contract/action.ts';
+import { TOOL_CALL } from '../contract/call/call.ts';
 import { createSecondsSchema } from '../contract/duration.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { RunInput } from '../contract/run/run.ts';
@@ -96,7 +97,8 @@ function emptyDraft({ request, edited, call, ...draft }: DraftState): DraftState
     // The error of a rejection quotes the approver's reason.
     ...(draft.status === 'rejected' && { error: REMOVED }),
     ...(edited && { edited: emptyAction(edited) }),
-    ...(call && { call: emptyCall(call), ...emptyOutcome(draft) }),
+    ...(call && { call: emptyCall(call) }),
+    ...(request.action.kind === TOOL_CALL && emptyOutcome(draft)),
     request: { ...kept, title: REMOVED, action: emptyAction(request.action) },
   };
 }

@@ -98,7 +98,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
   function isInFiles(text: string): boolean {
     const { folder } = world.mandate;
     const files = readdirSync(folder).filter((name) => name.startsWith('mandate.db'));
-    return execFileSync('cat', files, { cwd: folder, maxBuffer: Infinity }).includes(text);
+    return files.length > 0 && execFileSync('cat', files, { cwd: folder, maxBuffer: Infinity }).includes(text);
   }
 
   /** Checks that the marker is in these columns before pruning, and afterwards in none. */
@@ -107,12 +107,12 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
     expect(await findColumns(world.mandate, IBAN)).toEqual(
       expect.arrayContaining(['ledger_contents.content', ...columns]),
     );
-    if (world.mandate.store.kind === 'sqlite') expect(isInFiles(IBAN)).toBe(true);
+    expect(isInFiles(IBAN)).toBe(world.mandate.store.kind === 'sqlite');
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
     const announced = await pruneContent(world.mandate, { isDryRun: true });
     expect(await pruneContent(world.mandate)).toEqual(announced);
     expect(await findColumns(world.mandate, IBAN)).toEqual([]);
-    if (world.mandate.store.kind === 'sqlite') expect(isInFiles(IBAN)).toBe(false);
+    expect(isInFiles(IBAN)).toBe(false);
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   }
 
@@ -183,8 +183,8 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
     await world.report(id, { attempt, outcome: 'unknown' });
     await world.client.reconcile(id, { by: 'ana', outcome: 'did_not_happen' });
     await expectErasure();
-    await world.report(id, { attempt, outcome: 'happened', result: IBAN });
-    await world.report(id, { attempt, outcome: 'happened', result: IBAN.repeat(10_000) });
+    for (const result of [IBAN, IBAN.repeat(10_000)])
+      expect(await world.report(id, { attempt, outcome: 'happened', result })).toMatchObject({ status: 'recorded' });
 
     await expectErasure('call_results.result');
   });

@@ -35,7 +35,7 @@ it('erases the arguments and the result of a call, whose key still prevents a re
 
   expect(await findColumns(mandate, IBAN)).toEqual([]);
   expect(await findColumns(mandate, before[0]?.content?.salt ?? '')).toEqual([]);
-  expect(await findColumns(mandate, String(before[0]?.body['digest'] as string))).not.toContain('ledger.body');
+  expect(await findColumns(mandate, before[0]?.body['digest'] as string)).not.toContain('ledger.body');
   const expectHead = before.at(-1)?.hash;
   expect(await verifyLedger(mandate.store.ledger.streamEntries(), { expectHead })).toMatchObject({ ok: true });
   expect((await listEntries()).map(({ body }) => body)).toMatchObject([

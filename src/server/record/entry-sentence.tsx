@@ -1,6 +1,7 @@
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import { capitalizeFirstLetter, truncate } from '../../contract/text.ts';
+import { REMOVED } from '../../policy/retention.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
@@ -164,7 +165,7 @@ function readTexts({ type, run, agent, body }: LedgerEntry, { pipelines, titles 
     run: pipelines.get(run) ?? read('pipeline') ?? run,
     agent: agent ?? /^session\/([^/]+)/.exec(run)?.[1] ?? read('agent'),
     asker: agent ?? read('requester'),
-    what: title ?? read('kind')?.replaceAll('_', ' ') ?? 'a request',
+    what: (title === REMOVED ? undefined : title) ?? read('kind')?.replaceAll('_', ' ') ?? 'a request',
     rule: read('rule') && `rule ${read('rule')}`,
     doing: type === 'agent.event' ? (read('title') ?? read('text')) : undefined,
     phase: read('phase')?.toLowerCase(),
@@ -172,7 +173,7 @@ function readTexts({ type, run, agent, body }: LedgerEntry, { pipelines, titles 
   };
   return new Map(
     Object.entries(all).flatMap(([name, text]) =>
-      typeof text !== 'string' || text === ''
+      typeof text !== 'string' || text === '' || text === REMOVED
         ? []
         : [[name, text.length > MAX_TEXT ? `${truncate(text, MAX_TEXT)}…` : text]],
     ),
