@@ -37,10 +37,11 @@ export function describeSource(source: ShownSource | undefined): string {
     return `no rules file, so every call asks${until}`;
   }
   const { owner, kind, file, version, faults, by, isGone } = source;
+  const untilOwn = source.folder === null ? '' : ` until ${source.folder} has a rules file`;
   const origin = {
     applied: `${file}, applied ${owner === ALL_AGENTS ? 'for all agents ' : ''}by ${by}`,
     setting: `${file}, from MANDATE_RULES`,
-    file: owner === ALL_AGENTS || source.folder !== null ? `${file}, taken from the server` : file,
+    file: owner === ALL_AGENTS || source.folder !== null ? `${file}, taken from the server${untilOwn}` : file,
     project: file,
   }[kind];
   if (faults !== null) return `${origin}; it has mistakes, so every call is denied`;

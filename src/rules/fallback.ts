@@ -1,10 +1,13 @@
-import { existsSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { ALL_AGENTS } from '../contract/rules.ts';
 import { readOptionalText } from '../files/read-file.ts';
+import { HOOK_FOLDER } from '../judge/hook/folder.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import { findSource } from '../policy/rule-source.ts';
 import type { Store } from '../store/open.ts';
+import { createSource, readInto } from './source-file.ts';
+import { listAgentsWithKeys } from './view.ts';
 
 interface Start {
   /** MANDATE_RULES. */
@@ -13,9 +16,6 @@ interface Start {
   /** Where a person has started the server. Undefined if a hook, an MCP session or a task has started it. */
   readonly startedIn: string | undefined;
 }
-
-// Version 0.1.0 kept its server's file here.
-const EARLIER_FILE = join('judge', 'last-rules');
 
 /**
  * Returns a function that finds this server's file for agents without one of their own: keys of version 0.1.0, and
@@ -27,9 +27,27 @@ export async function prepareFallback(
 ): Promise<() => string | undefined> {
   const { rulesFile, dataFolder, startedIn } = start;
   const announced = findSource(await rules.listSources(ALL_AGENTS), { owner: ALL_AGENTS, kind: 'file' });
-  const earlier = announced?.file ?? readOptionalText(join(dataFolder, EARLIER_FILE));
   return () => {
-    const files = [startedIn === undefined ? earlier : findRulesFile(startedIn), join(dataFolder, RULES_FILE)];
+    const files = [
+      startedIn === undefined ? (announced?.file ?? undefined) : findRulesFile(startedIn),
+      join(dataFolder, RULES_FILE),
+    ];
     return rulesFile ?? files.find((each) => each !== undefined && existsSync(each));
   };
+}
+
+/**
+ * Gives the keys of version 0.1.0 the file that its last server followed, wherever this one starts. Returns a sentence
+ * about it, once.
+ */
+export async function keepEarlierFile(dataFolder: string, store: Store): Promise<string | undefined> {
+  const note = join(dataFolder, HOOK_FOLDER, 'last-rules');
+  const file = readOptionalText(note);
+  const agents: string[] = [];
+  for (const agent of existsSync(file) ? await listAgentsWithKeys(store) : []) {
+    if (await store.rules.save(readInto(createSource(agent, 'file', file), file), { by: null }, 0)) agents.push(agent);
+  }
+  rmSync(note, { force: true });
+  if (agents.length === 0) return undefined;
+  return `These agents keep the rules in ${file}: ${agents.join(', ')}. Change that with: mandate keys create NAME --rules FILE`;
 }

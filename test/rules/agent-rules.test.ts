@@ -9,7 +9,7 @@ import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { AgentRules } from '../../src/rules/agent-rules.ts';
-import { prepareFallback } from '../../src/rules/fallback.ts';
+import { keepEarlierFile, prepareFallback } from '../../src/rules/fallback.ts';
 import { storeProjectRules } from '../../src/rules/project.ts';
 import { createSource, readInto } from '../../src/rules/source-file.ts';
 import { readRulesView } from '../../src/rules/view.ts';
@@ -210,14 +210,22 @@ describeOnEachDatabase('the rules of an agent', (fresh) => {
     expect(await judge('support')).toBe('unmatched');
   });
 
+  it('stay those of the last server of version 0.1.0, wherever the new one starts', async () => {
+    mkdirSync(join(root, 'judge'));
+    writeFileSync(join(root, 'judge', 'last-rules'), write('a', DENY));
+    await remember('billing', write('own', ASK));
+
+    expect(await keepEarlierFile(root, store)).toMatch(/: support\./);
+    server = await startIn(write('b', ALLOW));
+    expect([await judge('support'), await judge('billing')]).toEqual(['deny', 'ask']);
+    await issueAgentKey(store, 'new');
+    expect(await keepEarlierFile(root, store)).toBeUndefined();
+  });
+
   it('fall back, after a start in the background, to the file of the server before', async () => {
     const start = { rulesFile: undefined, dataFolder: join(root, 'data'), startedIn: undefined };
-    const [earlier, typed, inData] = [write('a', DENY), write('b', ASK), write('data', ALLOW)];
+    const [typed, inData] = [write('b', ASK), write('data', ALLOW)];
     expect((await prepareFallback(start, store))()).toBe(inData);
-
-    mkdirSync(join(root, 'data', 'judge'));
-    writeFileSync(join(root, 'data', 'judge', 'last-rules'), earlier);
-    expect((await prepareFallback(start, store))()).toBe(earlier);
 
     const typedIn = await prepareFallback({ ...start, startedIn: join(root, 'b', 'src') }, store);
     await createAgentRules(store, undefined, typedIn).announce();

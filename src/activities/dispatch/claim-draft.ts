@@ -2,6 +2,7 @@ import { randomUUID } from 'node:crypto';
 import os from 'node:os';
 import { ApplicationFailure } from '@temporalio/common';
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
+import { subjectOf } from '../../contract/dispatch/subject.ts';
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
@@ -259,7 +260,7 @@ export function applyClaimRefusal(
   }
 }
 
-function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, { run, agent, kind }: Draft): string {
+function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, { run, agent, kind, target }: Draft): string {
   if (stop.kind === 'overdue') {
     return `Run ${run} waits for request ${stop.requestId}, which is overdue. Decide with: mandate approve ${stop.requestId}`;
   }
@@ -272,7 +273,7 @@ function explainStoppedEffects(stop: Exclude<Stop, { kind: 'revoked' }>, { run, 
     executor: 'stopped the executors',
     run: `paused run ${run}`,
     agent: `paused agent ${agent}`,
-    tool: `paused ${kind}`,
+    tool: `paused ${subjectOf({ kind, target })}`,
   }[what];
   return `${by} ${done} at ${since}: ${reason}. Resume with: ${resume}`;
 }

@@ -6,6 +6,7 @@ import type { Principal, TokenRecord } from '../../contract/approval/principal.t
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
+import { keepEarlierFile } from '../../rules/fallback.ts';
 import type { Store } from '../../store/open.ts';
 import { requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
@@ -83,6 +84,8 @@ async function createKey(agent: string, { as, expires, json = false, ...options 
   const { key, id, publicKey } = createAgentKey();
   const { issued, rules } = await withStore(async (store) => {
     const by = await requireLocalOperator(as, 'keys create', store);
+    // An earlier key of this agent may not have met a server of this version yet.
+    await keepEarlierFile(config.dataFolder, store);
     const rules = await chooseKeyRules(agent, options.rules, config);
     const changer = { by, time: new Date().toISOString() };
     await store.principals.add({ id: agent, kind: 'agent', groups: [], email: null }, changer);

@@ -49,7 +49,7 @@ export function addApplyCommand(program: Command): void {
     .action(async (file: string | undefined, options: ApplyOptions) => {
       if (options.undo === undefined && file !== undefined) return applyFile(file, options);
       if (options.undo === undefined || file !== undefined || options.dryRun)
-        throw usageError('"mandate apply" needs either a file or only --undo.', {
+        throw usageError('"mandate apply" needs either a file or --undo; --dry-run needs a file.', {
           hint: `For example: mandate apply ${RULES_FILE}`,
         });
       await sendOrder({ order: 'undo' }, options);
@@ -99,7 +99,7 @@ async function readText(file: string): Promise<string> {
     if (bytes.length > MAX_RULES_BYTES) throw new RefusedFile(`is larger than ${MAX_RULES_BYTES / 1_000} KB`);
     const text = decodeTextFile(bytes);
     // A failed command before a pipe must not remove all rules.
-    if (text.trim() === '') throw new RefusedFile('is empty');
+    if (text.replaceAll(/#.*/g, '').trim() === '') throw new RefusedFile('has no rules');
     return text;
   } catch (cause) {
     const isMissing = (cause as NodeJS.ErrnoException).code === 'ENOENT';

@@ -17,7 +17,7 @@ import { formatDuration } from '../times.ts';
 import { wrapList, wrapText } from '../wrap-text.ts';
 import { findSourceOfNewKey, readRulesInForce } from './agent-rules.ts';
 import type { LoadedSource } from './agent-rules.ts';
-import { prepareFindings } from './findings.ts';
+import { findMisnamedFile, prepareFindings } from './findings.ts';
 
 /** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */
 type Scope = 'project' | 'tools';
@@ -50,6 +50,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
   const project = findProjectFolder(process.cwd());
   const file = findRulesFile(project);
   const [inForce, listFindings] = await Promise.all([readRulesInForce(config), prepareFindings(config)]);
+  const misnamed = findMisnamedFile();
   const isProjects = (source: LoadedSource | undefined): boolean =>
     source?.kind !== 'applied' && (source?.file ?? undefined) === file;
   const describe = (appliesTo: readonly Scope[], source: LoadedSource | undefined): CallRules => {
@@ -61,7 +62,7 @@ export async function listCallRules(config: Config): Promise<CallRules[]> {
       ...toCallRules(appliesTo, name, loaded),
       source: isProject ? undefined : describeSource(source),
       agents: agents.map(({ agent }) => agent),
-      warnings: listFindings(basename(name ?? RULES_FILE), loaded),
+      warnings: [...(isProject && misnamed ? [misnamed] : []), ...listFindings(basename(name ?? RULES_FILE), loaded)],
     };
   };
   const sources = [findSourceOfNewKey(inForce), ...inForce.agents.map(({ source }) => source)];

@@ -6,7 +6,7 @@ import { failureWithFix, passedCheck, warningWithFix } from '../setup/diagnosis.
 import type { CheckOutcome, Diagnosis } from '../setup/diagnosis.ts';
 import { readRulesInForce } from './agent-rules.ts';
 import type { LoadedSource, RulesInForce } from './agent-rules.ts';
-import { prepareFindings } from './findings.ts';
+import { findMisnamedFile, prepareFindings } from './findings.ts';
 
 /** Checks the rules of each agent with a key, and the lines of these files and of this project's. */
 export async function checkRules(config: Config): Promise<Diagnosis[]> {
@@ -15,6 +15,7 @@ export async function checkRules(config: Config): Promise<Diagnosis[]> {
   const here = findRulesFile(process.cwd());
   const listFindings = await prepareFindings(config);
   const findings = new Set([
+    ...[findMisnamedFile() ?? []].flat(),
     ...(here === undefined ? [] : listFindings(here, loadRulesFile(here))),
     ...agents.flatMap(({ source }) => (source?.file ? listFindings(source.file, source.loaded) : [])),
   ]);

@@ -1,6 +1,9 @@
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
 import type { Config } from '../../config/config.ts';
 import type { SeenNames } from '../../contract/rules.ts';
 import { lintRules } from '../../judge/lint.ts';
+import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { readSeenNames } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
@@ -21,7 +24,16 @@ export async function prepareFindings(config: Config): Promise<ListFindings> {
     );
 }
 
-async function readNames(config: Config): Promise<SeenNames | undefined> {
+/** Returns a warning if this project has a file that was meant as its rules file, but has another name. */
+export function findMisnamedFile(): string | undefined {
+  const file = join(findProjectFolder(process.cwd()), RULES_FILE);
+  const misnamed = file.replace(/yaml$/, 'yml');
+  return existsSync(misnamed) && !existsSync(file)
+    ? `${misnamed} does not apply; rename it to ${RULES_FILE}`
+    : undefined;
+}
+
+export async function readNames(config: Config): Promise<SeenNames | undefined> {
   const api = getApiAccessRequiringToken(config);
   if (api === undefined) return withOptionalStore(config, readSeenNames);
   return (await import('../../client/api-client.ts')).createApiCaller(api)('seenNames', {});

@@ -5,6 +5,7 @@ import { chooseSource, describeSource, findSource } from '../../policy/rule-sour
 import { invalidInput } from '../errors.ts';
 import { findSourceHere, loadFile, readRulesInForce } from './agent-rules.ts';
 import type { LoadedSource } from './agent-rules.ts';
+import { findMisnamedFile } from './findings.ts';
 
 /** What a new key means for the rules of its agent. */
 interface KeyRules {
@@ -29,6 +30,8 @@ export async function chooseKeyRules(agent: string, given: string | undefined, c
   const notes = [`Rules of ${agent}: ${describeSource(inForce)}.`];
   if (here.folder === null && inForce?.version !== here.version && inForce?.file !== here.file)
     notes.push(`Warning: ${here.file} does not apply to ${agent}. ${adviseOnUnusedFile(agent, here, inForce)}`);
+  const misnamed = findMisnamedFile();
+  if (misnamed !== undefined) notes.push(`Warning: ${misnamed}.`);
   return { remembered: keeps ? undefined : here, inForce, notes };
 }
 

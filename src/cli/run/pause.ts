@@ -112,8 +112,16 @@ function addTargetCommand(program: Command, change: Change, description: string)
         ),
       };
       printOrderAnswer(options.json, { ...(run === undefined ? target : { runId: run }), ...answer, ...rest });
-      if (change === 'pause' && run === undefined && isTaken(answer) && !options.json) printToStderr(REACH);
+      if (change === 'pause' && run === undefined && isTaken(answer) && !options.json)
+        await printLimitsOfPause(options);
     });
+}
+
+async function printLimitsOfPause(options: TargetOptions): Promise<void> {
+  printToStderr(REACH);
+  const { listPauseTypos } = await import('./pause-typos.ts');
+  // The pause holds even if the names cannot be read.
+  for (const typo of await listPauseTypos(options).catch(() => [])) printToStderr(`Warning: ${escapeControls(typo)}`);
 }
 
 function parseTarget(change: Change, run: string | undefined, options: TargetOptions): PauseTarget {

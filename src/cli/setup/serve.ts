@@ -9,7 +9,7 @@ import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { findEnvironment } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
-import { formatTwoColumns } from '../../policy/plain-text.ts';
+import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import type { AgentRules } from '../../rules/agent-rules.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
@@ -196,7 +196,9 @@ export async function startApproverPage(
 
 async function followRules({ rulesFile, dataFolder }: Config, store: Store): Promise<AgentRules> {
   const { createAgentRules } = await import('../../rules/agent-rules.ts');
-  const { prepareFallback } = await import('../../rules/fallback.ts');
+  const { keepEarlierFile, prepareFallback } = await import('../../rules/fallback.ts');
+  const kept = await keepEarlierFile(dataFolder, store);
+  if (kept !== undefined) printToStderr(escapeControls(kept));
   // A server in the background runs in the data folder.
   const isInBackground = process.cwd() === (await realpath(dataFolder).catch(() => undefined));
   const startedIn = isInBackground ? process.env['MANDATE_STARTED_IN'] : process.cwd();

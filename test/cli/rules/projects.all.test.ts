@@ -117,7 +117,7 @@ it('applies a file for all agents until that is undone, and shows the difference
   expect(applied).toMatchObject({ exitCode: 0, stderr: expect.stringContaining('a call that a hook allows') });
   expect(await refund('generous')).toBe('denied');
 
-  for (const text of ['deny:\n  - { tool: refund, wehn: x }\n', '', `# ${'x'.repeat(200_000)}`])
+  for (const text of ['deny:\n  - { tool: refund, wehn: x }\n', '', '# nothing\n', `a: ${'x'.repeat(200_000)}`])
     expect((await mandate('home', ['apply', '-'], text)).exitCode).toBe(2);
   expect(await refund('generous')).toBe('denied');
 
@@ -131,6 +131,19 @@ it('withdraws an open request when its file comes to deny it, although its agent
 
   write('strict', STRICT.replace('20', '10'));
   await until('the withdrawal', async () => (await json('home', 'inbox')).length === 0);
+});
+
+it('warns of a mistyped pause, and of a rules file under another name', async () => {
+  expect((await mandate('home', ['pause', '--tool', 'refnd'])).stderr).toContain('mandate pause --tool refund');
+  expect((await mandate('home', ['pause', '--agent', 'strikt'])).stderr).toContain('mandate pause --agent strict');
+  expect((await mandate('home', ['pause', '--tool', 'refund', '--agent', 'strict'])).stderr).not.toContain('Warning');
+
+  mkdirSync(join(root, 'other'));
+  writeFileSync(join(root, 'other', 'mandate.rules.yml'), STRICT);
+  for (const args of [['rules'], ['doctor'], ['keys', 'create', 'other']]) {
+    const { stdout, stderr } = await mandate('other', args);
+    expect(stdout + stderr, args.join(' ')).toContain('mandate.rules.yml does not apply');
+  }
 });
 
 it('reports a mistyped tool in rules, doctor and apply', async () => {
