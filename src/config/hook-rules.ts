@@ -28,8 +28,8 @@ export function loadHookRules(folder: string, dataFolder: string | undefined): H
     return loaded;
   }
   if (!kept.startsWith(HEADING)) return loaded;
-  const { rules, faults } = loadRulesText(copy, kept.slice(HEADING.length));
-  return faults === undefined ? { rules, faults: loaded.faults, isKept: true } : loaded;
+  const last = loadRulesText(copy, kept.slice(HEADING.length));
+  return last.faults === undefined ? { ...last, faults: loaded.faults, isKept: true } : loaded;
 }
 
 function save(file: string, text: string): void {

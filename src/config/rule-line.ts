@@ -80,7 +80,7 @@ function parseShortLine(verdict: RuleLine['verdict'], entry: string): RuleLine {
   if (/^[a-z]+(?:-[a-z]+)+$/.test(entry) || (/^[a-z_-]+$/i.test(entry) && findClosestName(entry, names) !== undefined))
     throw new LineFault(`${describeUnknownWord(entry, names)} (for a program with this name, write "run: ${entry}")`);
   checkPatternLength('run', entry);
-  const isBare = verdict !== 'allow' && /^(?=.*[a-z])[\w/|*-]+$/i.test(entry);
+  const isBare = verdict !== 'allow' && /^(?=.*\p{L})\S+$/u.test(entry);
   return { verdict, kind: 'run', text: entry, ...(isBare && { isBare }) };
 }
 

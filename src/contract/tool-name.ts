@@ -30,12 +30,35 @@ export function listToolGlobs(pattern: string): string[] {
 
 /**
  * Returns whether a pattern such as `pay`, `bank/*` or `pay|refund` names a tool. A name without a server matches on
- * every server. Case is ignored, except by a pattern that `allows`.
+ * every server. Unless the pattern `allows`, case is ignored, and each reading of an ambiguous name counts.
  */
 export function matchesTool(pattern: string, tool: string, { allows = false } = {}): boolean {
   // The name of a tool may itself contain a comma.
   const globs = [...listToolGlobs(pattern), ...pattern.split('|')];
-  return listSpellings(tool).some((name) => matchesName(globs, name, allows));
+  const spellings = listSpellings(tool);
+  if (allows) return spellings.some((name) => matchesName(globs, name, true));
+  const widened = [...globs, ...globs.flatMap((glob) => listLooseGlobs(glob, tool))];
+  return [...spellings, ...listSplits(tool)].some((name) => matchesName(widened, name, false));
+}
+
+const MAX_SPLITS = 10;
+
+/** Returns the spellings of Gemini CLI's `mcp_my_bank_pay` for each `_` at which the name of its server may end. */
+function listSplits(tool: string): string[] {
+  const [, name = ''] = /^mcp_([^_/][^/]*)$/s.exec(tool) ?? [];
+  return [...name.matchAll(/_(?=.)/gs)]
+    .slice(0, MAX_SPLITS)
+    .flatMap(({ index }) => listSpellings(`${name.slice(0, index)}/${name.slice(index + 1)}`));
+}
+
+/** Returns the globs by which `bank/pay` restricts a tool whose name does not set its server apart. */
+function listLooseGlobs(glob: string, tool: string): string[] {
+  const [, server, name = ''] = /^([^/]+)\/(.+)$/s.exec(toServerName(glob)) ?? [];
+  if (server === undefined) return [];
+  // Without the server, `bank/*` would hold the tools of all servers.
+  if (tool.startsWith('MCP:')) return /^\*+$/.test(name) ? [] : [name];
+  // Other clients may join both with a single sign, as opencode does if its plugin cannot name the servers.
+  return server.includes('*') || toServerName(tool).includes('/') ? [] : [`${server}_${name}`, `${server}-${name}`];
 }
 
 const COMPILED = new Map<string, RegExp>();

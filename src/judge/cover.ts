@@ -1,6 +1,6 @@
 import { listToolGlobs } from '../contract/tool-name.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
-import { listFileGlobs, namesFile, namesTool } from './rule-line.ts';
+import { listFileGlobs, namesFileOrFolder, namesTool } from './rule-line.ts';
 import type { RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
 import { isShellTool } from './tools.ts';
@@ -86,7 +86,7 @@ function listExamples(line: RuleLine): string[] {
 /** Returns whether a line matches a command, a tool or a path, according to its kind. */
 export function matchesExample(line: RuleLine, example: string): boolean {
   if (line.kind === 'tool') return namesTool(line, example);
-  if (line.kind === 'write') return namesFile(line, example);
+  if (line.kind === 'write') return namesFileOrFolder(line, example);
   const [program = '', ...args] = example.split(' ');
   return matchesCommandPattern(parseCommandPattern(line.text), program.replace(/.*\//s, ''), args);
 }

@@ -1,6 +1,8 @@
 import { findRisksInCode, translateToShell } from './code/effects.ts';
 import { parseSource } from './code/source.ts';
 import type { Context } from './context.ts';
+import { listFilesChangedByCommand } from './detect/changes.ts';
+import type { FileChange } from './detect/changes.ts';
 import { findCatalogueCommands } from './detect/commands.ts';
 import { findDeletionByUnlistedProgram } from './detect/deletion.ts';
 import { findRemoteActivity } from './detect/elsewhere.ts';
@@ -44,6 +46,8 @@ export interface JudgedCommand {
   readonly words: readonly string[];
   readonly findings: readonly RuleMatch[];
   readonly isWrite?: boolean;
+  /** The files that it changes, with absolute paths. */
+  readonly changes?: readonly FileChange[];
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
 }
@@ -51,16 +55,25 @@ export interface JudgedCommand {
 /** Judges each program that a shell command would run. */
 export function judgeCommand(command: string, context: Context): readonly JudgedCommand[] {
   const judged: JudgedCommand[] = [];
-  const record = (words: readonly string[], findings: readonly RuleMatch[], isWrite = false): void => {
-    judged.push({ words, findings, isWrite, callers: simulator.callers });
+  const record = (
+    words: readonly string[],
+    findings: readonly RuleMatch[],
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes'>,
+  ): void => {
+    judged.push({ words, findings, ...files, callers: simulator.callers });
   };
   const visitor: Visitor = {
     onProgram: (invocation) =>
       record(
         invocation.words,
         DETECTORS.flatMap((detect) => detect(invocation, context)),
+        { changes: listChanges(invocation, context) },
       ),
-    onFileWrite: (write) => record(['>', write.path], judgeShellWrite(write, context), true),
+    onFileWrite: (write) =>
+      record(['>', write.path], judgeShellWrite(write, context), {
+        isWrite: true,
+        changes: [{ path: write.scope.resolvePath(write.path), how: write.appends ? 'append' : 'overwrite' }],
+      }),
     onUnreadablePart: (why) => record([], [ruleMatch('unreadable', why)]),
     // The shell does not run a script with a syntax error.
     onSyntaxError: () => undefined,
@@ -80,6 +93,13 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   const simulator = new ScriptSimulator(visitor, new Files(context));
   simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home));
   return judged;
+}
+
+function listChanges({ words, scope }: Invocation, { exists }: Context): readonly FileChange[] {
+  const isFolder = (path: string): boolean => exists?.(`${scope.resolvePath(path)}/`) ?? false;
+  return listFilesChangedByCommand(words, isFolder)
+    .filter(({ path }) => path !== '')
+    .map(({ path, how }) => ({ path: scope.resolvePath(path), how }));
 }
 
 export function judgePowerShell(command: string, context: Context): readonly JudgedCommand[] {

@@ -1,7 +1,8 @@
 import { findClosestName } from '../contract/closest-name.ts';
-import { listSpellings, listToolGlobs, matchesTool } from '../contract/tool-name.ts';
+import { listSpellings, listToolGlobs, matchesTool, toServerName } from '../contract/tool-name.ts';
 import { listMembers } from '../policy/run/condition.ts';
 import { covers, isException, listAlternatives, matchesExample, STRICTNESS } from './cover.ts';
+import { areDisjoint } from './disjoint.ts';
 import { namesTool, toApprovers } from './rule-line.ts';
 import type { LineTerms, RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -32,6 +33,7 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
     [
       checkSyntax(each) ?? checkOrder(each, lines.slice(0, index), lines.slice(index + 1), known),
       checkBuiltInRules(each, rules),
+      checkUnknownServer(each, known),
       ...checkTools(each, known),
       ...checkArguments(each, known),
       ...checkApprovers(each.terms?.approvers, known),
@@ -88,10 +90,9 @@ function isLooser(a: RuleLine, b: RuleLine): boolean {
   return STRICTNESS[a.verdict] < STRICTNESS[b.verdict];
 }
 
-/** Returns whether a line is evidently meant as an exception to a later, stricter one. */
+/** Returns whether a line is evidently meant as an exception to a later, stricter one, or cannot meet it. */
 function isCarvedOut(first: RuleLine, line: RuleLine): boolean {
-  // Conditions on the same argument usually divide its values, as `amount <= 100` and `amount > 5000` do.
-  if (line.when !== undefined) return readArguments(first.when).some((name) => readArguments(line.when).includes(name));
+  if (line.when !== undefined) return first.when !== undefined && areDisjoint(first.when, line.when);
   const isListed = line.kind === first.kind && listAlternatives(line).some((text) => covers(first, { ...line, text }));
   return covers(line, first) && (first.when !== undefined || !isListed);
 }
@@ -99,7 +100,8 @@ function isCarvedOut(first: RuleLine, line: RuleLine): boolean {
 /** Returns whether some call matches both lines, apart from their conditions. */
 function overlaps(first: RuleLine, line: RuleLine, known: KnownNames): boolean {
   if (covers(first, line)) return true;
-  if (first.kind === 'tool' && line.kind === 'write') return ['Write', 'Edit'].some((tool) => namesTool(first, tool));
+  if (first.kind === 'tool' && line.kind === 'write')
+    return ['Write', 'Edit', 'Bash'].some((tool) => namesTool(first, tool));
   if (first.kind !== line.kind || line.kind === 'rule') return false;
   const examples = listAlternatives(first).flatMap((a) =>
     listAlternatives(line).flatMap((b) => combine(line.kind, a, b)),
@@ -113,7 +115,8 @@ function combine(kind: RuleLine['kind'], a: string, b: string): string[] {
   if (kind === 'run') return [`${a} ${listOptions(b)}`, `${b} ${listOptions(a)}`].filter(() => isSameCommand(a, b));
   // Any server could have a tool `refund`, so only the tools that were seen count for `github/*`.
   if (kind === 'tool' && !(a.includes('*') && b.includes('*'))) return [a, b];
-  return [a, b, a.replaceAll('*', () => b), b.replaceAll('*', () => a)];
+  const inFolder = kind === 'write' && !/[.*][^/]*$/.test(b) ? [`${b}/${a}`] : [];
+  return [a, b, a.replaceAll('*', () => b), b.replaceAll('*', () => a), ...inFolder];
 }
 
 function listOptions(command: string): string {
@@ -135,6 +138,16 @@ function checkBuiltInRules(line: RuleLine, { lines }: RuleSet): string | undefin
   return isPlain && inherited !== undefined && covers(line, inherited)
     ? `${quote(line)} also allows every command of a coding agent, so "extends: built-in" stops none; name the tools or commands to allow`
     : undefined;
+}
+
+/** Cursor does not say which server a tool belongs to. */
+function checkUnknownServer(line: RuleLine, { tools }: KnownNames): string | undefined {
+  if (line.verdict === 'allow' || (line.kind !== 'tool' && line.isBare !== true)) return undefined;
+  const server = listToolGlobs(line.text).find((glob) => /^[^/]+\/\*+$/.test(toServerName(glob)));
+  const missed = [...tools.keys()].find((tool) => tool.startsWith('MCP:') && !namesTool(line, tool));
+  return server === undefined || missed === undefined
+    ? undefined
+    : `"${server}" does not apply to Cursor's calls such as ${missed}, which name no server; name the server's tools too`;
 }
 
 function checkTools(line: RuleLine, { tools }: KnownNames): string[] {

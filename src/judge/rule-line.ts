@@ -1,4 +1,5 @@
 import type { ApproverGroup } from '../contract/approval/terms.ts';
+import { exceedsGlobLimits } from '../contract/glob.ts';
 import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
 import type { ToolCall } from './tools.ts';
@@ -104,11 +105,27 @@ export function listFileGlobs({ text, verdict }: RuleLine): string[] {
 
 /** Returns whether a line names a file. Restrictions ignore case, as the file systems of macOS and Windows do. */
 export function namesFile(line: RuleLine, path: string): boolean {
+  if (line.kind !== 'write') return false;
   // The name of a file may itself contain a comma.
-  return (
-    line.kind === 'write' &&
-    matchesName([...listFileGlobs(line), ...line.text.split('|')], path, line.verdict === 'allow')
-  );
+  const globs = [...listFileGlobs(line), ...line.text.split('|')];
+  if (line.verdict === 'allow') return matchesName(globs, path, true);
+  // A single name is no folder here, because an absolute path also has the folders above the project.
+  const inside = globs.filter((glob) => glob.includes('/')).map((glob) => `${glob}/*`);
+  return matchesName([...globs, ...inside].flatMap(expandGlobstars), path, false);
+}
+
+/** Returns whether a line names a path from the top of the project or, if it restricts, a folder in that path. */
+export function namesFileOrFolder(line: RuleLine, path: string): boolean {
+  if (namesFile(line, path)) return true;
+  const inside = listFileGlobs(line).map((glob) => `${glob}/*`);
+  return line.verdict !== 'allow' && matchesName(inside, path, false);
+}
+
+/** Returns a glob with and without each of its `**` folders, which also stand for no folder. */
+function expandGlobstars(glob: string): string[] {
+  const [, start, rest = ''] = /^(.*?)\/\*\*(\/.*)$/s.exec(glob) ?? [];
+  if (start === undefined || exceedsGlobLimits(glob)) return [glob];
+  return expandGlobstars(rest).flatMap((end) => [`${start}${end}`, `${start}/*${end}`]);
 }
 
 const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not loaded' });

@@ -1,3 +1,5 @@
+import { locateChange, restrictsChange } from './changed-file.ts';
+import type { ChangedFile } from './changed-file.ts';
 import type { Context } from './context.ts';
 import { findException, STRICTNESS } from './cover.ts';
 import type { JudgedCommand } from './judge.ts';
@@ -91,7 +93,9 @@ const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for c
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
 export function judgeCall(call: ToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
-  const judgements = judgeInTime(call, context).map((command) => judgeByLines(command, call, rules));
+  const judgements = judgeInTime(call, context)
+    .flatMap((command) => listParts(command, context, rules))
+    .map((command) => judgeByLines(command, call, rules));
   const strictest = judgements.reduce((a, b) => (rateStrictness(b) > rateStrictness(a) ? b : a), ALLOWED);
   const special = judgements.filter(({ terms, budget }) => terms !== undefined || budget !== undefined);
   const [first] = special;
@@ -101,6 +105,24 @@ export function judgeCall(call: ToolCall, context: Context, rules: RuleSet = DEF
   if (other === undefined) return { ...strictest, ...(first.terms && { terms: first.terms }) };
   const because = `the call also falls under rule ${other.rule}, and each has its own approvers or budget`;
   return { verdict: 'deny', rule: first.rule, because, instead: 'make a separate call for each.', isFinal: true };
+}
+
+/** What one line decides about: a program, or a file that is changed. */
+interface Part extends JudgedCommand {
+  readonly file?: ChangedFile;
+}
+
+/** A restricted file that a program changes is judged apart, like `>`, so that allowing the program does not lift it. */
+function listParts(command: JudgedCommand, context: Context, { lines }: RuleSet): readonly Part[] {
+  if (!lines.some(({ kind, verdict }) => kind === 'write' && verdict !== 'allow')) return [command];
+  const { changes = [], isWrite = false } = command;
+  const files = changes.map((change) => locateChange(change, !isWrite, context));
+  if (isWrite) return [{ ...command, ...(files[0] && { file: files[0] }) }];
+  const restricted = files.filter((file) => lines.some((line) => restrictsChange(line, file)));
+  return [
+    command,
+    ...restricted.map((file) => ({ words: ['>', file.paths[0] ?? ''], findings: [], isWrite: true, file })),
+  ];
 }
 
 // Together with git and the start of a process, the judge stays below two seconds.
@@ -133,16 +155,17 @@ function matchesCommand(line: RuleLine, [program = '', ...args]: readonly string
   return pattern !== undefined && matchesCommandPattern(pattern, getProgramName(program), args);
 }
 
-function matchesLine(line: RuleLine, { words, isWrite = false }: JudgedCommand, { tool }: ToolCall): boolean {
+function matchesLine(line: RuleLine, { words, isWrite = false, file }: Part, { tool }: ToolCall): boolean {
   if (line.kind === 'tool') return namesTool(line, tool);
-  if (line.kind === 'write') return isWrite && namesFile(line, words[1] ?? '');
+  if (line.kind === 'write')
+    return (isWrite && namesFile(line, words[1] ?? '')) || (file !== undefined && restrictsChange(line, file));
   // A bare `grep` or `bash` is the program, although a client has such a tool too.
-  const mayBeTool = /^mcp[_:]/i.test(tool) || /[A-Z_]/.test(line.text);
+  const mayBeTool = /^mcp[_:]/i.test(tool) || /[^a-z\d/|*-]/.test(line.text);
   return matchesCommand(line, words) || (mayBeTool && namesTool(line, tool));
 }
 
 /** An agent may request a denied command, which must then go to the people who would decide without the denial. */
-function judgeByLines(command: JudgedCommand, call: ToolCall, rules: RuleSet): Judgement {
+function judgeByLines(command: Part, call: ToolCall, rules: RuleSet): Judgement {
   const judgement = judgeByFirstMatchingLine(command, call, rules);
   if (judgement.verdict !== 'deny' || !rules.lines.some(({ terms }) => terms !== undefined)) return judgement;
   const lines = rules.lines.filter(({ verdict }) => verdict !== 'deny');
@@ -150,7 +173,7 @@ function judgeByLines(command: JudgedCommand, call: ToolCall, rules: RuleSet): J
   return { ...judgement, ...(terms && { terms }) };
 }
 
-function judgeByFirstMatchingLine(command: JudgedCommand, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {
+function judgeByFirstMatchingLine(command: Part, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {
   const { findings, callers = [] } = command;
   let remaining = findings;
   const findFinding = ({ kind, text }: RuleLine): RuleMatch | undefined =>

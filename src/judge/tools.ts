@@ -71,11 +71,15 @@ function judgeByTool({ tool, input }: ToolCall, session: Context): readonly Judg
   if (![WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool)))
     return judgeMcpCall(tool, input, context);
   const scope = new Scope(context.folder, context.home);
-  return listChangedFiles(tool, input).map(({ path, how }) => ({
-    words: [tool, path],
-    findings: judgeFileChange({ path: path.replace(/^~(?=[/\\])/, () => context.home), how }, scope, context),
-    isWrite: true,
-  }));
+  return listChangedFiles(tool, input).map(({ path: written, how }) => {
+    const path = written.replace(/^~(?=[/\\])/, () => context.home);
+    return {
+      words: [tool, written],
+      findings: judgeFileChange({ path, how }, scope, context),
+      isWrite: true,
+      changes: [{ path: scope.resolvePath(path), how }],
+    };
+  });
 }
 
 function findText(input: ToolCall['input'], fields: readonly string[]): string {

@@ -29,6 +29,15 @@ it('keeps the last good version until the file is corrected', () => {
   expect(load('deny: [make three]')).toEqual({ first: 'make three', isFaulty: false, isKept: false });
 });
 
+it('gives the kept rules their version and text', () => {
+  write('deny: [make one]');
+  const { version } = loadHookRules(project, data);
+  write('deny: [');
+
+  expect(version).toHaveLength(64);
+  expect(loadHookRules(project, data)).toMatchObject({ version, text: 'deny: [make one]', isKept: true });
+});
+
 it('keeps it while the file is unreadable, but not once it is deleted', () => {
   load('deny: [make one]');
   rmSync(join(project, 'mandate.rules.yaml'));

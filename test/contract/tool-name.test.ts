@@ -67,3 +67,31 @@ it('does not waive an approval because another name has allowNone', () => {
 it('does not take the pause of a kind for that of a tool with its name', () => {
   expect(findToolPauses([pauseKey({ scope: 'tool', tool: 'webhook' })], 'tool:crm/webhook', 'support')).toEqual([]);
 });
+
+it.each([
+  ['pay', 'mcp_my_bank_pay', true],
+  ['my_bank/pay', 'mcp_my_bank_pay', true],
+  ['mcp__my_bank', 'mcp_my_bank_pay', true],
+  ['bank/pay', 'MCP:pay', true],
+  ['mcp__bank__p*', 'MCP:pay', true],
+  ['bank/pay', 'bank_pay', true],
+  ['bank/*', 'bank-pay', true],
+  ['bank/*', 'MCP:pay', false],
+  ['bank/pay', 'MCP:refund', false],
+  ['bank/pay', 'pay', false],
+  ['bank/*', 'shop/bank_pay', false],
+  ['pay', 'mcp__bank__pre_pay', false],
+])('never allows by %s the ambiguous %s, and restricts it: %s', (pattern, tool, isHeld) => {
+  const load = (list: string) => parseCodingAgentRules('rules.yaml', JSON.stringify({ [list]: [{ tool: pattern }] }));
+  const call = { tool, input: {} };
+  const pauses = findToolPauses([pauseKey({ scope: 'tool', tool: pattern })], toToolSubject(tool), 'support');
+
+  expect(judgeTool(call, { rules: load('allow') }).verdict).toBe('unmatched');
+  expect([judgeCall(call, context, load('deny')).verdict === 'deny', pauses.length > 0]).toEqual([isHeld, isHeld]);
+});
+
+it.each(['stripe.refund', 'stripe:refund', 'stripe.rückgabe'])('restricts a tool by the single word %s', (tool) => {
+  const rules = parseCodingAgentRules('rules.yaml', JSON.stringify({ deny: [tool], allow: [{ tool: 'stripe*' }] }));
+  const call = { tool, input: {} };
+  expect([judgeTool(call, { rules }).verdict, judgeCall(call, context, rules).verdict]).toEqual(['deny', 'deny']);
+});

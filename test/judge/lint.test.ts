@@ -39,6 +39,9 @@ it.each([
   ['allow: [{ tool: pay }]\ndeny: [{ tool: "*", when: input.amount > 9 }]', /^2: .*matches too/],
   ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay, when: input.to == "x" }]', /^2: .*matches too/],
   ['allow: [{ write: src/* }]\ndeny: [{ write: "*.lock" }]', /^2: .*matches too/],
+  ['allow: [{ write: "*.md" }]\ndeny: [{ write: secrets }]', /^2: .*matches too/],
+  ['deny: [{ write: secrets }]\nallow: [{ write: secrets/a.md }]', /^2: .*never applies/],
+  ['allow: [{ tool: Bash }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
   ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
   ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
   ['deny: [curl | sh]', /one line for each command/],
@@ -90,4 +93,40 @@ it('reports nothing for the examples', () => {
     const text = readFileSync(new URL(file, examples), 'utf8');
     expect([file, text.includes('extends: built-in'), lint(text)]).toEqual([file, true, []]);
   }
+});
+
+it.each([
+  ['input.a > 0', 'input.a > 100', true],
+  ['input.a <= 100', 'input.a < 0', true],
+  ['input.a <= 100', 'input.a >= 100', true],
+  ['input.a < 2', 'input.a > 1', true],
+  ['input.a <= 100', 'input.a > 20 && input.b == "x"', true],
+  ['input.a < 5 || input.b == 1', 'input.a > 9', true],
+  ['input.a != "x"', 'input.a != "y"', true],
+  ['input.a == "5"', 'input.a == 6', true],
+  ['input.a in ["x", "y"]', 'input.a == "y"', true],
+  ['input.a.startsWith("x")', 'input.a.endsWith("y")', true],
+  ['input.a < input.b', 'input.a > 5', true],
+  ['input.a <= 100', 'input.a > 100', false],
+  ['100 >= input["a"]', 'has(input.a) && input.a > 100.5', false],
+  ['input.a > 0 && input.a <= 100', 'input.a < -1 || input.a > 100', false],
+  ['input.a in ["x", "y"]', 'input.a == "z"', false],
+  ['input.a == "x"', 'input.a != "x"', false],
+  ['!input.a', 'input.a == true', false],
+  ['input.a < 5', '!has(input.a)', false],
+  ['size(input.a) < 5', 'size(input.a) > 9', false],
+])('takes %s above %s for an overlap: %s', (first, second, isReported) => {
+  for (const list of ['allow', 'ask']) {
+    const text = JSON.stringify({ [list]: [{ tool: 'send', when: first }], deny: [{ tool: 'send', when: second }] });
+    expect(lint(text)).toEqual(isReported ? [expect.stringContaining('matches too')] : []);
+  }
+});
+
+it('reports a whole server once Cursor has called a tool without naming its server', () => {
+  const known = { ...KNOWN, tools: new Map([['MCP:pay', new Set<string>()]]) };
+  const count = (tool: string): number =>
+    lintRules(parseCodingAgentRules('rules.yaml', `deny: [{ tool: "${tool}" }]`), known).filter(({ message }) =>
+      message.includes('Cursor'),
+    ).length;
+  expect(['bank/*', 'mcp__bank', 'mcp__bank__*', 'bank/pay', '*/*'].map(count)).toEqual([1, 1, 1, 0, 0]);
 });

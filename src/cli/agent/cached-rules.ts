@@ -10,7 +10,7 @@ import type { RuleSet } from '../../judge/rule-set.ts';
 export const RULES_CACHE = 'rules.json';
 
 interface CachedRules {
-  /** The rules file, with its size, the time of its last change, and the built-in rules that it may extend. */
+  /** The rules file, with its size and the time of its last change, and the build that has parsed it. */
   readonly source: string;
   readonly rules: RuleSet;
 }
@@ -24,8 +24,9 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
   if (file === undefined) return { rules: DEFAULT_RULES };
   // A link whose target is gone has no entry in the cache, like each faulty file.
   const { size, ctimeMs, ino } = existsSync(file) ? statSync(file) : {};
-  const source = [file, size, ctimeMs, ino, ...DEFAULT_RULES.lines.map(({ text }) => text)].join(' ');
-  const cached = readCache(cache);
+  const build = findBuild(hookFolder);
+  const source = [file, size, ctimeMs, ino, build].join(' ');
+  const cached = build === undefined ? undefined : readCache(cache);
   if (cached?.source === source) {
     const { rules } = cached;
     return { rules: hasExpressions(rules) ? (await import('../../judge/conditions.ts')).withConditions(rules) : rules };
@@ -33,13 +34,19 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
   const { loadHookRules } = await import('../../config/hook-rules.ts');
   const loaded = loadHookRules(project, dirname(hookFolder));
   const { rules, faults } = loaded;
-  if (faults !== undefined) return loaded;
+  if (faults !== undefined || build === undefined) return loaded;
   try {
     replaceFile(cache, JSON.stringify({ source, rules } satisfies CachedRules));
   } catch {
     // A full disk must not stop the agent.
   }
   return loaded;
+}
+
+/** Returns when the hook's program was installed, or undefined if that may not be the program of this process. */
+function findBuild(hookFolder: string): number | undefined {
+  const installed = statSync(join(hookFolder, 'hook-program.cjs'), { throwIfNoEntry: false })?.ctimeMs;
+  return installed !== undefined && installed < Date.now() - process.uptime() * 1_000 ? installed : undefined;
 }
 
 function readCache(file: string): CachedRules | undefined {

@@ -5,26 +5,38 @@ export interface FileChange {
   readonly how: 'delete' | 'overwrite' | 'append' | 'edit';
 }
 
-type FileChangeReader = (args: readonly string[]) => readonly FileChange[];
+type FileChangeReader = (args: readonly string[], isFolder?: (path: string) => boolean) => readonly FileChange[];
 
 const createOperandChangeReader =
   (how: FileChange['how'], optionsWithValue = ''): FileChangeReader =>
   (args) =>
     listOperands(args, optionsWithValue).map((path) => ({ path, how }));
 
-/** Returns the path that a copy writes: the target, or a file in the target folder. */
-const readCopyTargetAsOverwrite: FileChangeReader = (args) => {
-  const target = getOptionValue(args, '-t', '--target-directory');
+function readCopy(args: readonly string[]): { sources: readonly string[]; target: string | undefined } {
+  const folder = getOptionValue(args, '-t', '--target-directory');
   const paths = listOperands(args, '-t --target-directory -m -o -g -S');
-  const path = target ?? (paths.length > 1 ? paths.at(-1) : undefined);
-  if (path === undefined) return [];
-  const name = (paths[0] ?? '').replace(/\/$/, '').split('/').at(-1) ?? '';
-  return [
-    {
-      path: target !== undefined || /(?:^|\/)\.{0,2}$/.test(path) ? `${path.replace(/\/$/, '')}/${name}` : path,
-      how: 'overwrite',
-    },
-  ];
+  if (folder !== undefined) return { sources: paths, target: `${folder.replace(/\/$/, '')}/` };
+  return { sources: paths.slice(0, -1), target: paths.at(-1) };
+}
+
+/** Returns the paths that a copy writes: the target, or the files in the target folder. */
+const readCopyTargetAsOverwrite: FileChangeReader = (args, isFolder) => {
+  const { sources, target } = readCopy(args);
+  if (target === undefined || sources.length === 0) return [];
+  const folder = target.replace(/\/$/, '');
+  const inside = sources.map((source) => `${folder}/${source.replace(/\/$/, '').split('/').at(-1) ?? ''}`);
+  const isInto = /(?:^|\/)\.{0,2}$/.test(target) || isFolder?.(target) === true;
+  // What looks like a second source may be the value of an unknown option.
+  const paths = isInto ? inside : [target, ...(sources.length > 1 ? inside : [])];
+  return paths.map((path) => ({ path, how: 'overwrite' }));
+};
+
+const readSedEdits: FileChangeReader = (args) => {
+  if (!hasOption(args, '--in-place') && !args.some((arg) => /^-[a-zA-Z]*i/.test(arg))) return [];
+  // On macOS, an empty argument follows `-i`.
+  const operands = listOperands(args, '-e -f --expression --file').filter((operand) => operand !== '');
+  const hasScriptOption = args.some((arg) => /^-[a-zA-Z]*[ef]|^--(?:exp|file)/.test(arg));
+  return operands.slice(hasScriptOption ? 0 : 1).map((path) => ({ path, how: 'edit' }));
 };
 
 const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>> = {
@@ -41,26 +53,17 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
   tee: (args) => createOperandChangeReader(hasOption(args, '-a', '--append') ? 'append' : 'overwrite')(args),
   sponge: createOperandChangeReader('overwrite'),
   dd: (args) => args.filter((arg) => arg.startsWith('of=')).map((arg) => ({ path: arg.slice(3), how: 'overwrite' })),
-  sed: (args) =>
-    hasOption(args, '-i', '--in-place') || args.some((arg) => /^-i./.test(arg))
-      ? createOperandChangeReader('edit', '-e -f')(args)
-      : [],
+  sed: readSedEdits,
   perl: (args) =>
     args.some((arg) => /^-\w*i/.test(arg)) ? createOperandChangeReader('edit', '-e -pe -pie')(args) : [],
   cp: readCopyTargetAsOverwrite,
   install: readCopyTargetAsOverwrite,
   ln: readCopyTargetAsOverwrite,
-  mv: (args) => {
-    const paths = listOperands(args, '-t -S');
-    const target = getOptionValue(args, '-t', '--target-directory') ?? paths.at(-1) ?? '';
-    return [
-      // A moved file still exists, unless the target is /dev/null.
-      ...(paths.length > 1 ? paths.slice(0, -1) : []).map((path): FileChange => ({
-        path,
-        how: target === '/dev/null' ? 'delete' : 'edit',
-      })),
-      ...readCopyTargetAsOverwrite(args),
-    ];
+  mv: (args, isFolder) => {
+    const { sources, target } = readCopy(args);
+    // A moved file still exists, unless the target is /dev/null.
+    const how = target === '/dev/null' ? 'delete' : 'edit';
+    return [...sources.map((path): FileChange => ({ path, how })), ...readCopyTargetAsOverwrite(args, isFolder)];
   },
   rsync: (args) => {
     const path = listOperands(args, '-e --exclude --include --rsh --filter').at(-1) ?? '';
@@ -71,10 +74,13 @@ const FILE_CHANGE_READERS: Readonly<Record<string, FileChangeReader | undefined>
 };
 
 /** Returns the files that a command changes or deletes, judged by its arguments. */
-export function listFilesChangedByCommand([program = '', ...args]: readonly string[]): readonly FileChange[] {
+export function listFilesChangedByCommand(
+  [program = '', ...args]: readonly string[],
+  isFolder?: (path: string) => boolean,
+): readonly FileChange[] {
   const name = getProgramName(program);
   if (args.includes('--help')) return [];
-  return Object.hasOwn(FILE_CHANGE_READERS, name) ? (FILE_CHANGE_READERS[name]?.(args) ?? []) : [];
+  return Object.hasOwn(FILE_CHANGE_READERS, name) ? (FILE_CHANGE_READERS[name]?.(args, isFolder) ?? []) : [];
 }
 
 /** Returns the files in a patch of the form that OpenAI's models write. */

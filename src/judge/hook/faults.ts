@@ -2,7 +2,7 @@ import type { LoadedRules } from '../rule-set.ts';
 
 /** The rules by which hooks and tasks judge. */
 export interface HookRules extends LoadedRules {
-  /** Set if the file has `faults`, and `rules` are its last good version instead of the built-in rules. */
+  /** Set if the file has `faults`, and `rules`, `version` and `text` are those of its last good version. */
   readonly isKept?: true | undefined;
 }
 

@@ -353,7 +353,7 @@ export class ScriptSimulator {
     for (const redirect of redirects) {
       if (redirect.type !== 'Redirect' || !redirect.operator.includes('>')) continue;
       const target = expandToText(redirect.target, scope, this.#substitution);
-      if (/^(?:\d+|-|)$/.test(target)) continue;
+      if (target === '' || (redirect.operator.includes('&') && /^(?:\d+|-)$/.test(target))) continue;
       const isErrors = redirect.descriptor?.type === 'FileDescriptor' && redirect.descriptor.value === 2;
       const appends = redirect.operator.includes('>>');
       const path = scope.resolvePath(target);

@@ -81,8 +81,8 @@ function isAmong(value: unknown, among: unknown): boolean {
   if (!Array.isArray(among) && typeof value === 'string') return toMap(among).has(value);
   const members: readonly unknown[] = Array.isArray(among) ? among : [...toMap(among).keys()];
   const alike = members.filter((each) => nameType(each) === nameType(value));
-  // A list may have several types, as long as one of them is that of the value.
-  return (alike.length > 0 ? alike : members).some((each) => isEqual(value, each));
+  // Without a match, a member of another type fails, because a server might convert it to the value.
+  return [...alike, ...members].some((each) => isEqual(value, each));
 }
 
 function toMap(value: object | undefined): ReadonlyMap<unknown, unknown> {
