@@ -7,7 +7,7 @@ import { namesTool, toApprovers } from './rule-line.ts';
 import type { LineTerms, RuleLine } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
-/** The names that exist. A name is reported only if it resembles one of them, so they need not be complete. */
+/** The names that exist. Except for groups, a name is reported only if it resembles one, so they need not be complete. */
 export interface KnownNames {
   /** The tools that were called, with the names of their arguments. */
   readonly tools: ReadonlyMap<string, ReadonlySet<string>>;
@@ -164,6 +164,8 @@ function checkTools(line: RuleLine, { tools }: KnownNames): string[] {
     if (isSeen(glob)) return [];
     if (glob.includes(' ') && glob.split(/ +/).some(isSeen))
       return [`"${glob}" is read as one tool; did you mean ${glob.replaceAll(/ +/g, '|')}?`];
+    if (seen.flatMap(listSpellings).some((name) => name.startsWith(`${glob}/`)))
+      return [`"${glob}" is a server, not a tool; did you mean ${glob}/*?`];
     const meant = findMeantTool(glob, spellings);
     return meant === undefined ? [] : [`no tool "${glob}" was seen; did you mean ${meant}?`];
   });
@@ -194,7 +196,10 @@ function checkApprovers(approvers: LineTerms['approvers'], { people, groups }: K
   return (approvers ?? []).flatMap((each) => {
     if ('group' in each) {
       const meant = findMeant(each.group, groups);
-      return meant === undefined ? [] : [`there is no group "${each.group}"; did you mean group:${meant}?`];
+      if (meant !== undefined) return [`there is no group "${each.group}"; did you mean group:${meant}?`];
+      return people.length === 0 || groups.includes(each.group)
+        ? []
+        : [`no person is in the group "${each.group}"; add people to it, or name other approvers`];
     }
     if (people.includes(each.id)) return [];
     const words = each.id.split(/ +/);
@@ -210,7 +215,17 @@ function findMeant(name: string, known: readonly string[]): string | undefined {
   const flatten = (text: string): string => text.toLowerCase().replaceAll(/[_-]/g, '');
   // Two edits also lead from `block_user` to `unblock_user`, and one from `get_user` to `set_user`.
   const alike = known.filter((other) => other[0] === name[0] || other.slice(1) === name);
-  return known.find((other) => flatten(other) === flatten(name)) ?? findClosestName(name, alike);
+  return (
+    known.find((other) => flatten(other) === flatten(name)) ??
+    findClosestName(name, alike) ??
+    known.find((other) => isSwapped(name, other))
+  );
+}
+
+/** Two swapped letters count as two edits, which is too many for a short name. */
+function isSwapped(name: string, other: string): boolean {
+  const at = name.split('').findIndex((letter, index) => letter !== other[index]);
+  return at >= 0 && other === `${name.slice(0, at)}${name.charAt(at + 1)}${name.charAt(at)}${name.slice(at + 2)}`;
 }
 
 function readArguments(expression: string | undefined): readonly string[] {

@@ -50,6 +50,9 @@ it.each([
   ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
   ['deny: [{ tool: bnak/* }]', /did you mean bank\/\*\?/],
   ['deny: [{ tool: deleteRepo }]', /did you mean delete_repo\?/],
+  ['deny: [{ tool: bank }]', /is a server.*did you mean bank\/\*\?/],
+  ['deny: [{ tool: pya }]', /did you mean pay\?/],
+  ['ask: [{ tool: pay, approvers: [group:legal] }]', /no person is in the group "legal"/],
   ['deny: [refnud]', /did you mean refund\?/],
   ['deny: [delete_rpeo]', /did you mean delete_repo\?/],
   ['deny: [{ tool: pay refund }]', /did you mean pay\|refund\?/],
@@ -118,7 +121,7 @@ it.each([
 ])('takes %s above %s for an overlap: %s', (first, second, isReported) => {
   for (const list of ['allow', 'ask']) {
     const text = JSON.stringify({ [list]: [{ tool: 'send', when: first }], deny: [{ tool: 'send', when: second }] });
-    expect(lint(text)).toEqual(isReported ? [expect.stringContaining('matches too')] : []);
+    expect(lint(text).map((finding) => finding.includes('matches too'))).toEqual(isReported ? [true] : []);
   }
 });
 
