@@ -3,8 +3,10 @@ import type { Received } from './receiver.ts';
 
 /** What does not balance. */
 export interface Fault {
-  readonly book: 'double' | 'lost' | 'unsettled' | 'disagrees' | 'forged' | 'stranger';
-  readonly draftId: string;
+  readonly book:
+    'double' | 'lost' | 'unsettled' | 'disagrees' | 'forged' | 'stranger' | 'unpermitted' | 'budget' | 'gap' | 'ledger';
+  /** Of a draft, a job, an agent or a restore. */
+  readonly id: string;
   readonly why: string;
 }
 
@@ -16,12 +18,12 @@ export function checkConsistency(drafts: readonly DraftFacts[], received: Readon
   const known = new Set(drafts.map(({ draftId }) => draftId));
   const strangers = [...received.keys()].filter((id) => !known.has(id));
   return [
-    ...drafts.flatMap((draft) => faultsOf(draft).map((fault) => ({ ...fault, draftId: draft.draftId }))),
-    ...strangers.map((draftId) => ({ book: 'stranger' as const, draftId, why: 'arrived, and nobody has drafted it' })),
+    ...drafts.flatMap((draft) => faultsOf(draft).map((fault) => ({ ...fault, id: draft.draftId }))),
+    ...strangers.map((id) => ({ book: 'stranger' as const, id, why: 'arrived, and nobody has drafted it' })),
   ];
 }
 
-type Found = Omit<Fault, 'draftId'>;
+type Found = Omit<Fault, 'id'>;
 
 function faultsOf({ end, claim, received }: DraftFacts): Found[] {
   const faults: Found[] = [];

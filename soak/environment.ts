@@ -3,37 +3,52 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
+import { execa } from 'execa';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { openStore } from '../src/store/open.ts';
 import type { Store } from '../src/store/open.ts';
-import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
+import { built } from '../test/cli/support/built.ts';
 import { createCalls } from './calls.ts';
 import type { Calls } from './calls.ts';
-import { startWorkerPool } from './worker-pool.ts';
-import type { WorkerPool } from './worker-pool.ts';
-import { createSoakDatabase } from './database.ts';
+import { createSoakData } from './database.ts';
+import { CALL_RULES } from './jobs.ts';
 import { LIMITS, RULES } from './limits.ts';
 import type { SoakOptions } from './options.ts';
+import { createPool } from './pool.ts';
+import type { Pool } from './pool.ts';
 import { startReceiver } from './receiver.ts';
 import type { Receiver } from './receiver.ts';
 import { startMortalTemporal } from './temporal.ts';
 import type { MortalTemporal } from './temporal.ts';
 
-/** Everything that is disturbed, and the receiver and the store, which are not. */
+/** Everything that is disturbed, and the receivers, which are not. */
 export interface Environment {
+  readonly folder: string;
+  /** The output of all processes. */
+  readonly logFile: string;
   readonly client: Client;
   readonly calls: Calls;
+  /** Another one after each restore. */
   readonly store: Store;
+  /** Receives the webhooks of executors. */
   readonly receiver: Receiver;
+  /** Receives the payments of agents. */
+  readonly bank: Receiver;
   /** Where nobody listens. */
   readonly deadUrl: string;
   readonly temporal: MortalTemporal;
-  readonly workers: WorkerPool;
-  readonly executors: WorkerPool;
+  readonly workers: Pool;
+  readonly executors: Pool;
+  readonly servers: Pool;
+  readonly serverUrls: readonly string[];
   /** Whether executors and workers that are started from now on have limits. */
   limited: boolean;
+  /** Runs a command of Mandate, and returns its JSON. Throws if it fails. */
+  run(...args: string[]): Promise<unknown>;
+  /** Deletes the database and the data folder, and restores a backup into new ones. */
+  restore(backup: string): Promise<void>;
   close(): Promise<void>;
 }
 
@@ -43,11 +58,15 @@ const CREW = 2;
 const RECONNECT_MS = 500;
 
 export async function openEnvironment({ postgres }: SoakOptions, say: (line: string) => void): Promise<Environment> {
+  const program = await built();
   const folder = await mkdtemp(path.join(os.tmpdir(), 'mandate-soak-'));
   const closing: (() => Promise<unknown>)[] = [() => rm(folder, { recursive: true, force: true })];
-  const close = async (): Promise<void> => {
-    for (const end of closing.splice(0).reverse()) await end();
+  const closeAll = async (): Promise<void> => {
+    for (const end of closing.toReversed()) await end();
   };
+  let closed: Promise<void> | undefined;
+  // After a signal, the interrupted work asks too.
+  const close = (): Promise<void> => (closed ??= closeAll());
   try {
     const binary = await ensureTemporal({
       env: process.env,
@@ -65,56 +84,80 @@ export async function openEnvironment({ postgres }: SoakOptions, say: (line: str
     const secret = `whsec_${randomBytes(32).toString('base64')}`;
     const receiver = await startReceiver({ file: path.join(folder, 'arrivals.jsonl'), secret });
     closing.push(() => receiver.close());
-    const [deadPort = 0] = await findFreePorts(1);
-    const deadUrl = `http://127.0.0.1:${deadPort}`;
+    const bank = await startReceiver({ file: path.join(folder, 'payments.jsonl'), secret });
+    closing.push(() => bank.close());
+    const [deadAddress, ...addresses] = (await findFreePorts(1 + CREW)).map((port) => `127.0.0.1:${port}`);
+    const deadUrl = `http://${deadAddress}`;
 
-    const database = postgres ? await createSoakDatabase() : undefined;
-    if (database !== undefined) closing.push(() => database.drop());
-    const store = await openStore(database?.location ?? { file: path.join(folder, 'mandate.db') });
+    let data = await createSoakData(folder, postgres);
+    closing.push(() => data.drop());
+    let store = await openStore(data.location);
     closing.push(() => store.close());
     await store.migrate();
 
-    const bundle = path.join(folder, 'workflows.js');
-    await writeFile(bundle, (await bundleWorkflows()).code);
-    const [lax, limiting] = [path.join(folder, 'rules.yaml'), path.join(folder, 'limits.yaml')];
-    await writeFile(lax, RULES);
-    await writeFile(limiting, LIMITS);
+    const write = async (name: string, text: string): Promise<string> => {
+      await writeFile(path.join(folder, name), text);
+      return path.join(folder, name);
+    };
+    const [lax, limiting] = [await write('lax.yaml', RULES), await write('limits.yaml', LIMITS)];
+    const rules = await write('mandate.rules.yaml', CALL_RULES);
     const env = (): Record<string, string> => ({
-      MANDATE_DATA: folder,
+      ...data.env,
+      PATH: process.env['PATH'] ?? '',
+      HOME: folder,
+      TEMPORAL_ADDRESS: temporal.address,
       MANDATE_TRUST_NAMESPACE: 'yes',
-      ...(database === undefined ? {} : { DATABASE_URL: database.location.url }),
-      MANDATE_CONFIG: environment.limited ? limiting : lax,
+      MANDATE_CONFIG: lax,
+      MANDATE_RULES: rules,
     });
-    const executorsEnv = (): Record<string, string> => ({
-      ...env(),
-      MANDATE_DRAFT_KEYS: `soak:${draftKey}`,
-      MANDATE_WEBHOOK_URLS: `${receiver.url},${deadUrl}`,
-      MANDATE_WEBHOOK_SECRET: secret,
-    });
-    const draftKey = randomBytes(32).toString('hex');
-    const common = { address: temporal.address, bundle, size: CREW, logFile: path.join(folder, 'crews.log') };
+    const logFile = path.join(folder, 'processes.log');
+    const createWorkers = (role: string, secrets: Record<string, string> = {}): Pool =>
+      createPool({
+        program,
+        logFile,
+        commands: Array.from({ length: CREW }, () => ['worker', '--roles', role]),
+        ready: 'Working as',
+        env: () => ({ ...env(), ...secrets, MANDATE_CONFIG: environment.limited ? limiting : lax }),
+      });
+    const commands = addresses.map((address) => ['serve', '--listen', address, '--json']);
     const environment: Environment = {
+      folder,
+      logFile,
       client: new Client({ connection }),
       calls: createCalls(connection),
-      store,
+      get store() {
+        return store;
+      },
       receiver,
+      bank,
       deadUrl,
       temporal,
+      workers: createWorkers('worker'),
+      executors: createWorkers('executor', {
+        MANDATE_DRAFT_KEYS: `soak:${randomBytes(32).toString('hex')}`,
+        MANDATE_WEBHOOK_URLS: `${receiver.url},${deadUrl}`,
+        MANDATE_WEBHOOK_SECRET: secret,
+      }),
+      servers: createPool({ program, logFile, commands, ready: '"page"', env }),
+      serverUrls: addresses.map((address) => `http://${address}`),
       limited: false,
-      // Started when `limited` is there to be asked.
-      get workers() {
-        return workers;
+      async run(...args) {
+        const options = { cwd: folder, env: env(), extendEnv: false };
+        return JSON.parse((await execa(process.execPath, [program, ...args, '--json'], options)).stdout) as unknown;
       },
-      get executors() {
-        return executors;
+      async restore(backup) {
+        await store.close();
+        await data.drop();
+        data = await createSoakData(folder, postgres);
+        await environment.run('restore', backup);
+        store = await openStore(data.location);
       },
       close,
     };
-    const workers = startWorkerPool({ ...common, role: 'worker', env });
-    closing.push(() => workers.end());
-    const executors = startWorkerPool({ ...common, role: 'executor', env: executorsEnv });
-    closing.push(() => executors.end());
-    await Promise.all([workers.complete(), executors.complete()]);
+    const pools = [environment.workers, environment.executors, environment.servers];
+    closing.push(() => Promise.all(pools.map((pool) => pool.stop())));
+    for (const pool of pools) pool.start();
+    await Promise.all(pools.map((pool) => pool.complete()));
     return environment;
   } catch (error) {
     await close();

@@ -1,9 +1,10 @@
-import { mkdir, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { historyToJSON } from '@temporalio/common/lib/proto-utils.js';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import type { Environment } from './environment.ts';
+import type { PaymentFacts } from './payment-consistency.ts';
 
 // One cause shows in many drafts.
 const MAX_DRAFTS = 20;
@@ -14,8 +15,7 @@ export async function keepEvidence(
   seed: string,
   draftIds: readonly string[],
 ): Promise<string> {
-  const folder = path.join(os.tmpdir(), `mandate-soak-evidence-${seed}-${process.pid}`);
-  await mkdir(folder, { recursive: true });
+  const folder = await createFolder(seed);
   const wanted = new Set<unknown>(draftIds.slice(0, MAX_DRAFTS));
   const counts = await receiver.counts();
   const entries = [];
@@ -34,5 +34,26 @@ export async function keepEvidence(
     };
     await writeFile(path.join(folder, `${draftId}.json`), JSON.stringify(evidence, undefined, 2));
   }
+  return folder;
+}
+
+/** Keeps what was seen of the governed calls, the last ledger, and the output of all processes. Returns where. */
+export async function keepPaymentEvidence(
+  { store, logFile }: Environment,
+  seed: string,
+  facts: PaymentFacts,
+): Promise<string> {
+  const folder = await createFolder(seed);
+  const ledger: string[] = [];
+  for await (const entry of store.ledger.streamEntries()) ledger.push(`${JSON.stringify(entry)}\n`);
+  await writeFile(path.join(folder, 'ledger.jsonl'), ledger);
+  await writeFile(path.join(folder, 'payments.json'), JSON.stringify(facts, undefined, 2));
+  await copyFile(logFile, path.join(folder, path.basename(logFile)));
+  return folder;
+}
+
+async function createFolder(seed: string): Promise<string> {
+  const folder = path.join(os.tmpdir(), `mandate-soak-evidence-${seed}-${process.pid}`);
+  await mkdir(folder, { recursive: true });
   return folder;
 }

@@ -1,12 +1,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { verifyLedger } from '../src/policy/verify-ledger.ts';
+import { createAgents, keepBusy } from './agents.ts';
+import { createApprover, listPayments } from './approver.ts';
 import { disturb } from './chaos.ts';
+import { checkConsistency } from './consistency.ts';
 import { openEnvironment } from './environment.ts';
 import type { Environment } from './environment.ts';
-import { keepEvidence } from './evidence.ts';
+import { keepEvidence, keepPaymentEvidence } from './evidence.ts';
 import { gatherFacts } from './facts.ts';
 import { createOperator } from './operator.ts';
 import { readOptions, USAGE } from './options.ts';
 import type { SoakOptions } from './options.ts';
+import type { Restore } from './payment-consistency.ts';
 import { clearInbox } from './people.ts';
 import { startPopulation } from './population.ts';
 import { formatReport } from './print.ts';
@@ -15,12 +20,15 @@ import { summarizeLedger } from './ledger-summary.ts';
 import { reportOf } from './report.ts';
 import type { Report } from './report.ts';
 import { comeToRest } from './rest.ts';
+import { loseAndRestore } from './restores.ts';
 import { createTally } from './tally.ts';
 
 // What died with its worker is missed within a minute, and tried again then.
 const REST_MS = 300_000;
-// For starting, reading and ending, which take seconds, and minutes on a busy machine; past it something hangs.
-const SLACK_MS = 480_000;
+// For starting, restoring and reading, which take minutes on a busy machine; past it something hangs.
+const SLACK_MS = 900_000;
+// Temporal counts as current only if Mandate has seen it since its last start, so that restore follows another.
+const RESTORES = ['old', 'lost', 'current'] as const;
 
 const options = readOptions(process.argv.slice(2));
 if ('fault' in options) {
@@ -32,11 +40,11 @@ say(`Seed ${options.seed}`);
 setTimeout(giveUp, options.minutes * 60_000 + REST_MS + SLACK_MS).unref();
 
 const environment = await openEnvironment(options, say);
+for (const signal of ['SIGINT', 'SIGTERM'])
+  process.on(signal, () => void environment.close().finally(() => process.exit(1)));
 let report: Report;
 try {
   report = await soak(environment, options);
-  const faulty = [...new Set(report.faults.map(({ draftId }) => draftId))];
-  if (faulty.length > 0) say(`Their histories are in ${await keepEvidence(environment, options.seed, faulty)}`);
 } finally {
   await environment.close();
 }
@@ -50,11 +58,18 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
   const operator = createOperator(environment, { population, random: random.fork('operator'), tally });
   const leaving = new AbortController();
   const inbox = clearInbox(environment, random.fork('inbox'), leaving.signal);
+  const agents = createAgents(environment, random.fork('agents'));
+  const approver = createApprover(environment, agents);
+  approver.start();
+  const paying = keepBusy(agents, random.fork('jobs'), leaving.signal);
 
   doing = 'disturbing';
   say(`Disturbing for ${minutes} minutes`);
   const beganAt = Date.now();
-  const progress = setInterval(() => say(`${population.ids.length} dispatches, ${population.open.size} open`), 15_000);
+  const progress = setInterval(
+    () => say(`${population.ids.length} dispatches, ${population.open.size} open, ${agents.jobs.size} jobs`),
+    15_000,
+  );
   await disturb(environment, { forMs: minutes * 60_000, random: random.fork('chaos'), tally, operator });
 
   doing = 'waiting for rest';
@@ -67,22 +82,50 @@ async function soak(environment: Environment, { seed, minutes, dispatches }: Soa
   await Promise.race([Promise.all([environment.workers.complete(), environment.executors.complete()]), sleep(30_000)]);
   const rested = await comeToRest(environment, { population, operator, until: restsAt + REST_MS });
   if (!rested) say('Something did not come to rest in time');
+  await paying;
   clearInterval(progress);
 
   doing = 'reading the books';
-  const { store, workers, executors } = environment;
-  const restedAt = Date.now();
-  const endedByThemselves = workers.endedByThemselves + executors.endedByThemselves;
-  return reportOf({
+  const { workers, executors, servers } = environment;
+  const seconds = { disturbed: (restsAt - beganAt) / 1_000, rest: (Date.now() - restsAt) / 1_000 };
+  // A restore loses claims, so the books of the dispatches are closed before.
+  const drafts = await gatherFacts(environment, population.ids);
+  const received = await environment.receiver.counts();
+  const record = await summarizeLedger(environment.store);
+  const faulty = [...new Set(checkConsistency(drafts, received).map(({ id }) => id))];
+  if (faulty.length > 0) await keepEvidence(environment, seed, faulty);
+  await executors.stop();
+
+  const restores: Restore[] = [];
+  for (const temporal of RESTORES) {
+    doing = `restoring with Temporal's data ${temporal}`;
+    say(`Restoring with Temporal's data ${temporal}`);
+    restores.push(await loseAndRestore(environment, temporal, { agents, approver, random: random.fork(temporal) }));
+  }
+  await approver.stop();
+
+  const payments = {
+    jobs: [...agents.jobs.values()].map((job) => ({ ...job, end: agents.ends.get(job.id) })),
+    payments: await listPayments(environment.bank),
+    decisions: approver.decisions,
+    restores,
+  };
+  const endedByThemselves = workers.endedByThemselves + executors.endedByThemselves + servers.endedByThemselves;
+  const found = reportOf({
     seed,
-    store: store.kind,
-    seconds: { disturbed: (restsAt - beganAt) / 1_000, rest: (restedAt - restsAt) / 1_000 },
-    drafts: await gatherFacts(environment, population.ids),
-    received: await environment.receiver.counts(),
-    record: await summarizeLedger(store),
-    disturbances: new Map([...tally.counts, ['workers and executors that ended by themselves', endedByThemselves]]),
+    store: environment.store.kind,
+    seconds,
+    drafts,
+    received,
+    record,
+    ledger: await verifyLedger(environment.store.ledger.streamEntries()),
+    payments,
+    answers: agents.answers,
+    disturbances: new Map([...tally.counts, ['processes that ended by themselves', endedByThemselves]]),
     failedCalls: environment.calls.failed,
   });
+  if (!found.ok) say(`The evidence is in ${await keepPaymentEvidence(environment, seed, payments)}`);
+  return found;
 }
 
 function giveUp(): void {

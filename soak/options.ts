@@ -19,7 +19,7 @@ export type SoakOptions = Required<z.infer<typeof Options>> & { readonly seed: s
 
 export const USAGE = `npm run soak -- [options]
 
-  --minutes N      how long the disturbances last (default 5); coming to rest takes up to five more
+  --minutes N      how long the disturbances last (default 5); coming to rest and three restores follow
   --dispatches N   dispatches that are open at a time, at most (default 20)
   --seed S         the same disturbances in the same order as with this seed
   --postgres       the store on the PostgreSQL server of TEST_DATABASE_URL; default: a SQLite file

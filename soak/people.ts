@@ -1,5 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createMandate } from '../src/client.ts';
+import { TOOL_CALL } from '../src/contract/call/call.ts';
 import type { DispatchRequest } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId } from '../src/contract/ids.ts';
 import { approveSignal, rejectSignal } from '../src/workflows/messages.ts';
@@ -39,10 +40,10 @@ export async function clearInbox({ client, calls }: Environment, random: Random,
   const mandate = createMandate(client);
   while (!leaving.aborted) {
     await sleep(INBOX_MS, undefined, { signal: leaving }).catch(() => undefined);
-    for (const { requestId } of (await calls.attempt('read the inbox', () => mandate.inbox())) ?? []) {
+    for (const { requestId, kind } of (await calls.attempt('read the inbox', () => mandate.inbox())) ?? []) {
       if (leaving.aborted) return;
       // Most are left to who was asked.
-      if (!random.chance(0.3)) continue;
+      if (kind === TOOL_CALL || !random.chance(0.3)) continue;
       const verdict = random.chance(0.85) ? 'approve' : 'reject';
       await calls.attempt('decide', () => mandate.decide(requestId, { by: 'ana', verdict, reason: 'from the inbox' }));
     }

@@ -1,9 +1,10 @@
 import Table from 'cli-table3';
+import { BUDGET } from './jobs.ts';
 import type { Report } from './report.ts';
 
 /** The figures under each other, then what does not balance. */
 export function formatReport(report: Report): string {
-  const { seconds, unknown, ledger } = report;
+  const { seconds, unknown, jobs, ledger } = report;
   const table = new Table({
     head: ['', ''],
     colAligns: ['left', 'right'],
@@ -25,9 +26,22 @@ export function formatReport(report: Report): string {
   for (const [by, count] of Object.entries(report.claimsSettledBy)) row(`claims settled by ${by}`, count);
   row('outcome unknown', unknown.drafts);
   for (const [by, count] of Object.entries(unknown.settledBy)) row(`  settled by ${by}`, count);
+  row(
+    'jobs of agents',
+    Object.values(jobs.ends).reduce((sum, count) => sum + count, 0),
+  );
+  for (const [status, count] of Object.entries(jobs.ends)) row(`  ${status}`, count);
+  row('paid', jobs.paid);
+  row('most that an agent paid unasked', `${Math.max(0, ...Object.values(jobs.unasked))} of ${BUDGET}`);
+  for (const [status, count] of Object.entries(jobs.answers)) row(`calls answered with ${status}`, count);
+  for (const [verdict, count] of Object.entries(jobs.decisions)) row(`people said ${verdict}`, count);
+  for (const { temporal, gap } of report.restores) {
+    const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
+    row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);
+  }
   row('double effects', report.doubleEffects);
   row('lost', report.lost);
   row('ledger', ledger.ok ? `sound, ${ledger.entries} entries` : `BROKEN: ${ledger.broken.reason}`);
-  const faults = report.faults.map(({ book, draftId, why }) => `${book}: ${draftId}: ${why}`);
+  const faults = report.faults.map(({ book, id, why }) => `${book}: ${id}: ${why}`);
   return [table.toString(), ...faults, report.ok ? 'Every book balances.' : 'NOT BALANCED.'].join('\n');
 }

@@ -38,6 +38,7 @@ async function receive(request: IncomingMessage, response: ServerResponse): Prom
     return;
   }
   if (what === 'refuse') {
+    note({ id, what: 'refused' });
     response.writeHead(Number(given), { 'retry-after': '1' }).end();
     return;
   }
@@ -75,8 +76,8 @@ async function answer(what: string, given: string, response: ServerResponse): Pr
   response.writeHead(200).end();
 }
 
-function note(arrival: Arrival): void {
-  appendFileSync(file, `${JSON.stringify(arrival)}\n`);
+function note(arrival: Omit<Arrival, 'atMs'>): void {
+  appendFileSync(file, `${JSON.stringify({ ...arrival, atMs: Date.now() })}\n`);
 }
 
 async function bodyOf(request: IncomingMessage): Promise<string> {

@@ -2,6 +2,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile, writeFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
+import { Webhook } from 'standardwebhooks';
 
 const PROGRAM = fileURLToPath(new URL('./receiver-program.ts', import.meta.url));
 
@@ -13,7 +14,8 @@ export interface ReceiverSettings {
 /** A line of the receiver's file. `taken` is the effect: the receiver has the delivery, whatever it answers. */
 export interface Arrival {
   readonly id: string;
-  readonly what: 'arrived' | 'taken' | 'forged';
+  readonly what: 'arrived' | 'taken' | 'refused' | 'forged';
+  readonly atMs: number;
 }
 
 /** What the receiver saw of one delivery id. */
@@ -27,6 +29,9 @@ export const NOTHING: Received = { arrived: 0, taken: 0, forged: 0 };
 
 export interface Receiver {
   readonly url: string;
+  /** Delivers as an executor does, and returns the status of the response. */
+  send(path: string, id: string): Promise<number>;
+  arrivals(): Promise<Arrival[]>;
   /** What has arrived so far, by the delivery's id. */
   counts(): Promise<ReadonlyMap<string, Received>>;
   close(): Promise<void>;
@@ -41,12 +46,30 @@ export async function startReceiver(settings: ReceiverSettings): Promise<Receive
   });
   const ended = once(child, 'exit');
   const [port] = (await Promise.race([once(child, 'message'), ended.then(failed)])) as [number];
+  const url = `http://127.0.0.1:${port}`;
+  const arrivals = async (): Promise<Arrival[]> => {
+    const lines = (await readFile(settings.file, 'utf8')).split('\n').slice(0, -1);
+    return lines.map((line) => JSON.parse(line) as Arrival);
+  };
   return {
-    url: `http://127.0.0.1:${port}`,
+    url,
+    async send(path, id) {
+      const now = new Date();
+      const headers = {
+        'webhook-id': id,
+        'webhook-timestamp': String(Math.floor(now.getTime() / 1_000)),
+        'webhook-signature': new Webhook(settings.secret).sign(id, now, '{}'),
+        connection: 'close',
+      };
+      const response = await fetch(`${url}${path}`, { method: 'POST', headers, body: '{}' });
+      await response.text();
+      return response.status;
+    },
+    arrivals,
     async counts() {
       const counts = new Map<string, Received>();
-      for (const line of (await readFile(settings.file, 'utf8')).split('\n').slice(0, -1)) {
-        const { id, what } = JSON.parse(line) as Arrival;
+      for (const { id, what } of await arrivals()) {
+        if (what === 'refused') continue;
         const before = counts.get(id) ?? NOTHING;
         counts.set(id, { ...before, [what]: before[what] + 1 });
       }

@@ -1,6 +1,8 @@
 import { checkConsistency, statusOf } from './consistency.ts';
 import type { Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
+import { checkPayments, sumUnasked } from './payment-consistency.ts';
+import type { PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
 
@@ -22,6 +24,16 @@ export interface Report {
   /** Who said how the effects of all claims went. */
   readonly claimsSettledBy: Counts;
   readonly unknown: { readonly drafts: number; readonly settledBy: Counts };
+  /** The governed calls. */
+  readonly jobs: {
+    readonly ends: Counts;
+    readonly paid: number;
+    readonly answers: Counts;
+    readonly decisions: Counts;
+    /** The sum that each agent has paid without a person. */
+    readonly unasked: Counts;
+  };
+  readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap'>[];
   readonly doubleEffects: number;
   readonly lost: number;
   readonly ledger: LedgerSummary['verification'];
@@ -33,21 +45,26 @@ export interface Report {
 export interface Findings extends Pick<Report, 'seed' | 'store' | 'seconds'> {
   readonly drafts: readonly DraftFacts[];
   readonly received: ReadonlyMap<string, Received>;
+  /** The ledger before the first restore. */
   readonly record: LedgerSummary;
+  /** The ledger at the end. */
+  readonly ledger: LedgerSummary['verification'];
+  readonly payments: PaymentFacts;
+  readonly answers: ReadonlyMap<string, number>;
   readonly disturbances: ReadonlyMap<string, number>;
   readonly failedCalls: ReadonlyMap<string, number>;
 }
 
 export function reportOf(findings: Findings): Report {
-  const { seed, store, seconds, drafts, received, record } = findings;
-  const faults = checkConsistency(drafts, received);
+  const { seed, store, seconds, drafts, received, record, ledger, payments } = findings;
+  const faults = [...checkConsistency(drafts, received), ...checkPayments(payments)];
   const ofType = (type: string): number => record.types.get(type) ?? 0;
   const inBook = (book: Fault['book']): number => faults.filter((fault) => fault.book === book).length;
   const unknown = drafts.filter(({ draftId }) => record.unknown.has(draftId));
   return {
     seed,
     store,
-    ok: faults.length === 0 && record.verification.ok,
+    ok: faults.length === 0 && ledger.ok,
     seconds,
     dispatches: drafts.length,
     delivered: drafts.filter((draft) => draft.received.taken > 0).length,
@@ -62,9 +79,19 @@ export function reportOf(findings: Findings): Report {
       drafts: unknown.length,
       settledBy: countBy(unknown.map(({ claim }) => settlerOf(claim?.settlement?.by))),
     },
+    jobs: {
+      ends: countBy(payments.jobs.map(({ end }) => end?.status ?? 'unanswered')),
+      paid: payments.payments.filter(({ isTaken }) => isTaken).length,
+      answers: Object.fromEntries(findings.answers),
+      decisions: countBy(
+        payments.decisions.map(({ verdict, isWarned }) => (isWarned ? `${verdict}, warned` : verdict)),
+      ),
+      unasked: Object.fromEntries(sumUnasked(payments)),
+    },
+    restores: payments.restores.map(({ temporal, gap }) => ({ temporal, gap })),
     doubleEffects: inBook('double'),
     lost: inBook('lost'),
-    ledger: record.verification,
+    ledger,
     faults,
     failedCalls: Object.fromEntries(findings.failedCalls),
   };

@@ -1,4 +1,6 @@
+import { copyFile, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { copySqlite } from '../src/cli/operations/copy-sqlite.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
 import type { TemporalServer } from '../src/dev/temporal-server.ts';
@@ -11,6 +13,10 @@ export interface MortalTemporal {
   kill(pauseMs: number): boolean;
   /** Waits until it is up. Throws when it could not be started again. */
   up(): Promise<void>;
+  /** Copies one moment of its data, while it runs. */
+  copyTo(file: string): Promise<void>;
+  /** kill -9, and another start with the data of a copy, or with none. */
+  replaceData(copy: string | undefined): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -20,13 +26,13 @@ export async function startMortalTemporal(binary: string, dataFile: string): Pro
   const [port = 0] = await findFreePorts(1);
   const start = (): Promise<TemporalServer> =>
     startTemporalServer({ binary, dataFile, port, uiPort: null, searchAttributes: SEARCH_ATTRIBUTES });
-  let server = await start();
+  let server = await again(start);
   let isUp = true;
   let back = Promise.resolve();
-  const restart = async (pauseMs: number): Promise<void> => {
+  const restart = async (meanwhile: () => Promise<void>): Promise<void> => {
     process.kill(server.pid, 'SIGKILL');
     await server.stop();
-    await sleep(pauseMs);
+    await meanwhile();
     server = await again(start);
     isUp = true;
   };
@@ -35,12 +41,20 @@ export async function startMortalTemporal(binary: string, dataFile: string): Pro
     kill(pauseMs) {
       if (!isUp) return false;
       isUp = false;
-      back = restart(pauseMs);
+      back = restart(() => sleep(pauseMs));
       // Whoever waits for it is told; until then it must not end this process.
       back.catch(() => undefined);
       return true;
     },
     up: () => back,
+    copyTo: (file) => copySqlite(dataFile, file),
+    replaceData(copy) {
+      back = restart(async () => {
+        for (const suffix of ['', '-wal', '-shm', '-journal']) await rm(`${dataFile}${suffix}`, { force: true });
+        if (copy !== undefined) await copyFile(copy, dataFile);
+      });
+      return back;
+    },
     async stop() {
       await back.catch(() => undefined);
       await server.stop();

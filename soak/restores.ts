@@ -1,0 +1,106 @@
+import path from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createMandate } from '../src/client.ts';
+import { actionWorkflowId } from '../src/contract/ids.ts';
+import { verifyLedger } from '../src/policy/verify-ledger.ts';
+import type { Agents } from './agents.ts';
+import type { Approver } from './approver.ts';
+import type { Environment } from './environment.ts';
+import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch } from './jobs.ts';
+import type { Job } from './jobs.ts';
+import type { Restore } from './payment-consistency.ts';
+import type { Random } from './random.ts';
+
+interface Cast {
+  readonly agents: Agents;
+  readonly approver: Approver;
+  readonly random: Random;
+}
+
+const LOOK_MS = 200;
+
+/**
+ * Makes a backup while an agent works, loses the database later, and restores it as the manual says. The agent then
+ * tries all its jobs again, as if its queue had been restored too.
+ */
+export async function loseAndRestore(
+  environment: Environment,
+  temporalData: Restore['temporal'],
+  { agents, approver, random }: Cast,
+): Promise<Restore> {
+  const { folder, temporal, workers, servers } = environment;
+  const agent = `payer-${temporalData}`;
+  await agents.add(agent);
+  const plan = (): Job[] => planBatch(random, agent);
+  const [early, late, last, fresh] = [plan(), plan(), plan(), plan()];
+  // These wait in the backup, and are decided and paid after it.
+  const open = plan().filter(({ amount }) => amount > ALLOWED_AMOUNT && amount <= DENIED_ABOVE);
+
+  for (const { id } of open) approver.postponed.add(id);
+  const before = agents.work([...early, ...open]);
+  await Promise.race([before, waitFor(() => open.every(({ id }) => approver.seen.has(id)))]);
+  const backup = path.join(folder, `backup-${temporalData}`);
+  const temporalCopy = `${backup}.db`;
+  const backupAtMs = Date.now();
+  if (temporalData === 'old') await temporal.copyTo(temporalCopy);
+  await environment.run('backup', backup);
+  const backedUpAtMs = Date.now();
+  approver.postponed.clear();
+  await Promise.all([before, agents.work(late)]);
+
+  const interrupted = agents.work(last);
+  await sleep(random.int(500, 2_000));
+  await Promise.all([workers.stop(), servers.stop(), approver.stop()]);
+  const lostAtMs = Date.now();
+  const ledger = await verifyLedger(environment.store.ledger.streamEntries());
+  const remembered = temporalData === 'current' ? await listCompleted(environment, approver, backupAtMs) : [];
+  if (temporalData !== 'current') await temporal.replaceData(temporalData === 'old' ? temporalCopy : undefined);
+  await environment.restore(backup);
+  await waitFor(() => !agents.isPaying());
+  const restoredAtMs = Date.now();
+
+  const again = Promise.all([interrupted, agents.work([...early, ...open, ...late, ...last, ...fresh])]);
+  workers.start();
+  servers.start();
+  await Promise.all([workers.complete(), servers.complete()]);
+  const gap = await resume(environment);
+  approver.start();
+  // Temporal lists its results with a delay, so Mandate may find further ones and stop again.
+  while ((await Promise.race([again, sleep(LOOK_MS)])) === undefined)
+    if ((await environment.store.globalStops.getGlobalStop()) !== undefined) await resume(environment);
+
+  const closedAtMs = Date.now();
+  if (gap !== undefined)
+    await environment.run('restored', '--close-gap', '--reason', 'compared with the bank', '--as', 'olga');
+  const times = { backupAtMs, backedUpAtMs, lostAtMs, restoredAtMs, closedAtMs };
+  return { temporal: temporalData, ...times, gap, remembered, isLedgerSound: ledger.ok };
+}
+
+/** Accepts the results that Temporal knows, and ends the global stop. Returns the gap that Mandate names. */
+async function resume(environment: Environment): Promise<Restore['gap']> {
+  const { client, calls, store } = environment;
+  const mandate = createMandate(client);
+  for (;;) {
+    const { gap } = (await environment.run('restored', '--accept', '--as', 'olga')) as Pick<Restore, 'gap'>;
+    const steps = (await store.globalStops.getGlobalStop())?.still ?? [];
+    for (const step of steps)
+      await calls.attempt('resume', () => mandate.resume({ scope: 'everything' }, { by: 'olga', reason: step }));
+    if ((await store.globalStops.getGlobalStop()) === undefined) return gap;
+  }
+}
+
+/** Returns the requests that were decided since a time, and whose results Temporal has. */
+async function listCompleted({ client, calls }: Environment, approver: Approver, sinceMs: number): Promise<string[]> {
+  const completed: string[] = [];
+  for (const { requestId, acceptedAtMs = 0 } of approver.decisions) {
+    if (acceptedAtMs < sinceMs) continue;
+    const handle = client.workflow.getHandle(actionWorkflowId(requestId));
+    const described = await calls.attempt('describe', () => handle.describe());
+    if (described?.status.name === 'COMPLETED') completed.push(requestId);
+  }
+  return completed;
+}
+
+async function waitFor(isMet: () => boolean): Promise<void> {
+  while (!isMet()) await sleep(LOOK_MS);
+}
