@@ -66,7 +66,7 @@ async function reportLostResults(options: Options): Promise<void> {
     printAnswer(json, { accepted: accept, workflows: found, gap, closedGap }, () =>
       [missingResultsText(found, accept, gap ?? closedGap), ...listGapLines(gap, closedGap, closeGap)].join('\n'),
     );
-    process.exitCode = accept || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
+    process.exitCode = accept || closeGap || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {
     await environment.close();
   }
