@@ -36,7 +36,11 @@ async function startTemporal(folder: string): Promise<void> {
 /** Acts as a process that starts on a data folder. */
 async function withStore<T>(folder: string, work: (store: Store) => Promise<T>): Promise<T> {
   const store = await openStore({ file: join(root, folder, 'mandate.db') });
-  return work(store).finally(() => store.close());
+  try {
+    return await work(store);
+  } finally {
+    await store.close();
+  }
 }
 
 const configOf = (folder: string) => readConfig({ MANDATE_DATA: join(root, folder) });

@@ -75,6 +75,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'executor.returned': ['An executor is running again', 'done'],
   'everything.stopped': ['{by} stopped everything', 'rejected'],
   'everything.started': ['{by} allowed {step} again', 'running'],
+  'gap.opened': ['A restore has left a gap in the record', 'unknown'],
+  'gap.closed': ['{by} closed the gap in the record', 'done'],
   'limits.paused': ['{by} paused actions', 'open'],
   'limits.resumed': ['{by} resumed actions', 'running'],
   'limits.reset': ['{by} reset the limits'],

@@ -39,11 +39,11 @@ function stallTemporal(store = world.mandate.store): { calls: Calls; stalled: ()
   const released = new Promise<void>((resolve) => (release = resolve));
   const client = new Client({ connection, namespace: options.namespace });
   const start = client.activity.start.bind(client.activity);
-  client.activity.start = (async (...values: Parameters<typeof start>) => {
+  client.activity.start = async (...values: Parameters<typeof start>) => {
     count += 1;
     await released;
     return start(...values);
-  }) as typeof start;
+  };
   const calls = createCallsOn({ ...world.mandate, client, store }, join(world.mandate.folder, 'mandate.rules.yaml'));
   return { calls, stalled: () => count, release };
 }

@@ -31,6 +31,9 @@ let sweep: BackgroundTask;
 beforeAll(async () => {
   receiver = await startReceiver();
   mandate = await startMandate({ env: receiver.env });
+  // The age of a database is that of its last ledger entry, which must follow the first mark in Temporal.
+  await guardAgainstLoss({ workflows: mandate.client.workflow, store: mandate.store });
+  await tokenFor(mandate.store, 'olga');
   sweep = startEndingOrphanedWork({
     workflows: mandate.client.workflow,
     store: mandate.store,
@@ -146,6 +149,7 @@ it('a database that has everything is never taken for one that was set back', as
 
   expect(await mandate.store.recovery.listUnacceptedLostWorkflows()).toEqual([]);
   expect(await mandate.store.globalStops.getGlobalStop()).toBeUndefined();
+  expect(await mandate.store.ledger.listEntries({ type: 'gap.opened' })).toEqual([]);
   expect(troubles).toEqual([]);
 });
 
