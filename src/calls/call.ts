@@ -20,6 +20,8 @@ export interface Entrance {
   describe(): Description;
   /** Returns whether people's decision about an equal call applies to this one. */
   isDecidedFor(request: CallRequest): boolean;
+  /** Returns whether people have approved an equal call for the rest of this call's session. */
+  isGrant?(request: CallRequest): boolean;
 }
 
 export interface Description {
@@ -101,8 +103,8 @@ export function toQuestion({ question }: Call, { terms }: Ruling): CallQuestion 
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
-  const { concern, rules, serverTool } = ruling;
-  const ruled = { ...citeRuling(ruling), concern, rules, serverTool };
+  const { concern, rules, serverTool, followsApplied } = ruling;
+  const ruled = { ...citeRuling(ruling), concern, rules, serverTool, followsApplied };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
 }
 

@@ -4,7 +4,6 @@ import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { deriveCallId } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
@@ -18,6 +17,7 @@ import type { CallDeps } from './deps.ts';
 import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
 import { inherit, meetExisting } from './successor.ts';
+import type { Predecessors } from './successor.ts';
 
 const RESTORED =
   "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
@@ -31,31 +31,30 @@ const USABLE_SECONDS = 86_400;
  */
 export async function createAction(
   call: Call,
-  { latest, ruling, isSavedLater }: Extract<CallStep, { do: 'create' }>,
+  { latest, grant, ruling, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
   const before = latest?.state;
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const action = buildAction(call, ruling, repetition, before);
+    const action = buildAction(call, ruling, repetition, { before, grant });
     const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
   }
 }
 
-function buildAction(
-  call: Call,
-  ruling: Ruling,
-  repetition: number,
-  before: CallRequest | undefined,
-): Required<StoredCall> {
+function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Predecessors): Required<StoredCall> {
   const id = deriveCallId(call.identity, repetition);
   const nowMs = Date.now();
   const state = { ...toCallState(call, ruling), repetition };
   const created = createDraft(toDispatch(id, call, state.question), nowMs);
   const draft = { ...created, call: state };
-  const request = inherit({ requestId: id, workflowId: actionWorkflowId(id), createdAtMs: nowMs, draft }, before, call);
+  const request = inherit(
+    { requestId: id, workflowId: actionWorkflowId(id), createdAtMs: nowMs, draft },
+    earlier,
+    call,
+  );
   const approvedIn = request.question?.approvedIn;
   const update = buildCallUpdate(request, (changing) => {
     changing.recordCreation(ruling.verdict !== 'allow', approvedIn);

@@ -9,6 +9,7 @@ import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
+import { findGrant } from './grant.ts';
 import type { CallFacts, Progress } from './next.ts';
 import { findBudget, raiseRuling } from './ruling.ts';
 
@@ -31,15 +32,20 @@ export async function readFacts(call: Call, progress: Progress, deps: CallDeps):
 }
 
 async function findAction(
-  { identity, callId, sessionId, given, entrance, action }: Call,
+  call: Call,
   { joinedId }: Progress,
-  { store }: CallDeps,
-): Promise<Pick<CallFacts, 'stop' | 'action' | 'latest'>> {
+  deps: CallDeps,
+): Promise<Pick<CallFacts, 'stop' | 'action' | 'latest' | 'grant'>> {
+  const { identity, callId, sessionId, given, entrance, action } = call;
+  const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);
   const equal = await store.toolCalls.listEqual(identity, callId, joinedId);
   const seeker = { callId, repeatable: given.repeatable, joinedId };
-  const chosen = chooseCall(equal, { ...seeker, isDecidedFor: (request) => entrance.isDecidedFor(request) });
-  const found = { stop, action: chosen, latest: equal.at(-1) };
+  const grant = await findGrant(call, deps);
+  // A session with a grant neither waits for the requests of others, nor uses up their approvals.
+  const usable = grant === undefined ? equal : equal.filter(({ state }) => entrance.isGrant?.(state));
+  const chosen = chooseCall(usable, { ...seeker, isDecidedFor: (request) => entrance.isDecidedFor(request) });
+  const found = { stop, action: chosen, latest: equal.at(-1), grant };
   if (chosen === undefined || !isRejectedByPeople(chosen.state)) return found;
   // People can lift a rejection, and it does not cover other arguments under the same key.
   const { run, action: rejected } = chosen.state.draft.request;

@@ -3,6 +3,7 @@ import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../contra
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
+import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { askPeople } from './ask.ts';
 import { createCall } from './call.ts';
@@ -36,8 +37,8 @@ export interface Calls {
   readonly recheck: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
   read(agent: string, id: string): Promise<CallAnswer | undefined>;
-  /** Returns whether an approval rule of the operator names a tool. */
-  hasApprovalRule(tool: string): boolean;
+  /** Returns whether an approval rule or a cooldown names a tool, so that its allowed calls need the gate too. */
+  isRestricted(tool: string): boolean;
   readonly loadRules: (agent: string) => Promise<LoadedRules>;
   readonly loadAppliedRules: (agent: string) => Promise<LoadedRules | undefined>;
 }
@@ -69,7 +70,15 @@ export function createCalls(deps: CallDeps): Calls {
       return action && tellOutcome(action, action.state.draft.call.callId, deps);
     },
 
-    hasApprovalRule: (tool) => listMatchingNames(Object.keys(deps.approvalRules), toToolSubject(tool)).length > 0,
+    isRestricted(tool) {
+      const subject = toToolSubject(tool);
+      return (
+        listMatchingNames(Object.keys(deps.approvalRules), subject).length > 0 ||
+        [deps.limits.limits, deps.limits.perAgent].some(
+          (each) => cooldownSeconds(selectHookLimits(each, subject), subject) > 0,
+        )
+      );
+    },
   };
 }
 

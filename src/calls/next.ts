@@ -1,6 +1,7 @@
 import { explainStop } from '../activities/agent/calls/explain.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import { isFreeEdit } from '../judge/tool-rules.ts';
 import { describeCall, describeConflict } from '../policy/call/answer.ts';
 import { getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
@@ -12,6 +13,7 @@ import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toQuestion } from './call.ts';
 import type { Call } from './call.ts';
+import { isUnrestricted } from './ruling.ts';
 import type { Ruling } from './ruling.ts';
 
 /** What a call remembers from its earlier rounds. */
@@ -34,6 +36,8 @@ export interface CallFacts extends Progress {
   readonly action?: StoredCall | undefined;
   /** The latest action of an equal call. */
   readonly latest?: StoredCall | undefined;
+  /** The request whose approval lasts for the call's session. A new action inherits it. */
+  readonly grant?: CallRequest | undefined;
   /** Set until the action is claimed or has ended. */
   readonly ruling?: Ruling;
   /** Set while the action is approved. */
@@ -51,6 +55,7 @@ export type CallStep =
   | {
       readonly do: 'create';
       readonly latest: StoredCall | undefined;
+      readonly grant: CallRequest | undefined;
       readonly ruling: Ruling;
       readonly isSavedLater: boolean;
     }
@@ -89,10 +94,11 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   return { do: 'answer', answer: describeCall({ ...action.state, draft: ready }, call.callId) };
 }
 
-function toCreation({ holder }: Call, { latest, mustSave }: CallFacts, ruling: Ruling): CallStep {
+function toCreation({ holder }: Call, { latest, grant, mustSave }: CallFacts, ruling: Ruling): CallStep {
   return {
     do: 'create',
     latest,
+    grant,
     ruling,
     isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave,
   };
@@ -117,10 +123,12 @@ function isConflict({ draft }: CallRequest, { given }: Call): boolean {
 function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
   const { draft, question } = request;
   if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
-  // An edit that a line allows needs none of that line's approvers.
-  const isAllowed = ruling.verdict === 'allow' || (ruling.isRaised === true && draft.edited !== undefined);
-  if (isAllowed && ruling.budget === undefined) return undefined;
-  const needed = toQuestion(call, ruling);
+  if (isUnrestricted(ruling)) return undefined;
+  const isEdited = draft.edited !== undefined;
+  // The same test has accepted the edit. Approval rules are checked before the claim.
+  if (isEdited && isFreeEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
+  // The line of the edited arguments need not permit edits itself.
+  const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
 }
 

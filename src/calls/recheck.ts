@@ -31,7 +31,10 @@ export function createRecheck(deps: CallDeps): () => Promise<void> {
 }
 
 /** Returns undefined if the rules are the same or faulty, or if only the caller can judge the call. */
-async function judgeAgain(request: CallRequest, { loadRules }: CallDeps): Promise<ToolJudgement | undefined> {
+async function judgeAgain(
+  request: CallRequest,
+  { loadRules, loadAppliedRules }: CallDeps,
+): Promise<ToolJudgement | undefined> {
   const { draft, question } = request;
   const call = readRepeatedCall(request);
   const { target, payload } = currentAction(draft);
@@ -44,6 +47,10 @@ async function judgeAgain(request: CallRequest, { loadRules }: CallDeps): Promis
     const loaded = await loadRules?.(draft.request.agent);
     return isNew(loaded) ? judgeTool({ tool, input: payload }, loaded) : undefined;
   }
+  const applied = draft.call.followsApplied && (await loadAppliedRules?.(draft.request.agent));
+  const byApplied =
+    applied !== undefined && applied.faults === undefined ? judgeTool({ tool, input: payload }, applied) : undefined;
+  if (byApplied?.verdict === 'deny') return byApplied;
   if (!existsSync(folder)) return undefined;
   const loaded = loadCodingAgentRules(findProjectFolder(folder));
   if (!isNew(loaded)) return undefined;

@@ -23,7 +23,10 @@ export interface RulesSource {
 }
 
 /** What the rules say about a call now, at any entrance. */
-export interface Ruling extends Pick<CallState, 'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool'> {
+export interface Ruling extends Pick<
+  CallState,
+  'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool' | 'followsApplied'
+> {
   readonly verdict: Permission;
   /** Missing if a hook on another machine has decided. */
   readonly source?: RulesSource | undefined;
@@ -117,6 +120,6 @@ function combineTerms(a: LineTerms, b: LineTerms): LineTerms | undefined {
 }
 
 /** A claim counts for one budget, so that one must imply the other. */
-function isWithin(a: BudgetUse | undefined, b: BudgetUse | undefined): boolean {
+export function isWithin(a: BudgetUse | undefined, b: BudgetUse | undefined): boolean {
   return a !== undefined && a.name === b?.name && a.max <= b.max && a.seconds >= b.seconds;
 }

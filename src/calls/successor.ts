@@ -7,26 +7,34 @@ import { currentAction, currentDigest, isEndedAfterExecution } from '../policy/d
 import type { RequestUpdate, StoredRequest } from '../store/approval/requests.ts';
 import type { Call } from './call.ts';
 
+export interface Predecessors {
+  /** The latest action of an equal call. */
+  readonly before: CallRequest | undefined;
+  /** The request whose approval lasts for the call's session. */
+  readonly grant: CallRequest | undefined;
+}
+
 /**
- * Returns a new action with what its predecessor leaves to it: the hold after a restore, and an approval that an outage
- * has kept from being used. Rejections belong to the run, and so apply anyway.
+ * Returns a new action with what its predecessors leave to it: the hold after a restore, and an approval that lasts for
+ * the session or that an outage has kept from being used. Rejections belong to the run, and so apply anyway.
  */
-export function inherit(created: CallRequest, before: CallRequest | undefined, call: Call): CallRequest {
+export function inherit(created: CallRequest, { before, grant }: Predecessors, call: Call): CallRequest {
   if (before === undefined) return created;
-  const { status, restoredFrom, confirmedGapUntil } = before.draft;
+  const { status, restoredFrom } = before.draft;
   // An outcome has answered what the hold asks.
   const hold = omitUndefined({ restoredFrom: isEndedAfterExecution(status) ? undefined : restoredFrom });
-  const { question } = before;
-  if (question === undefined || !leavesApproval(before, call, created.createdAtMs))
-    return { ...created, draft: { ...created.draft, ...hold } };
+  const approved = grant ?? (leavesApproval(before, call, created.createdAtMs) ? before : undefined);
+  if (approved?.question === undefined) return { ...created, draft: { ...created.draft, ...hold } };
 
-  const { request, expiresAtMs, digests, edited, approvedBy, call: asked } = before.draft;
+  const { question } = approved;
+  const { request, digests, edited, approvedBy, confirmedGapUntil, call: asked } = approved.draft;
+  const { expiresAtMs } = (grant === undefined ? approved : created).draft;
   const { holder: _holder, repeats: _repeats, unanswered: _unanswered, ...unclaimed } = asked;
   const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, ...terms } = unclaimed;
   const { repetition, callId } = created.draft.call;
   return {
     ...created,
-    question: { ...question, approvedIn: question.approvedIn ?? before.requestId },
+    question: { ...question, approvedIn: question.approvedIn ?? approved.requestId },
     draft: {
       ...created.draft,
       ...hold,

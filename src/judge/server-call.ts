@@ -12,7 +12,7 @@ import { completeTerms, mergeTerms, namesPeople } from './rule-line.ts';
 import type { LineTerms } from './rule-line.ts';
 import { judgeCall } from './rule-set.ts';
 import type { LoadedRules } from './rule-set.ts';
-import { judgeTool, satisfies } from './tool-rules.ts';
+import { isFreeEdit, judgeTool, satisfies } from './tool-rules.ts';
 import type { ToolJudgement } from './tool-rules.ts';
 
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
@@ -27,7 +27,7 @@ export function judgeServerCall(
   getContext: GetContext = () => createLocalContext(tool.folder, true),
 ): ToolJudgement {
   const after = judgeInput(tool, input, loaded, getContext);
-  if (after.verdict !== 'ask' || isDeepStrictEqual(input, given)) return after;
+  if (after.verdict === 'deny' || isFreeEdit(after) || isDeepStrictEqual(input, given)) return after;
   if (satisfies(judgeInput(tool, given, loaded, getContext).terms, after.terms)) return after;
   return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
 }

@@ -7,6 +7,7 @@ import {
   explainLine,
   measureBudget,
   mergeTerms,
+  namesPeople,
   namesTool,
 } from './rule-line.ts';
 import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
@@ -80,10 +81,18 @@ export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' 
 export function refuseEdit(call: ToolCall, edited: ToolCall['input'], loaded: LoadedRules): string | undefined {
   const after = judgeTool({ tool: call.tool, input: edited }, loaded);
   if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
-  if (after.verdict === 'allow' && after.budget === undefined) return undefined;
-  if (satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
+  if (isFreeEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
   return `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
+}
+
+/** Returns whether any approver may edit a call into one with this judgement. The approvers of a budget guard it. */
+export function isFreeEdit({
+  verdict,
+  budget,
+  terms,
+}: Pick<ToolJudgement, 'verdict' | 'terms'> & { readonly budget?: BudgetUse | undefined }): boolean {
+  return verdict === 'allow' && (budget === undefined || !namesPeople(terms));
 }
 
 /** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
-import { withdrawDeniedCall } from '../activities/agent/calls/ask-people.ts';
+import { needsGate, withdrawDeniedCall } from '../activities/agent/calls/ask-people.ts';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
 import { explainPause, explainStop } from '../activities/agent/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';
@@ -28,7 +28,7 @@ import { readHook } from './agent-calls/hook.ts';
 import type { Hook } from './agent-calls/hook.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createStatusReader } from './agent-calls/session-status.ts';
-import { judgeTeamCall, readTeamSession } from './agent-calls/team-call.ts';
+import { hasInput, judgeTeamCall, readTeamSession } from './agent-calls/team-call.ts';
 import { isSameSecret } from './is-same-secret.ts';
 import type { AgentCallSettings, ServerOptions } from './routes.ts';
 
@@ -45,6 +45,10 @@ const TYPICAL_COMMANDS = [
   'grep -rn "total" src',
   'curl -s localhost:3000/health',
 ];
+
+// Current hooks send the call again instead.
+const NO_INPUT =
+  "An approval rule or a cooldown of your team's server names this tool, but the hook has not sent the call's arguments. Ask the person who runs you to update Mandate on this machine.";
 
 // The hook then judges the call by itself.
 const UNAVAILABLE = 503;
@@ -110,23 +114,18 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
-    switch (decision.verdict) {
-      case 'allow':
-        if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
-        return answerAllowedCall(
-          call,
-          status,
-          store,
-          canModelReceiveContext(call.client) ? takeNewFaults(toSessionId(call), faults) : undefined,
-        );
-      case 'deny':
-        if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
-        return deny(decision, explainDenial(decision, call, faults));
-      case 'ask':
-        // The gateways of this machine do not serve other machines.
-        if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
-        return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
+    if (decision.verdict === 'deny') {
+      if (options.calls !== undefined) await withdrawDeniedCall(call, decision, options.calls);
+      return deny(decision, explainDenial(decision, call, faults));
     }
+    if (needsGate(call, decision, options.calls)) {
+      // The gateways of this machine do not serve other machines.
+      if (adopted === undefined && options.isBehindGateway?.(call) === true) return NO_OBJECTION;
+      return hook.mayWait ? answerAskingCall(call, judged, options, hook) : MUST_WAIT;
+    }
+    if (call.session !== '') allowedCalls.count({ sessionId: toSessionId(call), folder: call.folder });
+    const news = canModelReceiveContext(call.client) ? takeNewFaults(toSessionId(call), faults) : undefined;
+    return answerAllowedCall(call, status, store, news);
   };
 
   const answerEvent = async (event: HookEvent, hook: Hook): Promise<Answer> => {
@@ -189,6 +188,8 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
       const about = call ?? event;
       if (about === undefined) return result;
       const session = readTeamSession(agent, message);
+      if (call !== undefined && !hasInput(call) && needsGate(call, call.decision, options.calls))
+        return { ...result, output: formatRefusalAnswer(session.client, NO_INPUT), needsInput: true };
       const hook: Hook = {
         client: session.client,
         sessionFolder: undefined,

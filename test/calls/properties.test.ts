@@ -1,6 +1,9 @@
 import { randomUUID } from 'node:crypto';
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { needsGate } from '../../src/activities/agent/calls/ask-people.ts';
 import { createCall } from '../../src/calls/call.ts';
 import type { Call, Entrance } from '../../src/calls/call.ts';
 import type { CallDeps } from '../../src/calls/deps.ts';
@@ -8,24 +11,34 @@ import { createFrameworkEntrance } from '../../src/calls/entrances/framework.ts'
 import { createHookEntrance } from '../../src/calls/entrances/hook.ts';
 import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
 import { readFacts } from '../../src/calls/facts.ts';
-import { remember, takeStep } from '../../src/calls/gate.ts';
+import { createCalls, remember, takeStep } from '../../src/calls/gate.ts';
 import { nextCallStep } from '../../src/calls/next.ts';
 import type { CallStep, Progress } from '../../src/calls/next.ts';
 import { reportOutcome } from '../../src/calls/report.ts';
 import { raiseRuling } from '../../src/calls/ruling.ts';
 import type { Ruling } from '../../src/calls/ruling.ts';
 import { Wait } from '../../src/calls/wait.ts';
+import { startWorkflow } from '../../src/calls/workflow.ts';
+import { answerTeamCall } from '../../src/cli/agent/team-hook.ts';
+import { createMandate } from '../../src/client.ts';
 import { loadRulesText } from '../../src/config/agent-rules.ts';
 import { ToolCall } from '../../src/contract/call/call.ts';
 import type { CallAnswer, ToolCallInput } from '../../src/contract/call/call.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
+import type { JsonObject } from '../../src/contract/json.ts';
 import { decideCall } from '../../src/judge/hook/decide.ts';
 import { satisfies } from '../../src/judge/tool-rules.ts';
 import type { LoadedRules } from '../../src/judge/rule-set.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
+import type { RequestState } from '../../src/policy/approval/request-state.ts';
+import type { CallRequest } from '../../src/policy/call/call-request.ts';
 import { adoptDecision } from '../../src/server/agent-calls/team-call.ts';
+import { startPageServer } from '../../src/server/server.ts';
+import type { PageServer } from '../../src/server/server.ts';
+import { issueAgentKey } from '../support/agent-key.ts';
 import { startMandate } from '../support/mandate.ts';
 import type { Mandate } from '../support/mandate.ts';
+import { until } from '../support/until.ts';
 
 const seed = 40_417;
 const ENTRANCES = ['framework', 'mcp', 'mcp with applied rules', 'hook', 'team hook'] as const;
@@ -34,12 +47,32 @@ const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'cart', 
 
 let mandate: Mandate;
 let deps: CallDeps;
+let server: PageServer;
+let key: string;
+// What the server of the hooks enforces. The tests change it.
+let served: { -readonly [Name in keyof CallDeps]: CallDeps[Name] };
+let servedRules = '';
+
 beforeAll(async () => {
-  mandate = await startMandate({ roles: [], approvalRules: {} });
+  mandate = await startMandate({ roles: ['worker'], approvalRules: {} });
   const { config, client, store } = mandate;
   deps = { ...config, client, store, trustNamespace: true, limits: { limits: undefined, perAgent: undefined } };
+  served = { ...deps, user: 'ana', loadRules: async () => loadRulesText('server.yaml', servedRules) };
+  key = await issueAgentKey(store, 'laptop');
+  const options = {
+    store,
+    calls: createCalls(served),
+    mandate: createMandate(client),
+    cancelStandingApproval: () => Promise.resolve(undefined),
+    operators: undefined,
+    agentCalls: { hookSecret: 'secret', user: 'ana' },
+  };
+  server = await startPageServer(options, '127.0.0.1', 0);
 });
-afterAll(() => mandate.stop());
+afterAll(async () => {
+  await server.close();
+  await mandate.stop();
+});
 
 // Each of these names the tool `pay` of the server `bank`.
 const NAMES = ['pay', 'bank/pay', 'bank/*', 'mcp__bank__pay'];
@@ -67,6 +100,11 @@ function toRules(lines: readonly Line[]): LoadedRules {
   const loaded = loadRulesText('rules.yaml', JSON.stringify(file));
   expect(loaded.faults).toBeUndefined();
   return loaded;
+}
+
+function coolDown(tool: string): CallDeps['limits'] {
+  const cooldown = { seconds: 0, byTool: { [`tool:${tool}`]: 3_600 } };
+  return { limits: undefined, perAgent: Limits.parse({ cooldown, hourlyCap: null, breaker: null, thermal: null }) };
 }
 
 function denyFirst(lines: readonly Line[], line: Line): LoadedRules {
@@ -114,6 +152,8 @@ function rate({ verdict, budget }: Ruling): number {
 class Caller {
   answer: CallAnswer['status'] | undefined;
   id = '';
+  /** The last request for which the caller has waited. */
+  asked: CallRequest | undefined;
   readonly call: Call;
   private readonly deps: CallDeps;
   private progress: Progress = {};
@@ -129,6 +169,7 @@ class Caller {
     this.answer = undefined;
     this.step = step === undefined ? nextCallStep(call, await readFacts(call, this.progress, its), nowMs) : undefined;
     if (step === undefined) return;
+    if (step.do === 'wait' && step.action.state.draft.status === 'pending') this.asked = step.action.state;
     const result =
       step.do === 'wait' ? { status: 'waiting' as const } : await takeStep(step, call, new Wait(call, its), its);
     if (result === 'changed' || !('status' in result)) this.progress = remember(this.progress, step, result);
@@ -140,28 +181,51 @@ class Caller {
     return this.answer;
   }
 
+  /** Lets a worker open the caller's request, and approves it. Returns whether the vote has counted. */
+  async approve(by: string, edits?: JsonObject): Promise<boolean> {
+    if (this.asked === undefined) return false;
+    const { requestId } = this.asked;
+    const isPending = async (): Promise<boolean> => (await read())?.draft?.status === 'pending';
+    const read = async (): Promise<RequestState | undefined> => (await deps.store.requests.get(requestId))?.state;
+    if (!(await isPending())) return false;
+    await startWorkflow(deps.client, this.asked);
+    await until('the question', async () => (await read())?.question);
+    const decision = { by, verdict: 'approve', ...(edits && { edits }) } as const;
+    const { outcome } = await createMandate(deps.client).decide(requestId, decision);
+    if (outcome === 'accepted') await until('the approval', async () => !(await isPending()));
+    return outcome === 'accepted';
+  }
+
   async report(outcome: 'happened' | 'failed' | 'unknown'): Promise<void> {
     const { agent, given } = this.call;
     await reportOutcome({ agent, id: this.id, connection: {} }, { attempt: given.attempt, outcome }, this.deps);
   }
 }
 
-it.each(ENTRANCES)('%s: a deny line at the top or an approval rule never makes a ruling milder', async (name) => {
-  const property = fc.asyncProperty(someLines, aLine, anAmount, async (lines, added, amount) => {
-    const judge = async (loaded: LoadedRules, approvalRules = {}): Promise<number> => {
-      const { entrance, action } = enter(name, 'support', { input: { amount } }, () => loaded);
-      return rate(raiseRuling(await entrance.judge({ amount }), action, MinimumApprovalRules.parse(approvalRules)));
-    };
-    const rules = toRules(lines);
-    const before = await judge(rules);
-    const isNamed = added.tool !== 'note';
-    const isDenied = isNamed && added.when !== (amount > 50 ? 'input.amount <= 50' : 'input.amount > 50');
+it.each(ENTRANCES)(
+  '%s: a restricting line at the top or an approval rule never makes a ruling milder',
+  async (name) => {
+    const property = fc.asyncProperty(someLines, aLine, anAmount, async (lines, added, amount) => {
+      const judge = async (loaded: LoadedRules, approvalRules = {}): Promise<number> => {
+        const { entrance, action } = enter(name, 'support', { input: { amount } }, () => loaded);
+        const ruling = await entrance.judge({ amount });
+        const its = { ...deps, approvalRules: MinimumApprovalRules.parse(approvalRules) };
+        const isAnswered =
+          name === 'hook' && rate(ruling) === 3 && !needsGate({ tool: 'mcp__bank__pay' }, ruling, createCalls(its));
+        return rate(isAnswered ? ruling : raiseRuling(ruling, action, its.approvalRules));
+      };
+      const rules = toRules(lines);
+      const before = await judge(rules);
+      const isNamed = added.tool !== 'note';
+      const isDenied = isNamed && added.when !== (amount > 50 ? 'input.amount <= 50' : 'input.amount > 50');
 
-    expect(await judge(denyFirst(lines, added))).toBeLessThanOrEqual(isDenied ? 0 : before);
-    expect(await judge(rules, { [`tool:${added.tool}`]: {} })).toBe(isNamed ? Math.min(before, 1) : before);
-  });
-  await fc.assert(property, { seed, numRuns: 100 });
-});
+      expect(await judge(denyFirst(lines, added))).toBeLessThanOrEqual(isDenied ? 0 : before);
+      if (isDenied) expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(1);
+      expect(await judge(rules, { [`tool:${added.tool}`]: {} })).toBe(isNamed ? Math.min(before, 1) : before);
+    });
+    await fc.assert(property, { seed, numRuns: 100 });
+  },
+);
 
 it('applied rules keep each restriction of both files', async () => {
   const property = fc.asyncProperty(someLines, someLines, anAmount, async (own, applied, amount) => {
@@ -190,65 +254,176 @@ it('applied rules keep each restriction of both files', async () => {
 
 const RESTRICTIONS = ['deny line', 'pause of the tool', 'pause of the agent', 'limit', 'approval rule'] as const;
 
-it.each(ENTRANCES)('%s: a restriction holds a call that would run, also after it was approved', async (name) => {
-  const cases = fc.record({
-    lines: fc.array(
-      aLine.filter(({ verdict }) => verdict === 'allow'),
-      { maxLength: 1 },
-    ),
-    restriction: fc.constantFrom(...RESTRICTIONS),
-    tool: fc.constantFrom(...NAMES),
-    amount: anAmount,
-    isApproved: fc.boolean(),
-  });
-  const property = fc.asyncProperty(cases, async ({ lines: before, restriction, tool, amount, isApproved }) => {
-    const agent = `agent-${randomUUID()}`;
-    const lines: Line[] = [...before, { verdict: 'allow', tool: '*/pay' }];
-    let rules = toRules(lines);
-    const cooldown = { seconds: 0, byTool: { [`tool:${tool}`]: 3_600 } };
-    const perAgent = Limits.parse({ cooldown, hourlyCap: null, breaker: null, thermal: null });
-    let its = restriction === 'limit' ? { ...deps, limits: { limits: undefined, perAgent } } : deps;
-    const send = (order: string, more = {}): Caller =>
-      new Caller(
-        enter(name, agent, { input: { amount, order }, ...more }, () => rules),
-        its,
-      );
-    const first = send('first');
-    expect(await first.finish()).toBe('run');
-    if (isApproved) expect(await send('second', { attempt: undefined }).finish()).toBe('ready');
+it.each(['framework', 'mcp', 'mcp with applied rules'] as const)(
+  '%s: a restriction holds a call that would run, also after it was approved',
+  async (name) => {
+    const cases = fc.record({
+      lines: fc.array(
+        aLine.filter(({ verdict }) => verdict === 'allow'),
+        { maxLength: 1 },
+      ),
+      restriction: fc.constantFrom(...RESTRICTIONS),
+      tool: fc.constantFrom(...NAMES),
+      amount: anAmount,
+      isApproved: fc.boolean(),
+    });
+    const property = fc.asyncProperty(cases, async ({ lines: before, restriction, tool, amount, isApproved }) => {
+      const agent = `agent-${randomUUID()}`;
+      const lines: Line[] = [...before, { verdict: 'allow', tool: '*/pay' }];
+      let rules = toRules(lines);
+      let its = restriction === 'limit' ? { ...deps, limits: coolDown(tool) } : deps;
+      const send = (order: string, more = {}): Caller =>
+        new Caller(
+          enter(name, agent, { input: { amount, order }, ...more }, () => rules),
+          its,
+        );
+      const first = send('first');
+      expect(await first.finish()).toBe('run');
+      if (isApproved) expect(await send('second', { attempt: undefined }).finish()).toBe('ready');
 
-    const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
-    if (restriction === 'deny line') rules = denyFirst(lines, { verdict: 'deny', tool });
-    if (restriction === 'pause of the tool') await deps.store.pauses.pause({ scope: 'tool', tool, agent }, order);
-    if (restriction === 'pause of the agent') await deps.store.pauses.pause({ scope: 'agent', agent }, order);
-    if (restriction === 'limit') await first.report('happened');
-    if (restriction === 'approval rule')
-      its = { ...deps, approvalRules: MinimumApprovalRules.parse({ [`tool:${tool}`]: {} }) };
-    expect(await send('second').finish()).toBe(restriction === 'deny line' ? 'denied' : 'waiting');
+      const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
+      if (restriction === 'deny line') rules = denyFirst(lines, { verdict: 'deny', tool });
+      if (restriction === 'pause of the tool') await deps.store.pauses.pause({ scope: 'tool', tool, agent }, order);
+      if (restriction === 'pause of the agent') await deps.store.pauses.pause({ scope: 'agent', agent }, order);
+      if (restriction === 'limit') await first.report('happened');
+      if (restriction === 'approval rule')
+        its = { ...deps, approvalRules: MinimumApprovalRules.parse({ [`tool:${tool}`]: {} }) };
+      expect(await send('second').finish()).toBe(restriction === 'deny line' ? 'denied' : 'waiting');
+    });
+    const examples = RESTRICTIONS.map((restriction): [typeof cases extends fc.Arbitrary<infer Case> ? Case : never] => [
+      { lines: [], restriction, tool: 'pay', amount: 10, isApproved: true },
+    ]);
+    await fc.assert(property, { seed, examples, numRuns: 10 });
+  },
+);
+
+/** Sends a call as a hook does, from a project with these rules. Returns the text of a refusal, or nothing. */
+async function sendHook(name: 'hook' | 'team hook', rules: string, tool: string, input: JsonObject): Promise<string> {
+  const folder = join(mandate.folder, name, tool);
+  mkdirSync(join(folder, '.git'), { recursive: true });
+  writeFileSync(join(folder, 'mandate.rules.yaml'), `wait: 1s\n${rules}`);
+  const url = `http://127.0.0.1:${server.port}`;
+  if (name === 'team hook') {
+    const hook = {
+      team: { url, key },
+      hookFolder: folder,
+      client: 'claude',
+      isAttended: false,
+      onWaiting: () => undefined,
+    } as const;
+    return answerTeamCall({ client: 'claude', session: 's', folder, tool, input }, hook);
+  }
+  const answer = await fetch(`${url}/agent-calls`, {
+    method: 'POST',
+    headers: { Authorization: 'Bearer secret', 'X-Agent-Client': 'claude' },
+    body: JSON.stringify({ session_id: 's', cwd: folder, tool_name: tool, tool_input: input }),
   });
-  const examples = RESTRICTIONS.map((restriction): [typeof cases extends fc.Arbitrary<infer Case> ? Case : never] => [
-    { lines: [], restriction, tool: 'pay', amount: 10, isApproved: true },
-  ]);
-  await fc.assert(property, { seed, examples, numRuns: 10 });
+  return (await answer.text()).replace(/^mandate /, '');
+}
+
+it.each(['hook', 'team hook'] as const)(
+  "%s: the server's restrictions hold an MCP tool that would run",
+  async (name) => {
+    const lineRestrictions = name === 'hook' ? [] : (['deny', 'ask', 'budget'] as const);
+    const restrictions = ['pause', 'limit', 'approval rule', ...lineRestrictions] as const;
+    const property = fc.asyncProperty(
+      fc.constantFrom(...restrictions),
+      fc.constantFrom('', 'bank/', 'mcp__bank__'),
+      fc.boolean(),
+      async (restriction, prefix, hasBudget) => {
+        const own = `pay${randomUUID().slice(0, 8)}`;
+        const tool = prefix + own;
+        const allow = (max?: number): string => JSON.stringify([{ tool, budget: max && { max, per: '1h' } }]);
+        // The server's lines reach only the calls that the laptop sends.
+        const isSent = hasBudget || lineRestrictions.some((each) => each === restriction);
+        const send = (order: number): Promise<string> =>
+          sendHook(name, `allow: ${allow(isSent ? 100 : undefined)}`, `mcp__bank__${own}`, { order });
+        Object.assign(served, deps, restriction === 'limit' && { limits: coolDown(tool) });
+        servedRules = restriction === 'budget' ? `allow: ${allow(1)}` : '';
+        expect(await send(1)).toBe('');
+
+        const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
+        if (restriction === 'pause') await deps.store.pauses.pause({ scope: 'tool', tool }, order);
+        if (restriction === 'approval rule')
+          served.approvalRules = MinimumApprovalRules.parse({ [`tool:${tool}`]: {} });
+        if (restriction === 'deny' || restriction === 'ask') servedRules = `${restriction}: [{ tool: ${tool} }]`;
+        const causes = { pause: 'has paused', limit: 'Not executed yet', deny: 'Denied by rule' } as Record<
+          string,
+          string
+        >;
+        expect(await send(2)).toContain(causes[restriction] ?? 'Waiting for approval');
+      },
+    );
+    const examples = restrictions.map((each): [typeof each, '', boolean] => [each, '', false]);
+    await fc.assert(property, { seed, examples, numRuns: examples.length + 3, endOnFailure: true });
+  },
+);
+
+it.each(['limit', 'approval rule'])('a new %s holds a call that was approved for its session', async (restriction) => {
+  const command = `make ${restriction.replace(' ', '-')}`;
+  const send = (): Promise<string> => sendHook('hook', 'ask: [{ run: make }]', 'Bash', { command });
+  const client = createMandate(deps.client);
+  Object.assign(served, deps);
+  const [, id = ''] = /request (\S+)/.exec(await send()) ?? [];
+  await client.decide(id, { by: 'ana', verdict: 'approve', edits: { allowed_for: 'claude/s' } });
+  await until('the approval', async () => (await client.draft(id)).status === 'approved');
+  expect(await send()).toBe('');
+  if (restriction === 'limit') served.limits = coolDown('Bash');
+  expect(await send()).toBe('');
+
+  if (restriction === 'approval rule')
+    served.approvalRules = MinimumApprovalRules.parse({ 'tool:Bash': { approvers: [{ id: 'ben' }] } });
+  expect(await send()).toContain(restriction === 'limit' ? 'Not executed yet' : 'Waiting for approval');
 });
 
+it.each(['framework', 'mcp'] as const)('%s: an edit is refused at once, or runs', async (name) => {
+  const budget = { sum: 'input.amount', max: 500, per: '24h' };
+  const ask = [{ tool: 'pay', when: 'input.amount > 100', approvers: ['ben'], editable: ['amount'] }];
+  for (const [file, isAccepted] of [
+    [{}, true],
+    [{ approvers: ['cy'] }, false],
+  ] as const) {
+    const allow = [{ tool: 'pay', when: 'input.amount <= 100', budget }];
+    const rules = loadRulesText('rules.yaml', JSON.stringify({ ...file, allow, ask }));
+    const caller = new Caller(
+      enter(name, `agent-${randomUUID()}`, { input: { amount: 200 } }, () => rules),
+      deps,
+    );
+    expect(await caller.finish()).toBe('waiting');
+
+    expect(await caller.approve('ben', { amount: 80 })).toBe(isAccepted);
+    caller.answer = undefined;
+    expect(await caller.finish()).toBe(isAccepted ? 'run' : 'waiting');
+  }
+});
+
+const RULES = {
+  allow: 'allow: [{ tool: pay }]',
+  deny: 'deny: [{ tool: pay }]',
+  ana: 'ask: [{ tool: pay, approvers: [ana], editable: [amount] }]',
+  ben: 'ask: [{ tool: pay, approvers: [ben], editable: [amount] }]',
+};
+const aCaller = fc.nat(2);
 const anEvent = fc.oneof(
-  { weight: 14, arbitrary: fc.record({ do: fc.constant('step' as const), caller: fc.nat(2) }) },
-  fc.record({ do: fc.constant('step late' as const), caller: fc.nat(2) }),
-  fc.record({ do: fc.constantFrom('happened', 'failed', 'unknown'), caller: fc.nat(2) }),
-  fc.record({ do: fc.constantFrom('deny', 'allow', 'allow', 'pause', 'resume', 'resume'), caller: fc.constant(0) }),
+  { weight: 6, arbitrary: fc.record({ do: fc.constant('step' as const), caller: aCaller }) },
+  { weight: 8, arbitrary: fc.record({ do: fc.constant('all step' as const), caller: aCaller }) },
+  { weight: 3, arbitrary: fc.record({ do: fc.constantFrom('approve', 'edit'), caller: aCaller }) },
+  fc.record({ do: fc.constantFrom('step late', 'happened', 'failed', 'failed', 'unknown'), caller: aCaller }),
+  fc.record({ do: fc.constantFrom('deny', 'allow', 'ana', 'ben', 'ben', 'pause', 'resume'), caller: aCaller }),
 );
 
 it('no sequence of steps claims an action twice, or repeats a call that may have happened', async () => {
-  const events = fc.array(anEvent, { minLength: 30, maxLength: 60 });
-  let claims = 0;
-  const property = fc.asyncProperty(fc.constantFrom('framework', 'mcp', 'hook'), events, async (name, sequence) => {
+  const events = fc.array(anEvent, { minLength: 30, maxLength: 40 });
+  const seen = { claims: 0, approved: 0, edited: 0 };
+  const starts = fc.tuple(fc.constantFrom('framework', 'mcp', 'hook'), fc.constantFrom('allow', 'ana', 'ana'));
+  const property = fc.asyncProperty(starts, events, async ([name, first], sequence) => {
     const agent = `agent-${randomUUID()}`;
-    let rules = toRules([{ verdict: 'allow', tool: 'pay' }]);
+    let rules = loadRulesText('rules.yaml', RULES[first]);
+    const input = { amount: 90 };
     const callers = [0, 1, 2].map(
       () =>
         new Caller(
-          enter(name, agent, {}, () => rules),
+          enter(name, agent, { input }, () => rules),
           deps,
         ),
     );
@@ -257,24 +432,49 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
     for (const event of sequence) {
       const caller = callers[event.caller] as Caller;
       const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
-      if (event.do === 'deny' || event.do === 'allow') rules = toRules([{ verdict: event.do, tool: 'pay' }]);
-      else if (event.do === 'pause' || event.do === 'resume')
-        await deps.store.pauses[event.do]({ scope: 'agent', agent }, order);
-      else if (event.do === 'step' || event.do === 'step late')
-        await caller.advance(Date.now() + (event.do === 'step' ? 0 : 120_000));
-      else {
-        await caller.report(event.do);
-        if (event.do === 'failed' && holders.get(caller.id) === caller) failed.add(caller.id);
+      switch (event.do) {
+        case 'pause':
+        case 'resume':
+          await deps.store.pauses[event.do]({ scope: 'agent', agent }, order);
+          break;
+        case 'step':
+        case 'step late':
+          await caller.advance(Date.now() + (event.do === 'step' ? 0 : 120_000));
+          break;
+        case 'all step':
+          await Promise.all(callers.map((each) => each.advance()));
+          break;
+        case 'approve':
+        case 'edit': {
+          const [approver] = caller.asked?.draft.call.question.approvers ?? [];
+          const edits = event.do === 'edit' && name !== 'hook' ? { amount: 10 } : undefined;
+          if (approver !== undefined && 'id' in approver) await caller.approve(approver.id, edits);
+          break;
+        }
+        case 'happened':
+        case 'failed':
+        case 'unknown':
+          await caller.report(event.do);
+          if (event.do === 'failed' && holders.get(caller.id) === caller) failed.add(caller.id);
+          break;
+        default:
+          rules = loadRulesText('rules.yaml', RULES[event.do]);
       }
-      if (caller.answer !== 'run') continue;
-      expect([undefined, caller]).toContain(holders.get(caller.id));
-      holders.set(caller.id, caller);
+      for (const running of callers.filter(({ answer }) => answer === 'run')) {
+        expect([undefined, running]).toContain(holders.get(running.id));
+        holders.set(running.id, running);
+      }
       expect([...holders.keys()].filter((id) => !failed.has(id)).length).toBeLessThanOrEqual(1);
     }
     const entries = await deps.store.ledger.listEntries({ run: `session/${agent}/s`, type: 'effect.claimed' });
     expect(entries.map(({ body }) => body['draftId'])).toEqual([...holders.keys()]);
-    claims += entries.length;
+    for (const id of holders.keys()) {
+      const state = (await deps.store.requests.get(id))?.state;
+      seen.claims += 1;
+      if (state?.question !== undefined) seen.approved += 1;
+      if (state?.draft?.edited !== undefined) seen.edited += 1;
+    }
   });
-  await fc.assert(property, { seed, numRuns: 30 });
-  expect(claims).toBeGreaterThan(20);
+  await fc.assert(property, { seed, numRuns: 24, endOnFailure: true });
+  expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });

@@ -52,6 +52,10 @@ export function createHookEntrance(
       const result = readDecision(request);
       return result === undefined || appliesToSession(result, sessionId);
     },
+    isGrant(request) {
+      const result = readDecision(request);
+      return result?.status === 'approved' && result.action.payload[ALLOWED_FOR] === sessionId;
+    },
   };
 }
 

@@ -44,7 +44,8 @@ export function createServerToolEntrance(
       const loaded = await session.loadAppliedRules?.();
       const applied = loaded && judgeApplied(input, loaded);
       const isSilent = applied === undefined || (applied.line === undefined && DEFAULTS.includes(applied.rule));
-      return { ...(isSilent ? own : combineRulings(own, applied)), concern };
+      const followsApplied = session.loadAppliedRules !== undefined || undefined;
+      return { ...(isSilent ? own : combineRulings(own, applied)), concern, followsApplied };
     },
     describe: () => ({ folder: session.folder }),
     isDecidedFor: () => true,

@@ -45,14 +45,18 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
   const { tool, folder } = call;
   const about = { tool, folder, repository: basename(project), decision: shorten(decision), input: {} };
   const from = { client: hook.client, session: call.session.slice(0, 200) };
-  if (decision.verdict === 'ask') {
-    const asked = { ...about, input: call.input as JsonObject, ...(approvers && { approvers: [...approvers] }) };
-    const answer = await awaitDecision(from, asked, Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), hook);
-    return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
+  if (decision.verdict === 'deny') {
+    await tell({ ...from, call: { ...about, input: { command: createCallTitle(call) } } }, hook);
+    return formatRefusalAnswer(hook.client, denial);
   }
-  if (decision.verdict === 'allow') return (await tell({ ...from, call: about }, hook))?.output || answerAllowed();
-  await tell({ ...from, call: { ...about, input: { command: createCallTitle(call) } } }, hook);
-  return formatRefusalAnswer(hook.client, denial);
+  if (decision.verdict === 'allow') {
+    const told = await tell({ ...from, call: about }, hook);
+    if (told?.needsInput !== true) return told?.output || answerAllowed();
+  }
+  const whole = { ...about, input: call.input as JsonObject, isWhole: true as const };
+  const asked = { ...whole, ...(approvers && { approvers: [...approvers] }) };
+  const answer = await awaitDecision(from, asked, Math.min(rules.waitSeconds, LONGEST_WAIT_SECONDS), hook);
+  return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
 }
 
 function shorten({ instead: _instead, ...decision }: Decision): TeamCall['decision'] {

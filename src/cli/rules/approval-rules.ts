@@ -27,6 +27,8 @@ const ANY_OTHER = '*';
 const NO_RULES = 'These are the defaults. To change them, set approvals.rules in the file that MANDATE_CONFIG names.';
 const WHO =
   'An agent can never approve its own action. The approval of the person who requested it counts only with "mandate dev" or MANDATE_TRUST_NAMESPACE=yes.';
+const HOOKS =
+  "For a coding client's own tools, such as tool:Bash, a rule only sets the approvers of the calls that ask: a call that the rules file allows runs without approval. For the tool of an MCP server, a rule also holds the allowed calls that reach this server.";
 
 /** Returns the minimum requirements for each kind of action, and for each tool that has its own. */
 export async function listApprovalRules(config: Config): Promise<KindRule[]> {
@@ -62,6 +64,7 @@ export function formatApprovalRules(rules: readonly KindRule[], { approvalRules 
     ]),
     '',
     wrapText('', Object.keys(approvalRules).length === 0 ? `${NO_RULES} ${WHO}` : WHO),
+    ...(Object.keys(approvalRules).some(isToolSubject) ? [wrapText('', HOOKS)] : []),
   ].join('\n');
 }
 

@@ -53,8 +53,10 @@ export const HookMessage = z.object({
   call: z
     .object({
       tool: Short.min(1),
-      /** Whole only for a call that needs a person. */
+      /** Whole only for a call that needs a person, and with `isWhole`. */
       input: JsonObject,
+      /** Set if an allowed call is sent again with its arguments, after `needsInput`. */
+      isWhole: z.literal(true).exactOptional(),
       folder: Long,
       repository: Long,
       decision: HookDecision,
@@ -76,6 +78,8 @@ export const HookAnswer = z.object({
   output: z.string(),
   /** Whether the hook may send the message again to wait longer. */
   isWaiting: z.boolean(),
+  /** Set if the server restricts the tool of an allowed call, which the hook then sends again with its arguments. */
+  needsInput: z.literal(true).exactOptional(),
   notice: z.object({ heading: z.string(), call: z.string(), link: z.string() }).exactOptional(),
 });
 export type HookAnswer = z.infer<typeof HookAnswer>;

@@ -1,4 +1,5 @@
 import type { Context } from '../context.ts';
+import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../rule-line.ts';
 import { judgeCall } from '../rule-set.ts';
 import type { Judgement, RuleSet } from '../rule-set.ts';
@@ -22,7 +23,9 @@ export function decideCall(call: ToolCall, context: Context, rules: RuleSet): De
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;
   const decision: Decision = isRequested ? { ...judgement, verdict: 'ask', reason } : judgement;
-  return decision.verdict === 'ask' && rules.approvers !== undefined
+  // An approval rule can make an allowed call of an MCP tool ask.
+  const mayAsk = decision.verdict === 'ask' || (decision.verdict === 'allow' && isMcpTool(call.tool));
+  return mayAsk && rules.approvers !== undefined
     ? { ...decision, terms: completeTerms(decision.terms, rules.approvers) }
     : decision;
 }
@@ -38,7 +41,7 @@ export function explainDenial({ rule, because, instead, isFinal }: Judgement, ca
 function explainRequest(call: ToolCall): string | undefined {
   if (findCommand(call) !== undefined && !call.tool.endsWith('patch'))
     return 'If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.';
-  return /^mcp[_:]/i.test(call.tool)
+  return isMcpTool(call.tool)
     ? undefined
     : 'If you need exactly this change, make it with a shell command that ends in " # ask: REASON".';
 }

@@ -30,6 +30,8 @@ export interface CallState {
   readonly rules?: string | undefined;
   /** Set with `rules` for the tool of an MCP server. */
   readonly serverTool?: ServerTool | undefined;
+  /** Set if the rules that an operator applies restrict the call, beside those of its folder. */
+  readonly followsApplied?: true | undefined;
   /** The digest of the attempt that has claimed the call. */
   readonly holder?: string | undefined;
   /** How often the holder has asked for its claim again. */

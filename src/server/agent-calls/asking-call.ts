@@ -30,7 +30,8 @@ export async function answerAskingCall(
 ): Promise<string> {
   if (calls === undefined) throw new Error('This server does not govern the calls of tools.');
   const approvers = user === undefined ? [] : [{ id: user }];
-  if ((decision.terms?.approvers ?? approvers).length === 0 && decision.budget === undefined) {
+  const needsPeople = decision.verdict === 'ask' && decision.budget === undefined;
+  if (needsPeople && (decision.terms?.approvers ?? approvers).length === 0) {
     return formatRefusalAnswer(
       hook.client,
       `A person must approve this call (rule ${decision.rule}), but mandate.rules.yaml names no approvers. Ask the person who runs you to add approvers to the file.`,

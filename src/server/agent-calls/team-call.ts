@@ -1,4 +1,5 @@
 import type { HookDecision } from '../../calls/entrances/hook.ts';
+import { isWithin } from '../../calls/ruling.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
@@ -22,6 +23,11 @@ export function readTeamSession(agent: string, { client: name, session }: HookMe
   );
 }
 
+/** Returns whether a hook has sent the arguments of its call. For an allowed call, it does so only on request. */
+export function hasInput({ decision, isWhole }: TeamCall): boolean {
+  return decision.verdict === 'ask' || (decision.verdict === 'allow' && isWhole === true);
+}
+
 /** Judges the call of a hook on another machine, by its decision and by the rules of its agent. */
 export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<LoadedRules>): Promise<JudgedCall> {
   const { decision, rules, judgeAgain } = await followRules(loadRules, (loaded) => adoptDecision(call, loaded));
@@ -34,7 +40,7 @@ export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<Loa
  */
 export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
   const { rules } = loaded;
-  if (call.decision.verdict !== 'ask') return call.decision;
+  if (!hasInput(call)) return call.decision;
   if (loaded.faults !== undefined) {
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
@@ -43,16 +49,23 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
   const source = { loaded, folder: '' };
   const denial = findDenial(call, rules);
   if (denial !== undefined) return { ...denial, source };
-  const hasTerms = rules.lines.some(({ terms }) => terms !== undefined);
-  const [own] = hasTerms ? judgeExampleCalls([{ tool, input }], rules) : [];
+  const lines = rules.lines.filter(({ line }) => line !== undefined);
+  const [own] = lines.length > 0 ? judgeExampleCalls([{ tool, input }], { ...rules, lines }) : [];
   if (own?.isFinal === true) return { ...own, source };
-  const { budget, terms, ...asked }: Decision = call.decision;
   return {
-    ...asked,
-    // The hook's budget would let the call pass the approvers of the server's line.
-    ...(own?.terms === undefined && budget !== undefined && { budget }),
-    terms: completeTerms(mergeTerms(own?.terms, terms), rules.approvers ?? call.approvers),
+    ...(own === undefined || own.verdict === 'allow' ? call.decision : pickStricter(call.decision, { ...own, source })),
+    terms: completeTerms(mergeTerms(own?.terms, call.decision.terms), rules.approvers ?? call.approvers),
   };
+}
+
+/** Returns the decision that keeps both restrictions. A budget must not let a call pass the other side's line. */
+function pickStricter(hook: Decision, own: HookDecision): HookDecision {
+  const isAsking = hook.verdict === 'ask' && hook.budget === undefined;
+  if (isAsking || isWithin(hook.budget, own.budget)) return hook;
+  const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
+  if (budget === undefined) return asking;
+  if (hook.budget === undefined || isWithin(budget, hook.budget)) return { ...asking, budget };
+  return { ...asking, because: "your rules and those of your team's server have different budgets for this call" };
 }
 
 /**

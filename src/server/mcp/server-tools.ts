@@ -62,7 +62,7 @@ export async function callServerTool(
     isUnrestricted(await entrance.judge(input)) &&
     concern === undefined &&
     continuation === undefined &&
-    !gateway.calls.hasApprovalRule(tool) &&
+    !gateway.calls.isRestricted(tool) &&
     (await admitReading(exchange, tool))
   )
     return read({ method: 'tools/call', params: { name, arguments: input } }, name, upstream, exchange);

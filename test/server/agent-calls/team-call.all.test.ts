@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../../src/config/agent-rules.ts';
+import { judgeExampleCalls } from '../../../src/judge/corpus.ts';
+import type { Judgement } from '../../../src/judge/rule-set.ts';
 import { adoptDecision } from '../../../src/server/agent-calls/team-call.ts';
 
 const LAPTOP = { approvers: [{ id: 'bo' }, { id: 'cy' }], quorum: 2 };
@@ -22,4 +24,27 @@ it.each([
   );
 
   expect(decision.terms).toEqual(terms);
+});
+
+const allowWithin = (max: number, run = 'npm run deploy'): string =>
+  `allow: [{ run: ${run}, budget: { max: ${max}, per: 24h } }]`;
+
+it.each([
+  ['approvers: [boss]\nask: [npm run deploy]', undefined],
+  [allowWithin(1), '1 call per 24h'],
+  [allowWithin(500), '100 calls per 24h'],
+  [allowWithin(500, 'npm run'), undefined],
+  ['ask: [make]', '100 calls per 24h'],
+])("under the server's rules %j, the laptop's budget becomes %s", (text, budget) => {
+  const call = {
+    tool: 'Bash',
+    input: { command: 'npm run deploy' },
+    folder: '/shop',
+    repository: 'shop',
+    waitSeconds: 0,
+  };
+  const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', allowWithin(100))) as [Judgement];
+  const adopted = adoptDecision({ ...call, decision }, { rules: parseCodingAgentRules('rules.yaml', text) });
+
+  expect([adopted.verdict, adopted.budget?.text]).toEqual(['ask', budget]);
 });

@@ -4,11 +4,16 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import type { CallDeps } from '../../../src/calls/deps.ts';
+import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
+import type { McpRules } from '../../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../../src/calls/gate.ts';
 import type { Calls } from '../../../src/calls/gate.ts';
 import { createMandate } from '../../../src/client.ts';
 import { loadRulesText } from '../../../src/config/agent-rules.ts';
 import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
+import { ToolCall } from '../../../src/contract/call/call.ts';
+import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { CallsTarget } from '../../../src/policy/pause.ts';
 import { createMcpEntrance } from '../../../src/server/mcp/entrance.ts';
 import { startPageServer } from '../../../src/server/server.ts';
@@ -19,6 +24,7 @@ import { until } from '../../support/until.ts';
 const BANK = fileURLToPath(new URL('../../mcp/fixtures/bank.mjs', import.meta.url));
 
 let world: HookWorld;
+let deps: CallDeps;
 let calls: Calls;
 let url: string;
 let project: string;
@@ -29,16 +35,18 @@ beforeAll(async () => {
   world = await HookWorld.start();
   const { config, client, store, folder: dataFolder } = world.mandate;
   const load = (text: string): ReturnType<typeof loadRulesText> => loadRulesText('applied.yaml', text);
-  calls = createCalls({
+  const cooldown = { seconds: 0, byTool: { 'tool:balance': 3_600 } };
+  deps = {
     ...config,
     client,
     store,
     user: 'ana',
     trustNamespace: true,
-    limits: { limits: undefined, perAgent: undefined },
+    limits: { limits: undefined, perAgent: Limits.parse({ cooldown, hourlyCap: null, breaker: null, thermal: null }) },
     loadRules: async () => load(applied ?? ''),
     loadAppliedRules: async () => (applied === undefined ? undefined : load(applied)),
-  });
+  };
+  calls = createCalls(deps);
   mkdirSync(join((project = join(world.project, 'bank')), '.git'), { recursive: true });
   const servers = [{ name: 'bank', launch: { command: process.execPath, args: [BANK], env: {} } }];
   saveWrappedFile(dataFolder, {
@@ -218,6 +226,39 @@ describe('an MCP server over HTTP', () => {
     applied = 'ask: [{ tool: pay, approvers: [cy] }]';
     await approve(await findRequest('bea', former), 'cy');
     expect(await waiting).toContain('pay bea 0 done');
+  });
+
+  it('holds a reading tool that a cooldown names', async () => {
+    applied = undefined;
+    const call = await connect('wait: 1s', await issueAgentKey(world.mandate.store, 'reader'));
+    expect(await call('balance', 'dora')).not.toContain('Not executed');
+    void call('balance', 'emil').catch(() => undefined);
+
+    await until('the deferral', async () =>
+      (await world.mandate.store.toolCalls.listUnclaimed()).some(
+        ({ state: { draft } }) => draft.request.agent === 'reader' && draft.deferred?.result === 'debounced',
+      ),
+    );
+  });
+
+  it('loses its request to an applied denial, also if it never asks again', async () => {
+    applied = undefined;
+    writeFileSync(join(project, 'mandate.rules.yaml'), '');
+    const session = { folder: project, loadRules: async () => loadRulesText('rules.yaml', '') };
+    const tool = { server: 'bank', name: 'pay', isReading: false, folder: project };
+    const ask = async (to: string, more: Partial<McpRules>): Promise<string> => {
+      const call = ToolCall.parse({ session: 'absent', tool: 'bank/pay', input: { to } });
+      await calls.govern('laptop', call, {}, createServerToolEntrance({ ...session, ...more }, tool, { to }));
+      return findRequest(to);
+    };
+    const overHttp = await ask('finn', { loadAppliedRules: () => calls.loadAppliedRules('laptop') });
+    const overPipe = await ask('gina', {});
+    applied = 'deny: [{ tool: pay }]';
+    await until('the withdrawal', async () => {
+      await createCalls(deps).recheck();
+      return (await world.client.draft(overHttp)).status === 'cancelled';
+    });
+    expect(await world.client.draft(overPipe)).toMatchObject({ status: 'pending' });
   });
 
   it('claims nothing with a key that was revoked during the wait', async () => {

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { createCall, toQuestion } from '../../../calls/call.ts';
-import type { Call, Connection } from '../../../calls/call.ts';
+import type { Connection } from '../../../calls/call.ts';
 import { createHookEntrance, toPlace } from '../../../calls/entrances/hook.ts';
 import type { HookDecision } from '../../../calls/entrances/hook.ts';
 import type { Calls } from '../../../calls/gate.ts';
@@ -10,9 +9,8 @@ import type { CallAnswer, ToolCall } from '../../../contract/call/call.ts';
 import { digestOf } from '../../../contract/canonical.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
+import { isMcpTool } from '../../../judge/mcp.ts';
 import { INCIDENTAL_FIELDS, isShellTool } from '../../../judge/tools.ts';
-import { meetsTerms } from '../../../policy/call/terms.ts';
-import { wasToldOfGap } from '../../../policy/dispatch/gap.ts';
 import { listTexts } from '../../../policy/run/template.ts';
 import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
 import type { Store } from '../../../store/open.ts';
@@ -45,8 +43,14 @@ export type HookAnswer =
   | { readonly verdict: 'deny'; readonly reason: string }
   | { readonly verdict: 'waiting'; readonly requestId: string; readonly reason: string };
 
-// How many decisions about the same call are searched for one that lasts for the session.
-const MAX_DECISIONS = 200;
+/** Returns whether a call must pass the gate. The allowed calls of a client's own tools never do. */
+export function needsGate(
+  { tool }: Pick<HookCall, 'tool'>,
+  { verdict }: Pick<HookDecision, 'verdict'>,
+  calls: Calls | undefined,
+): boolean {
+  return verdict === 'ask' || (verdict === 'allow' && isMcpTool(tool) && calls?.isRestricted(tool) === true);
+}
 
 /** Asks people about a call. Returns `waiting` if they take too long, or if `signal` ends the wait. */
 export async function askAboutCall(
@@ -75,9 +79,14 @@ export async function askAboutCall(
   };
   const entrance = createHookEntrance(call, decision, question, terms.judgeAgain);
   const connection = { signal, checkKey, onWaiting };
+  const earlier = {
+    sessionId,
+    target: { tool: call.tool, ...place },
+    input,
+    isRestricted: calls.isRestricted(call.tool),
+  };
   const answer =
-    (await findEarlierRequest({ sessionId, target: { tool: call.tool, ...place }, input }, terms, store, signal)) ??
-    (await findSessionApproval(createCall({ agent, given, entrance, connection }, undefined), store)) ??
+    (await findEarlierRequest(earlier, terms, store, signal)) ??
     (await calls.govern(agent, given, connection, entrance));
   const { id: requestId = '', status } = answer;
   if (status === 'waiting' || status === 'ready') return leaveWaiting(answer, call, decision, deps);
@@ -119,26 +128,7 @@ function toToolCall(call: HookCall, place: JsonObject): ToolCall {
   };
 }
 
-/** Returns the approval with which people have allowed a call for the rest of a session, unless it waits for its claim. */
-async function findSessionApproval(
-  call: Call,
-  { gaps, toolCalls }: AskingDeps['store'],
-): Promise<{ readonly status: 'covered'; readonly id: string } | undefined> {
-  const decided = await toolCalls.listAsked(call.identity, MAX_DECISIONS);
-  const ruling = await call.entrance.judge(call.given.input);
-  const gap = decided.length === 0 ? undefined : await gaps.get();
-  const found = decided.find(({ state }) => {
-    const result = readDecision(state);
-    if (result?.status !== 'approved' || result.action.payload[ALLOWED_FOR] !== call.sessionId) return false;
-    if (gap !== undefined && !wasToldOfGap(state, gap)) return false;
-    if (state.draft.restoredFrom !== undefined && state.draft.status !== 'completed') return false;
-    return !state.draft.call.isWithdrawn && (ruling.isFaulty === true || meetsTerms(state, toQuestion(call, ruling)));
-  });
-  return found === undefined || ruling.verdict === 'deny' || found.state.draft.status === 'approved'
-    ? undefined
-    : { status: 'covered', id: found.state.requestId };
-}
-
+/** Allows a call that a request of an earlier release covers. */
 async function allowCovered(
   { requestId, agent }: { readonly requestId: string; readonly agent: string },
   call: HookCall,
@@ -168,7 +158,7 @@ async function leaveWaiting(
   const isHeld = (await store.requests.get(requestId))?.state.draft?.deferred !== undefined;
   if (isHeld && 'message' in answer) return deny(answer.message ?? '');
   await store.agentSessions.saveRequestToReportLater(toSessionId(call), requestId);
-  const reason = `Waiting for approval: request ${requestId} (rule ${rule}). Continue with other work, and make exactly the same call again later.`;
+  const reason = `Waiting for approval: request ${requestId}${rule === '' ? '' : ` (rule ${rule})`}. Continue with other work, and make exactly the same call again later.`;
   return { verdict: 'waiting', requestId, reason };
 }
 

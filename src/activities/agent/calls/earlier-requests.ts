@@ -16,13 +16,15 @@ interface EarlierCall {
   readonly sessionId: string;
   readonly target: JsonObject;
   readonly input: HookCall['input'];
+  /** Whether an approval rule or a cooldown names the tool. Only the gate checks these. */
+  readonly isRestricted: boolean;
 }
 
 const LOOK_EVERY_MS = 500;
 
 /** Waits for an earlier release's request about a call, and uses its approval. Returns undefined if none applies. */
 export async function findEarlierRequest(
-  { sessionId, target, input }: EarlierCall,
+  { sessionId, target, input, isRestricted }: EarlierCall,
   { waitSeconds }: { readonly waitSeconds: number },
   { gaps, requests, usedApprovals }: Pick<Store, 'gaps' | 'requests' | 'usedApprovals'>,
   signal: AbortSignal,
@@ -49,6 +51,7 @@ export async function findEarlierRequest(
     // Its approvers knew nothing of a later restore.
     if ((await gaps.get()) !== undefined) continue;
     const isForSession = result.action.payload[ALLOWED_FOR] === sessionId;
+    if (isForSession && isRestricted) continue;
     if (isForSession || (await usedApprovals.markUsed(id))) return { status: 'covered', id };
   }
 }

@@ -19,7 +19,7 @@ import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
 import { CALL_DENIED, describeForbiddenCall } from '../../../policy/call/denial-text.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { askAboutCall } from '../calls/ask-people.ts';
+import { askAboutCall, needsGate } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
 import { explainPause } from '../calls/explain.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
@@ -81,7 +81,7 @@ export class Calls {
     const called = { agent: agent.spec.stage.agent.id, tool: call.tool };
     const { pause } = await deps.store.agentSessions.getStatus(toSessionId(call), called);
     if (pause !== undefined) return explainPause(pause);
-    const rejection = decision.verdict === 'ask' ? await this.askPeople(call, decision, gone) : undefined;
+    const rejection = needsGate(call, decision, deps.calls) ? await this.askPeople(call, decision, gone) : undefined;
     if (rejection === undefined) this.allowed += 1;
     return rejection;
   }
