@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { needsGate } from '../../src/activities/agent/calls/ask-people.ts';
 import { createCall } from '../../src/calls/call.ts';
@@ -220,7 +220,7 @@ it.each(ENTRANCES)(
       const isDenied = isNamed && added.when !== (amount > 50 ? 'input.amount <= 50' : 'input.amount > 50');
 
       expect(await judge(denyFirst(lines, added))).toBeLessThanOrEqual(isDenied ? 0 : before);
-      if (isDenied) expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(1);
+      expect(await judge(toRules([{ ...added, verdict: 'ask' }, ...lines]))).toBeLessThanOrEqual(isDenied ? 1 : 3);
       expect(await judge(rules, { [`tool:${added.tool}`]: {} })).toBe(isNamed ? Math.min(before, 1) : before);
     });
     await fc.assert(property, { seed, numRuns: 100 });
@@ -279,7 +279,7 @@ it.each(['framework', 'mcp', 'mcp with applied rules'] as const)(
         );
       const first = send('first');
       expect(await first.finish()).toBe('run');
-      if (isApproved) expect(await send('second', { attempt: undefined }).finish()).toBe('ready');
+      expect(isApproved ? await send('second', { attempt: undefined }).finish() : 'ready').toBe('ready');
 
       const order = { by: 'ana', reason: 'audit', time: new Date().toISOString() };
       if (restriction === 'deny line') rules = denyFirst(lines, { verdict: 'deny', tool });

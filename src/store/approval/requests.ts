@@ -299,7 +299,8 @@ async function saveRequestChange<Answer>(
 export function toRequestColumns(state: RequestState) {
   const { question, draft } = state;
   const isOpen = question !== undefined && !isEnded(question.approval);
-  const endedAtMs = question?.approval.endedAtMs;
+  // An inherited approval is no further decision.
+  const endedAtMs = question?.approvedIn === undefined ? question?.approval.endedAtMs : undefined;
   return {
     run: question?.subject.run ?? draft?.request.run ?? null,
     agent: draft?.request.agent ?? (question === undefined ? null : subjectAgentOf(question.approval.terms)),

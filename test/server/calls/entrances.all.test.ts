@@ -102,7 +102,11 @@ const findRequest = (text: string, except = ''): Promise<string> =>
 
 async function whilePaused<Result>(target: CallsTarget, act: () => Promise<Result>): Promise<Result> {
   await world.mandate.store.pauses.pause(target, byAna());
-  return act().finally(() => world.mandate.store.pauses.resume(target, byAna()));
+  try {
+    return await act();
+  } finally {
+    await world.mandate.store.pauses.resume(target, byAna());
+  }
 }
 
 describe('a hook', () => {
@@ -235,8 +239,8 @@ describe('an MCP server over HTTP', () => {
     void call('balance', 'emil').catch(() => undefined);
 
     await until('the deferral', async () =>
-      (await world.mandate.store.toolCalls.listUnclaimed()).some(
-        ({ state: { draft } }) => draft.request.agent === 'reader' && draft.deferred?.result === 'debounced',
+      (await world.mandate.store.ledger.listEntries({ type: 'draft.deferred' })).some(
+        ({ body }) => body['result'] === 'debounced',
       ),
     );
   });
