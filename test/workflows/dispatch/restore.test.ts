@@ -12,6 +12,7 @@ import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
 import { backUp } from '../../support/backup.ts';
 import type { Backup } from '../../support/backup.ts';
 import { aDispatch, approve, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
+import { closeGap } from '../../support/gap.ts';
 import { startMandate } from '../../support/mandate.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import type { Mandate } from '../../support/mandate.ts';
@@ -49,6 +50,8 @@ async function startAgain(): Promise<AcceptedWorkflow[]> {
   const deps = { workflows: client.workflow, store, limits: { limits: undefined, perAgent: undefined } };
   await guardAgainstLoss(deps);
   const accepted = await acceptLostWorkflows(deps);
+  // The first backup is older than Temporal's first mark.
+  await closeGap(store);
   while ((await store.globalStops.getGlobalStop()) !== undefined) {
     const orderId = randomUUID();
     await store.globalStops.resumeNextStep({ orderId, by: 'olga', reason: 'accepted', time: new Date().toISOString() });
