@@ -11,7 +11,7 @@ import { followRun } from './client/run/follow.ts';
 import { waitForRequestView } from './client/approval/look-up-request.ts';
 import { precheckInput, readThrough } from './client/read-from-worker.ts';
 import { createRemoteMandate } from './client/remote.ts';
-import { askPeople, requestAgentPromotion } from './client/approval/request.ts';
+import { askApprovers, requestAgentPromotion } from './client/approval/request.ts';
 import { createOrders } from './client/orders.ts';
 import { createReader } from './client/reader.ts';
 import { sendRunOrder } from './client/run/operate.ts';
@@ -124,7 +124,7 @@ export function createMandate(client: Client | ApiAccess, { token }: { readonly 
 
     result: async (runId) => waitForReport(client, runId),
 
-    ask: async (request, options) => askPeople(client, request, { ...options, ...omitUndefined({ token }) }),
+    ask: async (request, options) => askApprovers(client, request, { ...options, ...omitUndefined({ token }) }),
 
     decide: async (requestId, decision) => sendDecision(client, requestId, decision),
 

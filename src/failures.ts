@@ -44,7 +44,7 @@ export function createFailure(
 }
 
 /** Parses external input. Throws `InvalidInput` with each field, the given value and what is allowed. */
-export function parseInput<S extends z.ZodType>(schema: S, value: unknown, subject: string): z.output<S> {
+export function parseExternalInput<S extends z.ZodType>(schema: S, value: unknown, subject: string): z.output<S> {
   const parsed = schema.safeParse(value);
   if (parsed.success) return parsed.data;
   throw createFailure('InvalidInput', `${subject}: ${summarizeIssues(parsed.error, value)}`);

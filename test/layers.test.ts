@@ -83,7 +83,7 @@ it('workflows load neither schemas nor hashing, which would slow down each run',
 
 it.each([
   'cli/access/reader.ts',
-  'cli/access/session.ts',
+  'cli/access/connect.ts',
   'cli/dispatch/limits.ts',
   'cli/dispatch/executor.ts',
   'client/remote.ts',
@@ -132,7 +132,6 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
-  if (/^config\/(?:agent-rules|rule-line|yaml|yaml-errors|decode-text)\.ts$/.test(file)) return 'rules';
   const name = file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
   // The gate uses activities, and those of coding agents use the gate.
   return name === 'calls' ? 'activities' : name;

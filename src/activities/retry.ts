@@ -4,7 +4,7 @@ import { RetryPolicy } from '../contract/dispatch/limits.ts';
 import { summarizeIssues } from '../contract/issues.ts';
 import { ATTEMPT_MS, DEFAULT_RETRY } from '../contract/retry.ts';
 import { errorMessage } from '../contract/text.ts';
-import type { CallAttempt, Calls } from '../store/dispatch/calls.ts';
+import type { CallAttempt, CallAttemptLog } from '../store/dispatch/calls.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 
 interface AttemptOptions<T> {
@@ -15,8 +15,8 @@ interface AttemptOptions<T> {
   /** Makes the call. Its signal fires at the end of the attempt, after which the result is ignored. */
   readonly call: (signal: AbortSignal, attemptNumber: number) => Promise<T>;
   readonly timeoutMs?: number;
-  readonly log: Pick<Calls, 'saveAttempt'>;
-  readonly clock?: Clock;
+  readonly log: Pick<CallAttemptLog, 'saveAttempt'>;
+  readonly clock?: RetryClock;
   /** Fires when the result is no longer needed, for example if the activity is cancelled. */
   readonly signal?: AbortSignal;
 }
@@ -101,7 +101,7 @@ function retryDelayMs({ initialSeconds, factor, maxSeconds }: RetryPolicy, attem
   return Math.round(Math.min(initialSeconds * factor ** (attempt - 1), maxSeconds) * 1_000);
 }
 
-export interface Clock {
+export interface RetryClock {
   now(): number;
   /** Rejects when the signal fires. */
   sleep(ms: number, signal?: AbortSignal): Promise<void>;
@@ -110,7 +110,7 @@ export interface Clock {
 // Longer timers would fire immediately.
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-const realClock: Clock = {
+const realClock: RetryClock = {
   now: () => Date.now(),
   sleep: (ms, signal) => sleep(Math.min(ms, LONGEST_TIMER_MS), undefined, signal === undefined ? {} : { signal }),
 };
@@ -140,7 +140,7 @@ function logAttemptStart<T>(
 async function callWithTimeout<T>(
   { call, timeoutMs = ATTEMPT_MS, signal }: AttemptOptions<T>,
   number: number,
-  clock: Clock,
+  clock: RetryClock,
 ): Promise<T> {
   const over = new AbortController();
   const rejectAfterTimeout = async (): Promise<never> => {

@@ -18,7 +18,7 @@ interface Asking {
 }
 
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
-export async function askPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
+export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
   return tellWorkflow(deps.client, await changeCall(asking.action, deps.store, (draft) => reopen(draft, call, asking)));
 }
 

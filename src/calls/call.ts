@@ -35,7 +35,7 @@ export interface Description {
 }
 
 /** The link to a caller that waits for its answer. */
-export interface Connection {
+export interface CallerLink {
   /** Ends the wait. A caller that has gone claims nothing. */
   readonly signal?: AbortSignal | undefined;
   /** Rejects if the caller's agent key is no longer valid. Missing for callers on this machine. */
@@ -49,7 +49,7 @@ export interface Call {
   readonly agent: string;
   readonly given: ToolCall;
   readonly entrance: Entrance;
-  readonly connection: Connection;
+  readonly connection: CallerLink;
   readonly sessionId: string;
   readonly folder: string;
   /** Empty if the caller has none. */

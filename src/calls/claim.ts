@@ -53,7 +53,7 @@ async function saveClaim(
   const { nowMs } = caller;
   // The call that executes the tool says how long it takes.
   const before = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
-  const claim = toClaim(before, nowMs);
+  const claim = toClaimRequest(before, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
   const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
   const claiming = deps.store.requests.claimRequestEffect(
@@ -139,7 +139,7 @@ async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'
 // The signature of a draft protects the credentials of an executor. A caller uses its own.
 const UNSIGNED = 'unsigned';
 
-export function toClaim({ requestId: id, createdAtMs, draft }: CallRequest, claimedMs: number): ClaimRequest {
+export function toClaimRequest({ requestId: id, createdAtMs, draft }: CallRequest, claimedMs: number): ClaimRequest {
   const { agent, run, timeoutSeconds } = draft.request;
   const [action, digest] = [currentAction(draft), currentDigest(draft)];
   const toTime = (ms: number): string => new Date(ms).toISOString();

@@ -12,7 +12,7 @@ import { withinTime } from './workflow.ts';
 // id can be used once, so a claim that a restored database has lost cannot be made again.
 
 /** The input of the activity. */
-export interface ClaimCopy {
+export interface ClaimCopyInput {
   readonly state: CallRequest;
   readonly version: number;
   readonly budget?: BudgetUse;
@@ -28,7 +28,7 @@ const REASONS = { happened: 'The call took effect.', failed: 'The call did not t
 const ORIGINS = new WeakMap<Store, string>();
 
 /** Stores the copy of a claim. Returns false if Temporal has the copy of another claim of the same action. */
-export async function storeCopy(copy: ClaimCopy, { client, store }: OutcomeDeps): Promise<boolean> {
+export async function storeCopy(copy: ClaimCopyInput, { client, store }: OutcomeDeps): Promise<boolean> {
   const { requestId, draft } = copy.state;
   const id = await getCopyId(requestId, store);
   try {
@@ -60,11 +60,11 @@ export async function endCopy(id: string, outcome: KnownOutcome, { client, store
 export async function readCopy(
   client: Client,
   activityId: string,
-): Promise<{ readonly copy: ClaimCopy | undefined; readonly outcome: KnownOutcome | undefined }> {
+): Promise<{ readonly copy: ClaimCopyInput | undefined; readonly outcome: KnownOutcome | undefined }> {
   const description = await withinTime(client, () =>
     client.activity.getHandle(activityId).describe({ includeInput: true, includeOutcome: true }),
   );
-  const [copy] = (await description.getInput<[ClaimCopy]>()) ?? [];
+  const [copy] = (await description.getInput<[ClaimCopyInput]>()) ?? [];
   const reason = (await description.getOutcomeFailure())?.message;
   return { copy, outcome: OUTCOMES.find((each) => REASONS[each] === reason) };
 }

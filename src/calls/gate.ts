@@ -5,9 +5,9 @@ import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
-import { askPeople } from './ask.ts';
+import { passToPeople } from './ask.ts';
 import { createCall } from './call.ts';
-import type { Call, Connection, Entrance } from './call.ts';
+import type { Call, CallerLink, Entrance } from './call.ts';
 import type { Changed } from './change.ts';
 import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
@@ -29,8 +29,8 @@ export interface Calls {
    * Finds or creates the action of a call, waits up to `waitSeconds`, and claims the action once it is approved. The
    * default entrance is that of frameworks.
    */
-  govern(agent: string, call: ToolCall, connection?: Connection, entrance?: Entrance): Promise<CallAnswer>;
-  report(agent: string, id: string, outcome: CallOutcome, connection?: Connection): Promise<OutcomeAnswer>;
+  govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
+  report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
   withdraw(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
   /** Withdraws the requests of absent agents that changed rules deny. Call it at intervals. */
@@ -121,7 +121,7 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'end':
       return endAction(step.action, step.obstacle, deps);
     case 'ask':
-      return askPeople(call, step, deps);
+      return passToPeople(call, step, deps);
     case 'claim':
       return claimCall(call, step.action, step.ruling, deps);
     case 'repeat claim':

@@ -1,5 +1,5 @@
 import { existsSync } from 'node:fs';
-import { loadCodingAgentRules } from '../config/agent-rules.ts';
+import { loadCodingAgentRules } from '../rules/file.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';

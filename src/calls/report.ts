@@ -11,7 +11,7 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
 import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
 import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
-import type { Connection } from './call.ts';
+import type { CallerLink } from './call.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { endWorkflow, startWorkflow, wakeWorkflow } from './workflow.ts';
 import { endCopy } from './copy.ts';
@@ -26,7 +26,7 @@ const PAGE = 200;
 
 /** Records the outcome that an agent reports. The first outcome counts; a later one of the holder is added. */
 export async function reportOutcome(
-  { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: Connection },
+  { agent, id, connection }: { readonly agent: string; readonly id: string; readonly connection: CallerLink },
   { attempt, outcome, result, error, unstarted }: CallOutcome,
   deps: OutcomeDeps,
 ): Promise<OutcomeAnswer> {

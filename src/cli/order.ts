@@ -9,7 +9,7 @@ import { findEnvironment } from '../dev/environment.ts';
 import { escapeControls } from '../policy/plain-text.ts';
 import { currentUser, getTokenRejectingAsConflict } from './access/current-user.ts';
 import { readEffectiveAccessSettings, refuseCommand } from './access/operator.ts';
-import { withMandate } from './access/session.ts';
+import { withMandate } from './access/connect.ts';
 import { hasAccessToWorkersStore, withStore } from './access/store.ts';
 import { EXIT } from './errors.ts';
 import { printAnswer } from './output.ts';

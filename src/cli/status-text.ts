@@ -22,7 +22,7 @@ export interface Activity {
   readonly error?: string;
 }
 
-export interface Status extends Activity {
+export interface ShownStatus extends Activity {
   readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
   readonly page?: string;
   readonly outages: readonly Outage[];
@@ -45,14 +45,14 @@ type Row = readonly [string, string | undefined];
 
 const MAX_LINES = 5;
 
-const SERVER: Readonly<Record<Status['server'], string>> = {
+const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
   running: 'running',
   starting: 'starting',
   unreachable: 'does not answer. If it is suspended, continue it with: mandate dev',
   stopped: 'not running. Start it with: mandate dev',
 };
 
-export function statusText(status: Status): string {
+export function statusText(status: ShownStatus): string {
   const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
   const problems = clients.flatMap(({ client, problem }) =>
@@ -110,7 +110,7 @@ function listRows(label: string, lines: readonly string[], command: string): rea
   return shown.map((line, index) => [index === 0 ? label : '', line]);
 }
 
-function describeRules({ file, isShadow, faults, isKept }: Status['rules']): string {
+function describeRules({ file, isShadow, faults, isKept }: ShownStatus['rules']): string {
   if (file === undefined) return 'built-in. Create a rules file with: mandate init';
   if (faults !== undefined)
     return `${isKept ? 'the last good version' : 'built-in'}, because ${file} has mistakes. See them with: mandate doctor`;

@@ -1,10 +1,10 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { findRulesFile } from '../config/agent-rules.ts';
+import { findRulesFile } from '../rules/file.ts';
 import { isNoServerConfigured, readConfig } from '../config/config.ts';
 import type { Config } from '../config/config.ts';
-import { loadHookRules } from '../config/hook-rules.ts';
+import { loadHookRules } from '../rules/hook-rules.ts';
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
@@ -32,7 +32,7 @@ import { readRulesInForce } from './rules/agent-rules.ts';
 import { findRunningPageServer } from './setup/running-server.ts';
 import type { RunningServer } from './setup/running-server.ts';
 import { statusText } from './status-text.ts';
-import type { Activity, Status } from './status-text.ts';
+import type { Activity, ShownStatus } from './status-text.ts';
 
 // Clients that are killed do not report the end of their session.
 const WORKING_MS = 15 * 60_000;
@@ -71,7 +71,7 @@ async function readServer(
   config: Config,
   { error }: Activity,
   running: RunningServer | undefined,
-): Promise<Pick<Status, 'server' | 'page'>> {
+): Promise<Pick<ShownStatus, 'server' | 'page'>> {
   const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page });
   if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
   if (running !== undefined) return { server: 'running', ...page };
@@ -113,12 +113,12 @@ function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
 }
 
 /** Returns none if the rules cannot be read, because `error` then names the cause. */
-async function listAgentRules(config: Config): Promise<Status['agents']> {
+async function listAgentRules(config: Config): Promise<ShownStatus['agents']> {
   const inForce = await readRulesInForce(config).catch(() => undefined);
   return inForce?.agents.map(({ agent, source }) => ({ agent, rules: describeSource(source) })) ?? [];
 }
 
-function readRules({ dataFolder }: Config): Pick<Status, 'rules' | 'clients'> {
+function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients'> {
   const [folder, home] = [process.cwd(), homedir()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);

@@ -6,7 +6,7 @@ import type { IncomingOrder } from '../contract/run/order.ts';
 import type { RunState } from '../contract/run/run.ts';
 import { newId } from '../lib/new-id.ts';
 import { NO_REASON } from '../policy/pause.ts';
-import type { Pause, PauseTarget as PartTarget } from '../policy/pause.ts';
+import type { Pause, PartTarget } from '../policy/pause.ts';
 import { parseInput } from './error.ts';
 import { proveOrder, signOrder } from './prove-order.ts';
 

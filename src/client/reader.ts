@@ -211,7 +211,7 @@ function listRows<Row>(
   limit: number,
   pageAt: (page: { readonly limit: number; readonly after?: Row }) => Promise<readonly Row[]>,
 ): Promise<Row[]> {
-  return readPages<Row, Row>(limit, async (page) => {
+  return collectPages<Row, Row>(limit, async (page) => {
     const rows = await pageAt(page);
     return { rows, next: rows.at(-1) };
   });
@@ -220,7 +220,7 @@ function listRows<Row>(
 const PAGE = 200;
 
 /** Reads pages up to `limit` rows, or until a page names no next one. */
-export async function readPages<Row, Cursor = string>(
+export async function collectPages<Row, Cursor = string>(
   limit: number,
   pageAt: (page: { limit: number; after?: Cursor }) => Promise<{ rows: readonly Row[]; next?: Cursor | undefined }>,
 ): Promise<Row[]> {

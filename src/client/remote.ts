@@ -25,7 +25,7 @@ import { proveDecision } from './approval/prove-decision.ts';
 import { createOrders } from './orders.ts';
 import { requireSameAction, requireSameDraft } from './same-action.ts';
 import { proveSettlement } from './prove-order.ts';
-import { readPages } from './reader.ts';
+import { collectPages } from './reader.ts';
 
 // Interval for polling, and for retries while the server is unavailable.
 const AGAIN_MS = 1_000;
@@ -45,7 +45,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
     start: async (request, { runId = newRunId() } = {}) => call('start', {}, { ...request, runId }),
     findIds: async (query) => call('findIds', {}, query),
     show: async (runId) => call('run', { runId }),
-    runs: async ({ limit = 100 } = {}) => readPages(limit, (page) => call('runs', {}, page)),
+    runs: async ({ limit = 100 } = {}) => collectPages(limit, (page) => call('runs', {}, page)),
     follow: (runId, options = {}) => followRemoteRun(access, runId, options),
     schedules: {
       set: async (run, terms) => call('setSchedule', {}, { run, ...terms }),
@@ -77,7 +77,7 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       return { ...asked, result: waitForSameRequest };
     },
     inbox: async ({ limit = 1_000, overdue, ...filters } = {}) =>
-      readPages(limit, (page) =>
+      collectPages(limit, (page) =>
         call('inbox', {}, { ...filters, ...page, ...(overdue !== undefined && { overdue: String(overdue) }) }),
       ),
     request: async (requestId) => call('request', { requestId }),
@@ -127,9 +127,10 @@ export function createRemoteMandate(access: ApiAccess): Mandate {
       };
     },
 
-    agents: async ({ after, limit = 100 } = {}) => readPages(limit, (page) => call('agents', {}, { after, ...page })),
+    agents: async ({ after, limit = 100 } = {}) =>
+      collectPages(limit, (page) => call('agents', {}, { after, ...page })),
     agent: async (agent) => call('agent', { agent }),
-    agentSessions: async ({ limit = 100 } = {}) => readPages(limit, (page) => call('agentSessions', {}, page)),
+    agentSessions: async ({ limit = 100 } = {}) => collectPages(limit, (page) => call('agentSessions', {}, page)),
     agentSession: async (sessionId) => call('agentSession', { sessionId }),
     async promote({ agent, ...promotion }) {
       return toAskedRequest(call, await call('promote', { agent }, promotion));

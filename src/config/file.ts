@@ -16,10 +16,10 @@ import { EnforcementSettings, PlugIn } from '../policy/enforcement/settings.ts';
 import { Events } from '../contract/github-events.ts';
 import { validateKindNames } from './kind-names.ts';
 import { PageSettings } from './page.ts';
-import { decodeTextFile } from './decode-text.ts';
+import { decodeTextFile } from '../files/decode-text.ts';
 import { expandHome } from '../files/home.ts';
 import { describeReadError, readUserFile } from '../files/read-file.ts';
-import { parseYaml } from './yaml.ts';
+import { parseYaml } from '../files/yaml.ts';
 import { Retention } from '../policy/retention.ts';
 
 const Approvals = z.strictObject({

@@ -83,7 +83,7 @@ function serializeList(list: readonly unknown[], path: (string | number)[]): str
 }
 
 function serializeObject(object: object, path: (string | number)[]): string {
-  if (!isPlainObject(object))
+  if (!hasPlainPrototype(object))
     throw new NotCanonical(
       path,
       `an instance of the class ${object.constructor?.name || 'without a name'}; write a plain object`,
@@ -104,7 +104,7 @@ function serializePart(part: unknown, step: string | number, path: (string | num
  * Returns whether an object is no class instance. It also accepts objects of another realm, whose Object.prototype
  * differs.
  */
-export function isPlainObject(object: object): boolean {
+export function hasPlainPrototype(object: object): boolean {
   const prototype: unknown = Object.getPrototypeOf(object);
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

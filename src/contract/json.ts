@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { isPlainObject, isWellFormedUnicode } from './canonical.ts';
+import { hasPlainPrototype, isWellFormedUnicode } from './canonical.ts';
 
 export type Json = null | boolean | number | string | Json[] | { [name: string]: Json };
 export type JsonObject = { [name: string]: Json };
@@ -27,6 +27,15 @@ export const JsonRecord = z.custom<JsonObject>(
   AN_OBJECT,
 );
 
+/** Returns undefined for invalid JSON, because the parser's error could repeat a credential. */
+export function tryParseJson(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}
+
 /** Adds an issue for the first part of a value that is not JSON data. */
 function validateJson(value: unknown, context: z.RefinementCtx): void {
   if (isJson(value, 0)) return;
@@ -53,7 +62,7 @@ function isJson(value: unknown, currentDepth: number): boolean {
 
 /** Excludes class instances such as Map, which have no JSON form. */
 function isNonNullPlainObject(value: unknown): value is Record<string, unknown> {
-  return typeof value === 'object' && value !== null && isPlainObject(value);
+  return typeof value === 'object' && value !== null && hasPlainPrototype(value);
 }
 
 interface NonJsonPart {
@@ -72,7 +81,7 @@ function findNonJson(value: unknown, path: readonly (string | number)[], ancesto
   }
   if (ancestors.includes(value)) return { path, message: 'the value contains itself; leave out the inner reference' };
   if (path.length > MAX_DEPTH) return { path: path.slice(0, 3), message: TOO_DEEP };
-  if (!Array.isArray(value) && !isPlainObject(value)) return { path, message: describeNonPlainObject(value) };
+  if (!Array.isArray(value) && !hasPlainPrototype(value)) return { path, message: describeNonPlainObject(value) };
   const members: (readonly [string | number, unknown])[] = Array.isArray(value)
     ? Array.from(value, (item, index) => [index, item] as const)
     : Object.entries(value);

@@ -4,7 +4,7 @@ import type { Evaluate } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluate: Evaluate = (expression, input) => {
+export const evaluateCondition: Evaluate = (expression, input) => {
   const run = (given: Json): ReturnType<Evaluate> =>
     evaluateExpression(expression, { input: given }, { isStrict: true });
   const result = run(input as JsonObject);
@@ -24,5 +24,5 @@ function omitNulls(value: Json): Json {
 
 /** Enables the expressions of rules. Rules that were stored as JSON need this again. */
 export function withConditions(rules: RuleSet): RuleSet {
-  return { ...rules, evaluate };
+  return { ...rules, evaluate: evaluateCondition };
 }

@@ -2,10 +2,10 @@ import type { Context } from './context.ts';
 import type { Permission } from './rules.ts';
 import { judgeCall } from './rule-set.ts';
 import type { Judgement, RuleSet } from './rule-set.ts';
-import type { ToolCall } from './tools.ts';
+import type { ClientToolCall } from './tools.ts';
 
 /** A call in an example project. */
-interface ExampleCall extends ToolCall {
+interface ExampleCall extends ClientToolCall {
   /** Overrides the default situation: the branch `feature/cart` with uncommitted changes. */
   readonly context?: { readonly branch?: string; readonly dirty?: boolean };
 }

@@ -10,7 +10,7 @@ export { findProjectFolder };
 export const MAX_GIT_MS = 1_200;
 
 /** Keeps git from locking the index, and from starting a monitor that the repository names. */
-export const QUIET_GIT = ['--no-optional-locks', '-c', 'core.fsmonitor=false'] as const;
+const QUIET_GIT = ['--no-optional-locks', '-c', 'core.fsmonitor=false'] as const;
 
 /**
  * Returns the context of a folder on this machine, for one call. Unless `isDirty` is set, git is asked about
@@ -73,7 +73,8 @@ function createGitAsker(): AskGit {
   };
 }
 
-function runGit(cwd: string, args: readonly string[], timeout: number): string | undefined {
+/** Returns the output of git, or undefined if it fails. It blocks, so servers and workers use `activities/git`. */
+export function runGit(cwd: string, args: readonly string[], timeout?: number): string | undefined {
   try {
     // Loaded on demand, because few calls need it.
     const { execFileSync } = process.getBuiltinModule('node:child_process');

@@ -1,3 +1,4 @@
+import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeHttpRequest } from './detect/http.ts';
 import { isHarmlessAddress } from './detect/request.ts';
@@ -7,7 +8,6 @@ import { judgeCommand } from './judge.ts';
 import type { JudgedCommand } from './judge.ts';
 import { ruleMatch } from './rules.ts';
 import type { RuleMatch, RuleName } from './rules.ts';
-import { quoteForShell } from './shell/arguments.ts';
 import { Scope } from './shell/scope.ts';
 
 type Input = Readonly<Record<string, unknown>>;

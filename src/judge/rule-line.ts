@@ -2,7 +2,7 @@ import type { ApproverGroup } from '../contract/approval/terms.ts';
 import { exceedsGlobLimits } from '../contract/glob.ts';
 import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
 import type { Permission } from './rules.ts';
-import type { ToolCall } from './tools.ts';
+import type { ClientToolCall } from './tools.ts';
 
 /** Who decides about a call, and how. */
 export interface LineTerms {
@@ -54,7 +54,7 @@ export interface BudgetUse {
 /** Evaluates a CEL expression on the arguments of a call. */
 export type Evaluate = (
   expression: string,
-  input: ToolCall['input'],
+  input: ClientToolCall['input'],
 ) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
 /** Larger amounts have no exact number of millionths. */
@@ -134,7 +134,7 @@ const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not lo
  * Returns the line if its condition holds. A condition that cannot be evaluated never allows and always denies or asks,
  * with the cause as the line's reason.
  */
-export function applyCondition(line: RuleLine, { input }: ToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
+export function applyCondition(line: RuleLine, { input }: ClientToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
   if (line.when === undefined) return line;
   const result = evaluate(line.when, input);
   if (result.ok && typeof result.value === 'boolean') return result.value ? line : undefined;
@@ -148,7 +148,7 @@ export function applyCondition(line: RuleLine, { input }: ToolCall, evaluate = N
 export function measureBudget(
   line: RuleLine,
   budget: Budget,
-  { input }: ToolCall,
+  { input }: ClientToolCall,
   evaluate = NOT_LOADED,
 ): BudgetUse | string {
   const { sum, max, seconds } = budget;

@@ -13,7 +13,7 @@ import type { RuleMatch, RuleName, RuleText, Permission } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { runWithin } from './time-limit.ts';
 import { judgeToolCall } from './tools.ts';
-import type { ToolCall } from './tools.ts';
+import type { ClientToolCall } from './tools.ts';
 
 export interface RuleSet {
   /** Whether calls are only recorded and never refused. */
@@ -92,7 +92,7 @@ export function hasExpressions({ lines }: RuleSet): boolean {
 const ALLOWED: Judgement = { verdict: 'allow', rule: '', because: 'no rule for coding agents matches this call' };
 
 /** Returns the strictest judgement of all programs that a call runs and of all files that it writes. */
-export function judgeCall(call: ToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
+export function judgeCall(call: ClientToolCall, context: Context, rules: RuleSet = DEFAULT_RULES): Judgement {
   const judgements = judgeInTime(call, context)
     .flatMap((command) => listParts(command, context, rules))
     .map((command) => judgeByLines(command, call, rules));
@@ -130,7 +130,7 @@ const WITH_FILES_MS = 1_000;
 const WITHOUT_FILES_MS = 400;
 
 /** Judges a call. If that takes too long, judges only the call's own text, without the files that it runs. */
-function judgeInTime(call: ToolCall, context: Context): readonly JudgedCommand[] {
+function judgeInTime(call: ClientToolCall, context: Context): readonly JudgedCommand[] {
   // The time limit starts a thread, which takes longer than such a call.
   if (isPlainMcpCall(call.tool, call.input)) return judgeToolCall(call, context);
   const what = 'the command takes too long to read; split the command';
@@ -155,7 +155,7 @@ function matchesCommand(line: RuleLine, [program = '', ...args]: readonly string
   return pattern !== undefined && matchesCommandPattern(pattern, getProgramName(program), args);
 }
 
-function matchesLine(line: RuleLine, { words, isWrite = false, file }: Part, { tool }: ToolCall): boolean {
+function matchesLine(line: RuleLine, { words, isWrite = false, file }: Part, { tool }: ClientToolCall): boolean {
   if (line.kind === 'tool') return namesTool(line, tool);
   if (line.kind === 'write')
     return (isWrite && namesFile(line, words[1] ?? '')) || (file !== undefined && restrictsChange(line, file));
@@ -165,7 +165,7 @@ function matchesLine(line: RuleLine, { words, isWrite = false, file }: Part, { t
 }
 
 /** An agent may request a denied command, which must then go to the people who would decide without the denial. */
-function judgeByLines(command: Part, call: ToolCall, rules: RuleSet): Judgement {
+function judgeByLines(command: Part, call: ClientToolCall, rules: RuleSet): Judgement {
   const judgement = judgeByFirstMatchingLine(command, call, rules);
   if (judgement.verdict !== 'deny' || !rules.lines.some(({ terms }) => terms !== undefined)) return judgement;
   const lines = rules.lines.filter(({ verdict }) => verdict !== 'deny');
@@ -173,7 +173,7 @@ function judgeByLines(command: Part, call: ToolCall, rules: RuleSet): Judgement 
   return { ...judgement, ...(terms && { terms }) };
 }
 
-function judgeByFirstMatchingLine(command: Part, call: ToolCall, { lines, evaluate }: RuleSet): Judgement {
+function judgeByFirstMatchingLine(command: Part, call: ClientToolCall, { lines, evaluate }: RuleSet): Judgement {
   const { findings, callers = [] } = command;
   let remaining = findings;
   const findFinding = ({ kind, text }: RuleLine): RuleMatch | undefined =>
@@ -201,7 +201,7 @@ function judgeByFirstMatchingLine(command: Part, call: ToolCall, { lines, evalua
 }
 
 /** Only the server knows how much of a budget is left, so such a call is passed on like one that asks. */
-function judgeAllowLine(line: RuleLine, call: ToolCall, evaluate: Evaluate | undefined): Judgement {
+function judgeAllowLine(line: RuleLine, call: ClientToolCall, evaluate: Evaluate | undefined): Judgement {
   if (line.budget === undefined) return createJudgement(line);
   const budget = measureBudget(line, line.budget, call, evaluate);
   if (typeof budget === 'string') return createJudgement({ ...line, verdict: 'ask', because: budget });

@@ -1,4 +1,4 @@
-import { evaluate } from './conditions.ts';
+import { evaluateCondition } from './conditions.ts';
 import { findException } from './cover.ts';
 import {
   applyCondition,
@@ -13,7 +13,7 @@ import {
 import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
 import type { LoadedRules } from './rule-set.ts';
 import type { Permission } from './rules.ts';
-import type { ToolCall } from './tools.ts';
+import type { ClientToolCall } from './tools.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */
 export interface ToolJudgement {
@@ -34,7 +34,7 @@ const NO_FILE =
   'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"';
 
 /** Judges a call by the first `tool` line that matches it. A rules file with mistakes denies every call. */
-export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
+export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
   if (faults !== undefined) {
     const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
     return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
@@ -57,13 +57,13 @@ export function judgeTool(call: ToolCall, { rules, faults, isMissing }: LoadedRu
     terms,
   };
   if (line.budget === undefined) return judgement;
-  const budget = measureBudget(line, line.budget, call, evaluate);
+  const budget = measureBudget(line, line.budget, call, evaluateCondition);
   return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
 }
 
-function findLine(call: ToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
+function findLine(call: ClientToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
   const apply = (line: RuleLine): RuleLine | undefined =>
-    namesTool(line, call.tool) ? applyCondition(line, call, evaluate) : undefined;
+    namesTool(line, call.tool) ? applyCondition(line, call, evaluateCondition) : undefined;
   for (const line of lines) {
     const met = apply(line);
     if (met !== undefined) return findException(line, lines, apply) ?? met;
@@ -78,7 +78,11 @@ export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' 
 }
 
 /** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
-export function refuseEdit(call: ToolCall, edited: ToolCall['input'], loaded: LoadedRules): string | undefined {
+export function refuseEdit(
+  call: ClientToolCall,
+  edited: ClientToolCall['input'],
+  loaded: LoadedRules,
+): string | undefined {
   const after = judgeTool({ tool: call.tool, input: edited }, loaded);
   if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
   if (isFreeEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;

@@ -1,3 +1,4 @@
+import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles } from './detect/changes.ts';
@@ -7,12 +8,11 @@ import type { JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { ruleMatch } from './rules.ts';
 import { TEAM_KEY_FILE } from './secrets.ts';
-import { quoteForShell } from './shell/arguments.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
 import { isPowerShellScript } from './windows/recognize.ts';
 
 /** A tool call of a coding agent, as its client describes it. */
-export interface ToolCall {
+export interface ClientToolCall {
   readonly tool: string;
   readonly input: Readonly<Record<string, unknown>>;
 }
@@ -46,7 +46,7 @@ export function isKnownTool(tool: string): boolean {
 }
 
 /** Returns the findings for each program that a tool call runs and each file that it changes. */
-export function judgeToolCall(call: ToolCall, session: Context): readonly JudgedCommand[] {
+export function judgeToolCall(call: ClientToolCall, session: Context): readonly JudgedCommand[] {
   const commands = judgeByTool(call, session);
   const { tool, input } = call;
   const named = `${readCommand(input['command'] ?? input['cmd'])} ${findText(input, PATH_FIELDS)}`;
@@ -58,7 +58,7 @@ export function judgeToolCall(call: ToolCall, session: Context): readonly Judged
   ];
 }
 
-function judgeByTool({ tool, input }: ToolCall, session: Context): readonly JudgedCommand[] {
+function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonly JudgedCommand[] {
   const given = findText(input, FOLDER_FIELDS).replace(/^~(?=$|[/\\])/, () => session.home);
   const context = { ...session, folder: resolvePath(session.folder ?? session.project, given) };
   if (SHELL_TOOLS.test(tool)) {
@@ -82,7 +82,7 @@ function judgeByTool({ tool, input }: ToolCall, session: Context): readonly Judg
   });
 }
 
-function findText(input: ToolCall['input'], fields: readonly string[]): string {
+function findText(input: ClientToolCall['input'], fields: readonly string[]): string {
   return (
     fields.map((field) => input[field]).find((value): value is string => typeof value === 'string' && value !== '') ??
     ''
@@ -96,7 +96,7 @@ function readCommand(value: unknown): string {
   return (words.length === 1 ? words : words.map(quoteForShell)).join(' ');
 }
 
-function listChangedFiles(tool: string, input: ToolCall['input']): readonly FileChange[] {
+function listChangedFiles(tool: string, input: ClientToolCall['input']): readonly FileChange[] {
   const patched = listPatchedFiles(findText(input, ['patchText', 'patch', 'input', 'command']));
   if (patched.length > 0) return patched;
   if (input['command'] === 'view') return [];
@@ -104,6 +104,6 @@ function listChangedFiles(tool: string, input: ToolCall['input']): readonly File
   const how = DELETING_TOOLS.test(tool) ? 'delete' : isWrite ? 'overwrite' : 'append';
   const parts: readonly unknown[] = Array.isArray(input['replacements']) ? input['replacements'] : [];
   return [input, ...parts]
-    .map((part) => findText(Object(part) as ToolCall['input'], PATH_FIELDS))
+    .map((part) => findText(Object(part) as ClientToolCall['input'], PATH_FIELDS))
     .flatMap((path) => (path === '' ? [] : [{ path, how }]));
 }

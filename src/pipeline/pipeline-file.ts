@@ -1,7 +1,7 @@
-import { decodeTextFile } from '../config/decode-text.ts';
+import { decodeTextFile } from '../files/decode-text.ts';
 import { readUserFile, RefusedFile } from '../files/read-file.ts';
-import { parseYaml } from '../config/yaml.ts';
-import type { ParsedYaml } from '../config/yaml.ts';
+import { parseYaml } from '../files/yaml.ts';
+import type { ParsedYaml } from '../files/yaml.ts';
 import { createFault, describeUnknownField, joinFaultLines, listFaults, formatPath } from '../contract/issues.ts';
 import type { Fault } from '../contract/issues.ts';
 import { FIELDS, Pipeline } from '../contract/run/pipeline.ts';

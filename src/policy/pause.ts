@@ -3,7 +3,7 @@ import type { PauseView } from '../contract/pause.ts';
 import { escapeControls, quoteForShell, toSafeText } from './plain-text.ts';
 
 /** The scope of a pause, except `everything`, which is resumed step by step. */
-export type PauseTarget = { readonly scope: 'run'; readonly run: string } | CallsTarget;
+export type PartTarget = { readonly scope: 'run'; readonly run: string } | CallsTarget;
 
 /** A pause of actions in all runs. */
 export type CallsTarget =
@@ -32,7 +32,7 @@ const EXECUTORS = 'executor';
 const ALL_KINDS = 'tools';
 
 /** Returns the key of a pause in its table. */
-export function pauseKey(target: PauseTarget): string {
+export function pauseKey(target: PartTarget): string {
   switch (target.scope) {
     case 'run':
       return `run/${target.run}`;
@@ -48,7 +48,7 @@ export function pauseKey(target: PauseTarget): string {
 }
 
 /** Parses a key of the pause table. Returns undefined for a step of the global stop. */
-export function parsePauseKey(key: string): PauseTarget | undefined {
+export function parsePauseKey(key: string): PartTarget | undefined {
   if (key === EXECUTORS) return { scope: 'executors' };
   if (key === ALL_KINDS) return { scope: 'tool' };
   // Names of runs and agents may contain slashes; those of tools are encoded.
@@ -61,7 +61,7 @@ export function parsePauseKey(key: string): PauseTarget | undefined {
 }
 
 /** Returns the pauses among these keys that name a kind or a tool for an agent, those for all agents first. */
-export function findToolPauses(keys: readonly string[], subject: string, agent: string): PauseTarget[] {
+export function findToolPauses(keys: readonly string[], subject: string, agent: string): PartTarget[] {
   return keys
     .map(parsePauseKey)
     .filter((target) => target?.scope === 'tool')
@@ -70,7 +70,7 @@ export function findToolPauses(keys: readonly string[], subject: string, agent: 
 }
 
 /** Returns a short text for a target, such as `run 5062745219882361` or `webhook by agent packer`. */
-export function describeTarget(target: PauseTarget): string {
+export function describeTarget(target: PartTarget): string {
   switch (target.scope) {
     case 'run':
       return `run ${target.run}`;
@@ -105,7 +105,7 @@ export function describePausedScope({
 }
 
 /** Returns the command that ends a pause. */
-export function resumeCommand(target: PauseTarget | { readonly scope: 'everything' }): string {
+export function resumeCommand(target: PartTarget | { readonly scope: 'everything' }): string {
   switch (target.scope) {
     case 'everything':
       return 'mandate start-again';
@@ -123,7 +123,7 @@ export function resumeCommand(target: PauseTarget | { readonly scope: 'everythin
 }
 
 /** Returns the programs and effects that are still running although their target is paused. */
-export function findRunningWork(target: PauseTarget, pauses: readonly PauseView[]): readonly string[] {
+export function findRunningWork(target: PartTarget, pauses: readonly PauseView[]): readonly string[] {
   return pauses.find(({ resume }) => resume === resumeCommand(target))?.goesOn ?? [];
 }
 

@@ -41,7 +41,7 @@ const DEFAULT_SECONDS: Record<keyof Retention, number> = {
 };
 
 /** Selects what began at or after `from`, and ended before `before`. */
-export interface Period {
+export interface RetentionPeriod {
   readonly from: string;
   readonly before: string;
 }
@@ -52,7 +52,7 @@ export function findDuePeriod(
   part: keyof Retention,
   defaultsSince: string,
   nowMs: number,
-): Period | undefined {
+): RetentionPeriod | undefined {
   const given = retention[part];
   if (given === 'never') return undefined;
   const before = new Date(nowMs - (given ?? DEFAULT_SECONDS[part]) * 1_000).toISOString();

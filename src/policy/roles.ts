@@ -5,7 +5,7 @@ import type { Operators } from '../contract/run/order.ts';
 export type Role = 'person' | 'operator' | 'auditor';
 
 /** `operate` covers runs, agents, limits and standing approvals. */
-export type Permission = 'read' | 'decide' | 'operate';
+export type RolePermission = 'read' | 'decide' | 'operate';
 
 /** The people and groups of each role, from the configuration file. */
 export interface Roles {
@@ -14,7 +14,7 @@ export interface Roles {
   readonly auditors?: Operators | undefined;
 }
 
-const MAY: Readonly<Record<Permission, readonly Role[]>> = {
+const MAY: Readonly<Record<RolePermission, readonly Role[]>> = {
   read: ['person', 'operator', 'auditor'],
   decide: ['person', 'operator'],
   operate: ['operator'],
@@ -46,12 +46,12 @@ export function toTrustedUnregisteredPerson(id: string): RoleHolder {
 export function permissionNeededToWithdraw(
   personId: string,
   standingApproval: { readonly grantedBy: readonly string[] } | undefined,
-): Permission {
+): RolePermission {
   return standingApproval?.grantedBy.includes(personId) === true ? 'decide' : 'operate';
 }
 
 /** Returns why a role lacks a permission and who has it, or undefined if the role has it. */
-export function missingPermissionText(act: Permission, role: Role, { operators }: Roles): string | undefined {
+export function missingPermissionText(act: RolePermission, role: Role, { operators }: Roles): string | undefined {
   if (MAY[act].includes(role)) return undefined;
   const why = role === 'auditor' ? 'Auditors have read-only access.' : 'Only operators may perform this operation.';
   return act === 'decide'

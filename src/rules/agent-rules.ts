@@ -1,5 +1,5 @@
 import { statSync } from 'node:fs';
-import { loadRulesText, RULES_FILE } from '../config/agent-rules.ts';
+import { loadRulesText, RULES_FILE } from './file.ts';
 import { ALL_AGENTS } from '../contract/rules.ts';
 import type { RuleSource } from '../contract/rules.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';

@@ -1,5 +1,5 @@
 import { lstatSync } from 'node:fs';
-import { findRulesFile, loadRulesFile } from '../config/agent-rules.ts';
+import { findRulesFile, loadRulesFile } from './file.ts';
 import type { SourceChange } from '../store/agent/rules.ts';
 
 /** Returns a source as its file is now. Returns undefined if this machine does not have the file. */

@@ -6,7 +6,7 @@ import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-
 import { explainPause, explainStop } from '../activities/agent/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';
 import { MandateError } from '../client/error.ts';
-import { loadHookRules } from '../config/hook-rules.ts';
+import { loadHookRules } from '../rules/hook-rules.ts';
 import { keepSessionProject } from '../config/session-project.ts';
 import type { WaitingNotice } from '../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessage } from '../contract/agent/team-hook.ts';

@@ -9,7 +9,7 @@ import { getCookie } from 'hono/cookie';
 import { explainMissingServer } from '../client/unavailable.ts';
 import { ownValue } from '../contract/own-value.ts';
 import { missingPermissionText, roleOf } from '../policy/roles.ts';
-import type { Permission, Role } from '../policy/roles.ts';
+import type { RolePermission, Role } from '../policy/roles.ts';
 import { AGENT_CALLS_PATH } from './agent-calls.ts';
 import type { AgentCallHandler } from './agent-calls.ts';
 import { isAgentPath } from './api/agent-handlers.ts';
@@ -28,15 +28,15 @@ import { logToStderr } from './log.ts';
 import { addMcpRoutes } from './mcp/routes.ts';
 import { MessagePage } from './frame/message.tsx';
 import { addOverviewRoute } from './overview/overview-route.tsx';
-import { identifyClient, createRateLimiter } from './sign-in/rate-limits.ts';
+import { readClientAddress, createRateLimiter } from './sign-in/rate-limits.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
 import { addRecordRoutes } from './record/record-routes.tsx';
-import type { Env, Page, ServerOptions } from './routes.ts';
+import type { PageEnv, Page, ServerOptions } from './routes.ts';
 import { addRequestRoutes } from './approval/request-routes.tsx';
 import { addRunRoutes } from './run/run-routes.tsx';
 import { addGlobalStopRoutes } from './run/global-stop.tsx';
-import { createInstallationId, isOwnForm, resumeSession } from './sign-in/session.ts';
-import type { Session } from './sign-in/session.ts';
+import { createInstallationId, isOwnForm, resumeLoginSession } from './sign-in/session.ts';
+import type { LoginSession } from './sign-in/session.ts';
 import { addSlackRoute } from './slack-requests.ts';
 import { addAccountRoutes, addSignInRoutes, getSafeNextPath } from './sign-in/sign-in-routes.tsx';
 import { createUnsentFormPage } from './sign-in/unsent-form.tsx';
@@ -53,7 +53,7 @@ const MAX_EVENT_BYTES = 25 * MAX_BODY_BYTES;
 export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler): Page {
   const { store, page, log = logToStderr } = options;
   const rates = createRateLimiter(options.mostAMinute);
-  const app: Page = new Hono<Env>();
+  const app: Page = new Hono<PageEnv>();
   let installation: string | undefined;
   const failedCalls = new FailedCalls();
   const readReadiness = createReadiness({ ...options, areCallsFailing: () => failedCalls.areFailing });
@@ -158,7 +158,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   });
   addSignInRoutes(app, { ...options, log });
   app.use(async (context, next) => {
-    const session = await resumeSession(context, store);
+    const session = await resumeLoginSession(context, store);
     const rate = session === undefined ? 'without a session' : 'with a session';
     const text = await applyRateLimit(context, rate, session?.person);
     if (text !== undefined) return sendTooManyRequests(context, text);
@@ -217,8 +217,8 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   }
 
   /** Returns an error text if the client exceeds a rate limit. */
-  async function applyRateLimit(context: Context<Env>, what: Rate, person?: string): Promise<string | undefined> {
-    const who = person ?? identifyClient(context, page?.proxies);
+  async function applyRateLimit(context: Context<PageEnv>, what: Rate, person?: string): Promise<string | undefined> {
+    const who = person ?? readClientAddress(context, page?.proxies);
     const seconds = await rates.consume(what, who);
     if (seconds === undefined) return undefined;
     log({ level: 'WARN', message: 'too many requests', what, who });
@@ -226,17 +226,21 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
     return `There were too many requests. Try again in ${seconds} seconds.`;
   }
 
-  function sendTooManyRequests(context: Context<Env>, text: string): Response | Promise<Response> {
+  function sendTooManyRequests(context: Context<PageEnv>, text: string): Response | Promise<Response> {
     return sendMessage(context, 'Too many requests', text, 429);
   }
 
-  function sendRefusal(context: Context<Env>, { person }: Session, why: string): Response | Promise<Response> {
+  function sendRefusal(context: Context<PageEnv>, { person }: LoginSession, why: string): Response | Promise<Response> {
     const { method, path } = context.req;
     log({ level: 'WARN', message: 'refused', person, method, path, why });
     return sendMessage(context, 'Refused', why, 403);
   }
 
-  async function createViewer(context: Context<Env>, { person, formToken }: Session, role: Role): Promise<Viewer> {
+  async function createViewer(
+    context: Context<PageEnv>,
+    { person, formToken }: LoginSession,
+    role: Role,
+  ): Promise<Viewer> {
     const [{ mine, all, unknown }, globalStop, emptyPlaces] = await Promise.all([
       store.requests.countLists(person),
       store.globalStops.getGlobalStop(),
@@ -272,7 +276,7 @@ function getPagePath({ req }: Context): string {
 }
 
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */
-function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): Permission {
+function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
   if (method === 'GET' || method === 'HEAD' || path === '/sign-out') return 'read';
   return /^\/(requests|inbox|mandates)(\/|$)/.test(path) ? 'decide' : 'operate';
 }

@@ -1,6 +1,6 @@
-import { tryParseJson } from '../lib/http/api.ts';
 import { MandateError } from '../client/error.ts';
 import { summarizeIssues } from '../contract/issues.ts';
+import { tryParseJson } from '../contract/json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { EventPayload, readSubject } from '../policy/github/event.ts';
 import { coversRepo, listDrops } from '../policy/github/filters.ts';

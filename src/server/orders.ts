@@ -10,7 +10,7 @@ export function ordersOf({ token }: Pick<Signer, 'token'>, options: ServerOption
 }
 
 /** Gives an order that came over the API. Without a proof, which only routes for operators allow, the caller gives it. */
-export function giveOrder(
+export function giveApiOrder(
   name: OrderName,
   order: Order<OrderName>,
   by: string,

@@ -17,7 +17,7 @@ import type { Viewer } from './frame/frame.tsx';
 import type { PageEvent } from './log.ts';
 import type { McpEntrance } from './mcp/entrance.ts';
 import type { Rate } from './sign-in/rate-limits.ts';
-import type { Session } from './sign-in/session.ts';
+import type { LoginSession } from './sign-in/session.ts';
 import type { GithubEvents, SlackRequests } from './signed-requests.ts';
 import type { Traces } from '../temporal/traces.ts';
 
@@ -80,7 +80,7 @@ export interface ServerOptions extends Roles {
 }
 
 /** The variables of each request. */
-export interface Env {
+export interface PageEnv {
   readonly Variables: {
     /** Whether the browser uses TLS. */
     isSecure: boolean;
@@ -90,9 +90,9 @@ export interface Env {
     caller: Promise<Caller>;
     /** The agent whose key a request to an operation for agents has; rejects without a valid key. */
     agent: Promise<KeyHolder>;
-    session: Session;
+    session: LoginSession;
     viewer: Viewer;
   };
 }
 
-export type Page = Hono<Env>;
+export type Page = Hono<PageEnv>;

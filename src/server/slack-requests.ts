@@ -1,5 +1,5 @@
 import { handleInteraction } from '../activities/notification/slack/interaction.ts';
-import { tryParseJson } from '../lib/http/api.ts';
+import { tryParseJson } from '../contract/json.ts';
 import type { Page } from './routes.ts';
 import { isSignedWith } from './is-same-secret.ts';
 import type { SlackRequests } from './signed-requests.ts';

@@ -3,7 +3,7 @@ import { Priority } from '../contract/notification.ts';
 import { WAIT_REASONS } from '../store/operations/status.ts';
 import type { Backlog, Status, WaitReason } from '../store/operations/status.ts';
 import { countPollers } from '../temporal/pollers.ts';
-import { formatDuration } from './frame/clock.ts';
+import { formatRoughDuration } from './frame/clock.ts';
 import { Frame } from './frame/frame.tsx';
 import type { Html } from './frame/icon.tsx';
 import { ResultIcon } from './frame/result.tsx';
@@ -112,7 +112,7 @@ function BacklogTable({ status }: { readonly status: Status }): Html {
           <tr>
             <td>{href === undefined ? name : <a href={href}>{name}</a>}</td>
             <td>{count}</td>
-            <td>{formatDuration(oldestSeconds * 1_000)}</td>
+            <td>{formatRoughDuration(oldestSeconds * 1_000)}</td>
           </tr>
         ))}
       </tbody>

@@ -1,10 +1,10 @@
 import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
+import { tryParseJson } from '../contract/json.ts';
 import { EntryContent } from '../contract/ledger.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { isErasable, toShownEntry } from '../policy/ledger-content.ts';
 import { send } from './database/pipeline.ts';
-import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 
 // Keeps a statement within SQLite's limit of parameters.

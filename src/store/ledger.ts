@@ -5,6 +5,7 @@ import pLimit from 'p-limit';
 import { canonicalize } from '../contract/canonical.ts';
 import { summarizeIssues } from '../contract/issues.ts';
 import type { JsonObject } from '../contract/json.ts';
+import { tryParseJson } from '../contract/json.ts';
 import {
   LEDGER_START,
   type LedgerEntry,
@@ -19,7 +20,6 @@ import { sqlContainsIgnoringCase } from './database/contains.ts';
 import { DatabaseSetBack } from './database/database.ts';
 import type { Database, LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';
-import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents, saveContents } from './ledger-contents.ts';
 

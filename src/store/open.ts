@@ -33,7 +33,7 @@ import { createRequestPageQueries } from './approval/request-pages.ts';
 import { createRequests } from './approval/requests.ts';
 import { createNotificationRoutes } from './notification/routes.ts';
 import { createRuns } from './run/runs.ts';
-import { createLoginSessions } from './approval/sessions.ts';
+import { createLoginSessions } from './approval/login-sessions.ts';
 import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 import { createToolCalls } from './call/tool-calls.ts';

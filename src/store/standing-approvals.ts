@@ -1,11 +1,11 @@
 import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
+import { tryParseJson } from '../contract/json.ts';
 import { StandingApprovalScope } from '../contract/standing-approval.ts';
 import type { GrantedStandingApproval, StandingApprovalRecord } from '../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../contract/ids.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import type { Database } from './database/database.ts';
-import { tryParseJson } from './database/rows.ts';
 import type { Tables } from './database/tables.ts';
 import { appendFacts } from './ledger.ts';
 

@@ -27,7 +27,7 @@ import {
   createRunActivities,
   createEndAgentActivities,
 } from '../activities/index.ts';
-import { loadHookRules } from '../config/hook-rules.ts';
+import { loadHookRules } from '../rules/hook-rules.ts';
 import { listChannelNames } from '../activities/notification/channels.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
@@ -37,7 +37,7 @@ import { readIncomingMailSettings } from '../config/mail.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import type { Store } from '../store/open.ts';
 import { requireChannelSettings } from './required-settings.ts';
-import type { Role } from './required-settings.ts';
+import type { WorkerRole } from './required-settings.ts';
 import { addLedgerIdToOpeningResults, redactingInterceptor, refuseEffectsOnShutdown } from './interceptors.ts';
 import { followGithubRuns } from './follow-github-runs.ts';
 import { createSilenceWatch, failOrphanedActivities, LOOKS } from './orphaned-activities.ts';
@@ -62,14 +62,14 @@ import { recordRules } from './record-rules.ts';
 import { watchWarnings } from './warning-watch.ts';
 
 /** Roles with activities and a task queue. */
-type WorkingRole = Exclude<Role, 'mail'>;
+type WorkingRole = Exclude<WorkerRole, 'mail'>;
 
 export interface WorkersOptions {
   readonly connection: NativeConnection;
   readonly namespace: string;
   readonly config: Config;
   readonly store: Store;
-  readonly roles: readonly Role[];
+  readonly roles: readonly WorkerRole[];
   /** Creates a missing draft key in the data folder. Only for a developer's machine. */
   readonly makeDraftKey: boolean;
   /** Default: the bundle of the build. */

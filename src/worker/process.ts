@@ -20,7 +20,7 @@ import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES } from './required-settings.ts';
-import type { Role } from './required-settings.ts';
+import type { WorkerRole } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
@@ -35,7 +35,7 @@ export class NotReady extends Error {
  * Runs the workers of a deployment until SIGTERM or SIGINT, and lets running work finish. A second signal exits
  * immediately. The database must be migrated.
  */
-export async function runWorkerProcess(roles: readonly Role[], say: (line: string) => void): Promise<void> {
+export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line: string) => void): Promise<void> {
   const dropped = removeCredentialsOfOtherRoles(process.env, roles);
   if (dropped.length > 0) {
     const [these, them] = dropped.length === 1 ? ['this secret', 'it'] : ['these secrets', 'them'];
@@ -117,7 +117,7 @@ function exitOnSecondStopSignal(onFirstSignal: (signal: StopSignal) => void): { 
 
 /** Opens the store, except for the role `mail`, which must not have access to it. */
 async function openStoreForRoles(
-  roles: readonly Role[],
+  roles: readonly WorkerRole[],
   config: Config,
   say: (line: string) => void,
 ): Promise<Store | undefined> {
@@ -128,7 +128,7 @@ async function openStoreForRoles(
 }
 
 /** Removes the role `mail` if incoming mail is not configured. Throws NotReady if it is the only role. */
-function resolveRoles(roles: readonly Role[], { mail }: Config): readonly Role[] {
+function resolveRoles(roles: readonly WorkerRole[], { mail }: Config): readonly WorkerRole[] {
   if (!roles.includes('mail') || readIncomingMailSettings(mail) !== undefined) return roles;
   if (roles.length === 1) {
     throw new NotReady('The role mail has no mailbox to read. Set MANDATE_IMAP_URL; see docs/guides/notifications.md.');

@@ -4,12 +4,12 @@ import { rethrowAsBadConfiguration } from '../config/configuration-errors.ts';
 import { readIncomingMailSettings, readOutgoingMailSettings } from '../config/mail.ts';
 
 export const ROLES = ['worker', 'executor', 'agents', 'mail'] as const;
-export type Role = (typeof ROLES)[number];
+export type WorkerRole = (typeof ROLES)[number];
 /**
  * Throws {@link BadConfiguration} if the roles cannot work with the mail and channel settings. Needs no server and no
  * database, so it can run before they are started.
  */
-export function requireChannelSettings(roles: readonly Role[], { mail, notifications }: Config): void {
+export function requireChannelSettings(roles: readonly WorkerRole[], { mail, notifications }: Config): void {
   if (roles.includes('mail')) readIncomingMailSettings(mail);
   if (!roles.includes('worker')) return;
   readOutgoingMailSettings(mail);

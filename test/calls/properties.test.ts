@@ -21,7 +21,7 @@ import { Wait } from '../../src/calls/wait.ts';
 import { startWorkflow } from '../../src/calls/workflow.ts';
 import { answerTeamCall } from '../../src/cli/agent/team-hook.ts';
 import { createMandate } from '../../src/client.ts';
-import { loadRulesText } from '../../src/config/agent-rules.ts';
+import { loadRulesText } from '../../src/rules/file.ts';
 import { ToolCall } from '../../src/contract/call/call.ts';
 import type { CallAnswer, ToolCallInput } from '../../src/contract/call/call.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';

@@ -2,7 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import type { Mandate as Client } from '../../src/client.ts';
 import { createInvalidPipelineError } from '../../src/cli/run/run-request.ts';
-import { parseYaml } from '../../src/config/yaml.ts';
+import { parseYaml } from '../../src/files/yaml.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { aRequest } from '../support/ask.ts';
 import { startMandate } from '../support/mandate.ts';

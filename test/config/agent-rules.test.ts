@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
-import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../src/judge/rule-set.ts';
 import type { Judgement } from '../../src/judge/rule-set.ts';
 

@@ -1,7 +1,7 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { beforeEach, expect, it } from 'vitest';
-import { loadHookRules } from '../../src/config/hook-rules.ts';
+import { loadHookRules } from '../../src/rules/hook-rules.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
 import { createFolder } from '../judge/project.ts';
 

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { decodeTextFile } from '../../src/config/decode-text.ts';
-import { parseYaml } from '../../src/config/yaml.ts';
+import { decodeTextFile } from '../../src/files/decode-text.ts';
+import { parseYaml } from '../../src/files/yaml.ts';
 
 const read = (text: string): unknown => parseYaml('f', text).value;
 

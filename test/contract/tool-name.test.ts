@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import { toToolSubject } from '../../src/contract/dispatch/subject.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';

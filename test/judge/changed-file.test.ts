@@ -1,7 +1,7 @@
 import { symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
 import { createFolder, judgeIn, listMisjudged } from './project.ts';
 

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import { loadRulesText } from '../../src/config/agent-rules.ts';
+import { loadRulesText } from '../../src/rules/file.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { toBudgetKey } from '../../src/judge/budget-name.ts';
-import { evaluate } from '../../src/judge/conditions.ts';
+import { evaluateCondition } from '../../src/judge/conditions.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { evaluateExpression } from '../../src/policy/run/condition.ts';
 
@@ -51,11 +51,14 @@ it.each<[string, JsonObject, boolean]>([
   ['input.amount > 100 && has(input.constructor)', { amount: 200, constructor: 'x' }, true],
   ['input.cars.all(c, c.constructor == "x")', { cars: [{ constructor: 'x' }] }, true],
 ])('evaluates %s for %j', (when, input, holds) => {
-  expect(evaluate(when, input)).toEqual({ ok: true, value: holds });
+  expect(evaluateCondition(when, input)).toEqual({ ok: true, value: holds });
 });
 
 it('names the types that it cannot compare', () => {
-  expect(evaluate('input.id == 7', { id: '7' })).toEqual({ ok: false, message: 'a text is compared with a number' });
+  expect(evaluateCondition('input.id == 7', { id: '7' })).toEqual({
+    ok: false,
+    message: 'a text is compared with a number',
+  });
 });
 
 it('compares different types as unequal in pipelines', () => {

@@ -1,7 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { createDefaultRulesText } from '../../src/cli/agent/setup/default-rules.ts';
-import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { lintRules } from '../../src/judge/lint.ts';
 
 const KNOWN = {

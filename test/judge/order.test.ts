@@ -1,16 +1,16 @@
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { STRICTNESS } from '../../src/judge/cover.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
 import type { RuleSet } from '../../src/judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
-import type { ToolCall } from '../../src/judge/tools.ts';
+import type { ClientToolCall } from '../../src/judge/tools.ts';
 
 const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
 const load = (text: string): RuleSet => parseCodingAgentRules('rules.yaml', text);
-const bash = (command: string): ToolCall => ({ tool: 'Bash', input: { command } });
-const write = (path: string): ToolCall => ({ tool: 'Write', input: { file_path: `${context.project}/${path}` } });
+const bash = (command: string): ClientToolCall => ({ tool: 'Bash', input: { command } });
+const write = (path: string): ClientToolCall => ({ tool: 'Write', input: { file_path: `${context.project}/${path}` } });
 const FORCED = bash('git push --force origin main');
 
 it.each([
@@ -77,7 +77,7 @@ const files = fc.record({
   lists: fc.array(fc.array(lines, { maxLength: 3 }), { minLength: 3, maxLength: 3 }),
   base: fc.constantFrom({}, { extends: 'built-in' }),
 });
-const calls: readonly ToolCall[] = [
+const calls: readonly ClientToolCall[] = [
   ...['git push', 'npm publish && git status', 'echo > mandate.rules.yaml'].map(bash),
   FORCED,
   write('src/a.lock'),

@@ -3,7 +3,7 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it } from 'vitest';
-import { loadCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { loadCodingAgentRules } from '../../src/rules/file.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { findProjectFolder } from '../../src/judge/project.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';

@@ -3,7 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
-import { loadCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { loadCodingAgentRules } from '../../src/rules/file.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
 import type { Judgement } from '../../src/judge/rule-set.ts';

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { loadRulesFile, parseCodingAgentRules } from '../../src/config/agent-rules.ts';
+import { loadRulesFile, parseCodingAgentRules } from '../../src/rules/file.ts';
 import { decideCall, explainDenial } from '../../src/judge/hook/decide.ts';
-import type { Decision } from '../../src/judge/hook/decide.ts';
+import type { RuleDecision } from '../../src/judge/hook/decide.ts';
 import type { LoadedRules, RuleSet } from '../../src/judge/rule-set.ts';
 import { explainToolDenial, judgeTool, refuseEdit } from '../../src/judge/tool-rules.ts';
 
@@ -161,7 +161,7 @@ ask:
   - { run: git push }
 `);
   const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip/a', isDirty: true };
-  const decide = (command: string, given = rules): Decision =>
+  const decide = (command: string, given = rules): RuleDecision =>
     decideCall({ tool: 'Bash', input: { command } }, context, given);
 
   it('gets the condition and the terms of its line', () => {

@@ -9,11 +9,11 @@ import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import type { AgentDeps } from '../../src/activities/agent/agent-deps.ts';
 import { getWorkspacePath } from '../../src/activities/agent/agent-user.ts';
-import { Calls } from '../../src/activities/agent/coding/calls.ts';
+import { TurnCalls } from '../../src/activities/agent/coding/calls.ts';
 import { viewCodingAgentSession } from '../../src/activities/agent/view-agent-session.ts';
 import { exportLedger } from '../../src/client/api-client.ts';
 import { createApiAccessProof } from '../../src/client/prove-order.ts';
-import { loadRulesText } from '../../src/config/agent-rules.ts';
+import { loadRulesText } from '../../src/rules/file.ts';
 import { getStoreLocation } from '../../src/config/config.ts';
 import { saveWrappedFile } from '../../src/config/mcp/wrapped.ts';
 import type { CallOutcome, ToolCallInput } from '../../src/contract/call/call.ts';
@@ -261,7 +261,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
     await store.agents.getOrCreate(id, { run: 'task', agent: 'worker-1' }, () => new AgentLifecycle(agent));
     const workspaces = join(dataFolder, 'workspaces');
     mkdirSync(getWorkspacePath(spec, workspaces), { recursive: true });
-    const calls = new Calls({
+    const calls = new TurnCalls({
       adapter: 'claude',
       agent,
       coding,

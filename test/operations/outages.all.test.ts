@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { sql } from 'kysely';
 import { afterEach, expect, it, onTestFinished, vi } from 'vitest';
 import type { Diagnosis } from '../../src/cli/setup/diagnosis.ts';
-import type { Status } from '../../src/cli/status-text.ts';
+import type { ShownStatus } from '../../src/cli/status-text.ts';
 import { findFreePorts } from '../../src/dev/temporal-server.ts';
 import type { Readiness } from '../../src/server/health.ts';
 import { StoreUnavailable } from '../../src/store/database/unavailable.ts';
@@ -32,7 +32,7 @@ async function askCommands(cli: Cli, env: Record<string, string> = {}): Promise<
   const [status, doctor] = [await cli.run(['status', '--json'], { env }), await cli.run(['doctor', '--json'], { env })];
   const failed = (JSON.parse(doctor.stdout) as Diagnosis[]).filter((each) => each.status === 'fail');
   return [
-    [status.exitCode, ...(JSON.parse(status.stdout) as Status).outages.map(({ check }) => check)],
+    [status.exitCode, ...(JSON.parse(status.stdout) as ShownStatus).outages.map(({ check }) => check)],
     [doctor.exitCode, ...failed.map(({ check }) => check)],
   ];
 }

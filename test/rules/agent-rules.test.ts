@@ -3,7 +3,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { applyOrder } from '../../src/activities/order/apply-order.ts';
-import { loadRulesFile } from '../../src/config/agent-rules.ts';
+import { loadRulesFile } from '../../src/rules/file.ts';
 import type { OrderFields } from '../../src/contract/orders.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import { newId } from '../../src/lib/new-id.ts';

@@ -1,4 +1,4 @@
-import type { CallOutcome, LimitAlert, LimitAnswer } from '../../src/contract/dispatch/limits.ts';
+import type { AttemptOutcome, LimitAlert, LimitAnswer } from '../../src/contract/dispatch/limits.ts';
 import { createDatabase, type Database } from '../../src/store/database/database.ts';
 import { openPostgresql } from '../../src/store/database/postgresql.ts';
 import { openSqlite } from '../../src/store/database/sqlite.ts';
@@ -25,7 +25,7 @@ export interface TestLimiters {
   readonly ask: (
     call: TestCall,
   ) => Promise<{ answer: LimitAnswer | { kind: 'frozen' }; alerts: readonly LimitAlert[] }>;
-  readonly settle: (ended: { lease: string; outcome: CallOutcome; atMs: number }) => Promise<readonly LimitAlert[]>;
+  readonly settle: (ended: { lease: string; outcome: AttemptOutcome; atMs: number }) => Promise<readonly LimitAlert[]>;
 }
 
 export async function openLimiters(location: StoreLocation, terms: Partial<LimitTerms>): Promise<TestLimiters> {

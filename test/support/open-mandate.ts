@@ -12,7 +12,7 @@ import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.t
 import { openStore } from '../../src/store/open.ts';
 import type { Store } from '../../src/store/open.ts';
 import { ROLES } from '../../src/worker/required-settings.ts';
-import type { Role } from '../../src/worker/required-settings.ts';
+import type { WorkerRole } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
 import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
@@ -26,9 +26,9 @@ export interface Mandate {
   readonly namespace: string;
   readonly folder: string;
   /** Stops workers of this process, by default all. `work` starts them again. */
-  rest(roles?: readonly Role[]): Promise<void>;
+  rest(roles?: readonly WorkerRole[]): Promise<void>;
   /** Starts workers, with other workflows if `bundle` is set. */
-  work(roles?: readonly Role[], bundle?: string): Promise<void>;
+  work(roles?: readonly WorkerRole[], bundle?: string): Promise<void>;
   /** Verifies the whole ledger. */
   verifyLedger(): Promise<Verification>;
   /** Returns the types of a run's ledger entries, in order. */
@@ -50,7 +50,7 @@ export interface MandateOptions {
   readonly approvalRules?: Config['approvalRules'];
   readonly env?: Record<string, string>;
   /** Roles to start immediately. Default: all. */
-  readonly roles?: readonly Role[];
+  readonly roles?: readonly WorkerRole[];
 }
 
 // Most tests are not about approval rules.
@@ -78,7 +78,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   const connection = await Connection.connect({ address });
   const client = new Client({ connection, namespace });
   const nativeConnection = await NativeConnection.connect({ address });
-  const atWork = new Map<Role, () => Promise<void>>();
+  const atWork = new Map<WorkerRole, () => Promise<void>>();
 
   const mandate: Mandate = {
     client,

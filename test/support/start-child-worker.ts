@@ -1,7 +1,7 @@
 import { fileURLToPath } from 'node:url';
 import { execa } from 'execa';
 import { inject } from 'vitest';
-import type { Role } from '../../src/worker/required-settings.ts';
+import type { WorkerRole } from '../../src/worker/required-settings.ts';
 import type { Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
@@ -14,7 +14,7 @@ export interface ChildOptions {
   readonly address: string;
   readonly namespace: string;
   readonly bundle: string;
-  readonly roles: readonly Role[];
+  readonly roles: readonly WorkerRole[];
   readonly holdAt?:
     | 'before the claim'
     | 'after the claim'

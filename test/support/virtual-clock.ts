@@ -1,5 +1,5 @@
 import { setImmediate as turn } from 'node:timers/promises';
-import type { Clock } from '../../src/activities/retry.ts';
+import type { RetryClock } from '../../src/activities/retry.ts';
 
 interface Sleeper {
   readonly at: number;
@@ -7,7 +7,7 @@ interface Sleeper {
 }
 
 /** A clock that advances only when everything is waiting for it. */
-export interface VirtualClock extends Clock {
+export interface VirtualClock extends RetryClock {
   /** Advances the time until the promise settles. */
   until<T>(work: Promise<T>): Promise<T>;
 }

@@ -2,7 +2,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { type CallOutcome, Limits } from '../../src/contract/dispatch/limits.ts';
+import { type AttemptOutcome, Limits } from '../../src/contract/dispatch/limits.ts';
 import { toPauseTarget } from '../../src/policy/pause.ts';
 import { migrate } from '../../src/store/database/migrate.ts';
 import { isoOf, openLimiters, type TestLimiters } from '../support/limiters.ts';
@@ -23,7 +23,7 @@ interface LimitsCase {
 
 type Step = { readonly at: number } & (
   | { readonly op: 'acquire'; readonly tool: string; readonly lease: string }
-  | { readonly op: 'settle'; readonly lease: string; readonly outcome: CallOutcome }
+  | { readonly op: 'settle'; readonly lease: string; readonly outcome: AttemptOutcome }
   | { readonly op: 'reset' | 'pause' | 'resume'; readonly tool?: string }
 );
 

@@ -14,7 +14,7 @@ import { keepLogTail } from './command/streams.ts';
 import { getWorkspacePath, selectAgentEnvironment } from './agent-user.ts';
 import { listLatestStageArtifacts } from './package.ts';
 import { confineTo, withSandbox } from './sandbox.ts';
-import type { Confinement, Launch } from './sandbox.ts';
+import type { Confinement, ProgramLaunch } from './sandbox.ts';
 
 const OUTPUT_BYTES = 64 * 1024;
 const KILL_GRACE_MS = 2_000;
@@ -22,7 +22,7 @@ const KILL_GRACE_MS = 2_000;
 const FEEDBACK_BYTES = 8 * 1024;
 
 /** Where checks run. */
-export interface CheckPlace extends Omit<Launch, 'command'> {
+export interface CheckPlace extends Omit<ProgramLaunch, 'command'> {
   readonly confinement: Confinement;
 }
 

@@ -10,7 +10,7 @@ import { injectDueFault } from './chaos.ts';
 import { runPhaseChecks } from './checks.ts';
 import { ensureAgent } from './agent-record.ts';
 import { checkClient } from './coding/check-client.ts';
-import { CLIENTS } from './coding/clients.ts';
+import { TASK_CLIENTS } from './coding/clients.ts';
 import { prepareClone } from './coding/clone.ts';
 import type { Prepared } from './coding/clone.ts';
 import { findProgram } from '../../lib/find-program.ts';
@@ -97,7 +97,7 @@ async function checkAgent(
   const command = renderCommand(given, createCommandContext(input, input.artifacts));
   const [program = ''] = command;
   if (adapter === 'command') return checkProgram(program, await findProgram(program, folder, hostEnv['PATH'] ?? ''));
-  const { name, reportsUsd } = CLIENTS[adapter];
+  const { name, reportsUsd } = TASK_CLIENTS[adapter];
   if (user !== undefined)
     return toCheckedPrerequisite('client', undefined, `${name} needs its user's login, but ${SEPARATE_USER}`);
   if (budget.maxUsd !== undefined && !reportsUsd)

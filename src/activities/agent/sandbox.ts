@@ -17,7 +17,7 @@ import { cacheVariables, CREDENTIALS, REGISTRIES } from './sandbox-lists.ts';
 type Env = Readonly<Record<string, string | undefined>>;
 
 /** How a program is started, with or without the sandbox. */
-export type Launch = Pick<StartOptions, 'command' | 'cwd' | 'env' | 'ownsDescendants'>;
+export type ProgramLaunch = Pick<StartOptions, 'command' | 'cwd' | 'env' | 'ownsDescendants'>;
 
 /** What a program in the sandbox may use. It can read everything else except `hidden` and credentials. */
 export interface Confinement {
@@ -83,9 +83,9 @@ export async function findSandboxFault(env: Env, dataFolder = ''): Promise<strin
 /** Calls `use` with a launch inside the sandbox if the agent has one, and otherwise with the launch itself. */
 export async function withSandbox<T>(
   agent: Pick<AgentSpec, 'sandbox'>,
-  launch: Launch,
+  launch: ProgramLaunch,
   confinement: Confinement,
-  use: (launch: Launch) => Promise<T>,
+  use: (launch: ProgramLaunch) => Promise<T>,
 ): Promise<T> {
   if (!isSandboxed(agent)) return use(launch);
   const runtime = findRuntime();

@@ -5,7 +5,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import { DispatchInput } from '../../contract/dispatch/dispatch.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, approvalWorkflowId, requestIdOf } from '../../contract/ids.ts';
-import { createFailure, parseInput } from '../../failures.ts';
+import { createFailure, parseExternalInput } from '../../failures.ts';
 import { preparePromotionRequest } from '../../policy/agent/promotion.ts';
 import { isAgentClosed } from '../../policy/agent/record.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
@@ -76,7 +76,7 @@ async function requireValidApprovalRequest(
   nowMs: number,
   deps: RequestDeps,
 ): Promise<{ readonly read: ApprovalRequest; readonly question: ApprovalQuestion }> {
-  const read = parseInput(ApprovalRequest, given, `Approval ${requestId}`);
+  const read = parseExternalInput(ApprovalRequest, given, `Approval ${requestId}`);
   const isNewRequest = async (): Promise<boolean> => (await deps.store.requests.get(requestId)) === undefined;
   if (!isProven && GIVES_RIGHTS.includes(read.action.kind) && (await isNewRequest())) {
     throw createFailure('InvalidRequest', explainUnprovenRightsRequest(read));
@@ -127,7 +127,7 @@ export async function openActionRequest(input: unknown, call: Opening, deps: Req
     proposed === undefined
       ? await setRequesterFromOptionalProof(input, workflowId, nowMs, deps)
       : { given: proposed, isProven: await isRunRequesterTrusted(proposed.run, deps) };
-  const request = parseInput(DispatchInput, given, `Action ${workflowId}`);
+  const request = parseExternalInput(DispatchInput, given, `Action ${workflowId}`);
   if (proposed === undefined && request.found !== undefined) {
     throw createFailure(
       'InvalidInput',

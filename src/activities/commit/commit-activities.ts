@@ -5,7 +5,7 @@ import { runWorkflowId } from '../../contract/ids.ts';
 import { CommitStatus, RunCommit } from '../../contract/run/commit.ts';
 import type { RunStatus } from '../../contract/run/run.ts';
 import { errorMessage, truncate } from '../../contract/text.ts';
-import { parseInput } from '../../failures.ts';
+import { parseExternalInput } from '../../failures.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
 import { requireCertainRefusal } from '../kinds/refusal.ts';
@@ -48,7 +48,7 @@ export function createCommitStatusActivities({ store, commitStatus }: CommitDeps
   const { githubRuns } = store;
   return {
     async syncCommitStatus(input) {
-      const commit = parseInput(CommitStatus, input, 'A commit status');
+      const commit = parseExternalInput(CommitStatus, input, 'A commit status');
       const workflows = Context.current().client.workflow;
       // The run may change while GitHub answers.
       for (let hasSent = true; hasSent;) {
@@ -71,7 +71,7 @@ export function createCommitStatusActivities({ store, commitStatus }: CommitDeps
     },
 
     async reportCommit(input) {
-      const { runId: run, repo, sha, context, link } = parseInput(RunCommit, input, 'A commit status');
+      const { runId: run, repo, sha, context, link } = parseExternalInput(RunCommit, input, 'A commit status');
       if ((await githubRuns.get(run)) !== undefined) return;
       const page = link?.replace(/\/runs\/[^/]+$/, '') ?? null;
       const createdAt = (await store.runs.get(run))?.startedAt ?? new Date().toISOString();

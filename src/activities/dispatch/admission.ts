@@ -8,7 +8,7 @@ import {
   formatReversibility,
 } from '../../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { MAX_BYTES } from '../../contract/request-size.ts';
+import { MAX_REQUEST_BYTES } from '../../contract/request-size.ts';
 import { truncate } from '../../contract/text.ts';
 import { parseActionWithItsKind } from '../kinds/table.ts';
 
@@ -58,6 +58,6 @@ export function checkEditedActionForApproval(action: Action): EditAdmission {
 
 export function validateActionSize(action: Action): string | undefined {
   const size = Buffer.byteLength(JSON.stringify(action));
-  if (size <= MAX_BYTES) return undefined;
-  return `The action has ${size} bytes; at most ${MAX_BYTES} are allowed. Write large data to an output file of the agent, and put only the digest of the file into the action.`;
+  if (size <= MAX_REQUEST_BYTES) return undefined;
+  return `The action has ${size} bytes; at most ${MAX_REQUEST_BYTES} are allowed. Write large data to an output file of the agent, and put only the digest of the file into the action.`;
 }

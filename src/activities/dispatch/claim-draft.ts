@@ -23,7 +23,7 @@ import { GitError } from '../git/git.ts';
 import type { ReadyAction } from '../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
 import { judgeDraft, explainRevocation } from './judge-draft.ts';
-import type { ExecutableDraft, Refusal } from './judge-draft.ts';
+import type { ExecutableDraft, DraftRefusal } from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';
 import type { WrittenClaim } from './settle-outcome.ts';
 
@@ -145,7 +145,7 @@ async function createSignedDraft(
 /** Records a refusal, unless the request has changed since it was judged. */
 function recordRefusal(
   judgedRequest: StoredRequest,
-  refusal: Refusal,
+  refusal: DraftRefusal,
   call: ActivityCall,
   { store }: ExecutorDeps,
 ): Promise<RequestProgress> {
@@ -160,7 +160,7 @@ function recordRefusal(
 }
 
 /** Ends a refused draft, or reopens its request. */
-function applyRefusal(draft: DraftLifecycle, { result, error }: Refusal): void {
+function applyRefusal(draft: DraftLifecycle, { result, error }: DraftRefusal): void {
   switch (result) {
     case 'verify_failed':
       return draft.endWithoutExecution('verify_failed', error, { result });

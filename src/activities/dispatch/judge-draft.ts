@@ -30,14 +30,14 @@ export interface ExecutableDraft {
 }
 
 /** The reason why a draft cannot be executed as approved. Nothing was used up. */
-export interface Refusal {
+export interface DraftRefusal {
   readonly result: 'verify_failed' | 'expired' | 'refused_non_delegable' | 'revoked' | 'not_covered' | 'rejected';
   readonly error: string;
 }
 
 interface Refused {
   readonly ok: false;
-  readonly refusal: Refusal;
+  readonly refusal: DraftRefusal;
 }
 
 /**
@@ -113,6 +113,6 @@ async function refuseObstacle({ why, reason }: Obstacle, draft: Draft, { store }
   return stop?.kind === 'revoked' ? createRefusal('revoked', explainRevocation(draft)) : createRefusal(why, reason);
 }
 
-function createRefusal(result: Refusal['result'], error: string): Refused {
+function createRefusal(result: DraftRefusal['result'], error: string): Refused {
   return { ok: false, refusal: { result, error } };
 }

@@ -17,7 +17,7 @@ export interface WrittenClaim extends ClaimCopy {
 }
 
 /** The reporter of an outcome: the attempt itself, the kind's witness, or a person. */
-export type Source =
+export type OutcomeSource =
   | { readonly kind: 'attempt'; readonly provider: string | undefined }
   | { readonly kind: 'witness' }
   | { readonly kind: 'person'; readonly id: string };
@@ -29,7 +29,7 @@ export type Source =
 export function recordOutcome(
   draft: DraftIdentity,
   acted: ExecutionResult,
-  source: Source,
+  source: OutcomeSource,
   call: string,
   { store, limits }: Pick<ExecutorDeps, 'store' | 'limits'>,
   written?: WrittenClaim,
@@ -74,7 +74,7 @@ export function recordOutcome(
 function createHoldRequestedByProvider(
   { kind }: DraftIdentity,
   acted: ExecutionResult,
-  source: Source,
+  source: OutcomeSource,
   nowMs: number,
 ): ProviderPause | undefined {
   if (source.kind !== 'attempt' || !('failed' in acted) || acted.holdSeconds === undefined) return undefined;

@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import { canonicalize, canCanonicalize } from '../../contract/canonical.ts';
-import { JsonValue } from '../../contract/json.ts';
+import { JsonValue, tryParseJson } from '../../contract/json.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
 import { normalizeUrl } from '../../policy/standing-approval/target-pattern.ts';
 import type { BuiltInDefinition } from './kind.ts';
 import { requireCertainRefusal, sendEffect } from './refusal.ts';
-import { tryParseJson, sendHttpRequest } from '../../lib/http/api.ts';
+import { sendHttpRequest } from '../../lib/http/api.ts';
 import { signWebhook } from '../../lib/sign-webhook.ts';
 
 // Many receivers limit the size of a request, and Standard Webhooks recommends small ones.

@@ -1,11 +1,12 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { z } from 'zod';
 import { sha256Hex } from '../../contract/canonical.ts';
+import { tryParseJson } from '../../contract/json.ts';
 import { isDecisionNeeded, PHONE_CHANNEL } from '../../contract/notification.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
 import { phoneText } from '../../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
-import { tryParseJson, sendHttpRequest } from '../../lib/http/api.ts';
+import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Answer, Channel, Listener, Message } from './channel.ts';
 import { parsePhoneAddress } from './phone-address.ts';

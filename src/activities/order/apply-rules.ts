@@ -1,4 +1,4 @@
-import { loadRulesText, RULES_FILE } from '../../config/agent-rules.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
 import { ALL_AGENTS } from '../../contract/rules.ts';

@@ -9,7 +9,7 @@ import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 import { buildCallUpdate, createCaller } from '../../calls/change.ts';
-import { toClaim } from '../../calls/claim.ts';
+import { toClaimRequest } from '../../calls/claim.ts';
 import { readCopy } from '../../calls/copy.ts';
 import { isGivenBack, UNSTARTED } from '../../calls/give-back.ts';
 import { wakeWorkflow } from '../../calls/workflow.ts';
@@ -87,7 +87,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
     limits,
     () => update,
     {
-      claim: toClaim(state, draft.begunAtMs ?? state.createdAtMs),
+      claim: toClaimRequest(state, draft.begunAtMs ?? state.createdAtMs),
       terms: { ...limits, attestations: [], mandate: draft.mandate, budget },
       request: { version, execution: NO_WORKFLOW, given: draft.call.identity, lastCall: '', state },
     },

@@ -1,7 +1,7 @@
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import { ReplyInput } from '../../contract/reply.ts';
 import type { AnswerToSender, MailEvidence } from '../../contract/reply.ts';
-import { parseInput } from '../../failures.ts';
+import { parseExternalInput } from '../../failures.ts';
 import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
 import { parseMessageIds } from '../../policy/reply/sender.ts';
 import type { Store } from '../../store/open.ts';
@@ -30,7 +30,7 @@ export function createMailReplies(settings: MailReplySettings, store: Store): Re
 
   return {
     async judge(input, now) {
-      const { evidence, signature } = parseInput(ReplyInput, input, 'The reply');
+      const { evidence, signature } = parseExternalInput(ReplyInput, input, 'The reply');
       const judged = requireSecret(secret).isSignedEvidence(evidence, signature)
         ? await judgeMail(evidence, { store, now, ours: from })
         : FORGED;

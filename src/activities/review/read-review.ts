@@ -5,7 +5,7 @@ import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { EndedRound, RecordedCall, RecordedCheck, StageUsage } from '../../contract/run/evidence.ts';
+import { EndedRound, EvidenceCall, RecordedCheck, StageUsage } from '../../contract/run/evidence.ts';
 import type { Evidence, Review, StageActivity } from '../../contract/run/evidence.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { truncate } from '../../contract/truncate.ts';
@@ -113,7 +113,7 @@ async function readEvidence(
   // What was checked or said in earlier rounds is about other work.
   const isCurrent = ({ position }: LedgerEntry): boolean => position > (rounds.at(-1)?.position ?? 0);
   const latest = new Map(parseBodies(RecordedCheck, checks.filter(isCurrent)).map((check) => [check.name, check]));
-  const denied = parseBodies(RecordedCall, denials);
+  const denied = parseBodies(EvidenceCall, denials);
   const summary = change?.summary ?? (message && isCurrent(message) ? message.body['message'] : undefined);
   return {
     stage,

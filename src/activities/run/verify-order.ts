@@ -3,7 +3,7 @@ import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts'
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { Permission, Roles } from '../../policy/roles.ts';
+import type { RolePermission, Roles } from '../../policy/roles.ts';
 import { authenticateAuthor } from '../approval/author.ts';
 import type { AuthorDeps } from '../approval/author.ts';
 
@@ -42,7 +42,7 @@ export async function verifyOperator(
   proven: Proven | undefined,
   times: Times,
   deps: OperatorDeps,
-  permissionFor: (id: string) => Permission = () => 'operate',
+  permissionFor: (id: string) => RolePermission = () => 'operate',
 ): Promise<OrderVerification> {
   const author = await authenticateAuthor({ by, proof, proven, messageType: 'order' }, times, deps);
   const genuine = author.genuine === true ? omitUndefined({ genuine: proof }) : {};

@@ -2,10 +2,10 @@ import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Env } from '../../files/client-places.ts';
 import { readLines } from '../../files/read-file.ts';
-import type { ToolCall } from '../../judge/tools.ts';
+import type { ClientToolCall } from '../../judge/tools.ts';
 
 /** A call in the record of a session. */
-export interface PastCall extends ToolCall {
+export interface PastCall extends ClientToolCall {
   /** Identifies repeated records, because Claude Code records a call several times. */
   readonly id: string;
   readonly folder?: string | undefined;

@@ -5,7 +5,7 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toValidTitle } from '../../contract/text.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
@@ -14,7 +14,7 @@ import type { Entrance } from '../call.ts';
 import type { Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
-export type HookDecision = Decision & Pick<Ruling, 'source' | 'isFaulty'>;
+export type HookDecision = RuleDecision & Pick<Ruling, 'source' | 'isFaulty'>;
 
 /**
  * Returns the entrance of a coding agent's hook, in a session or in a task. `judge` returns the decision by the

@@ -5,7 +5,7 @@ import type { OrderRefusal } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { roleOf } from '../../policy/roles.ts';
-import type { Permission } from '../../policy/roles.ts';
+import type { RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';
@@ -17,7 +17,7 @@ export async function requireOperator(
   as: string | undefined,
   commandToRecordIfRefused: string,
   store: Store,
-  permissionFor?: (id: string) => Permission,
+  permissionFor?: (id: string) => RolePermission,
 ): Promise<string> {
   const token = getTokenRejectingAsConflict(as);
   const word = token === undefined ? { by: currentUser(as) } : { proof: createApiAccessProof(token) };

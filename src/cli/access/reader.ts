@@ -6,7 +6,7 @@ import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { readDirectly } from '../../contract/read-activities.ts';
 import { pauseText } from '../dispatch/pause-text.ts';
 import { printToStderr } from '../output.ts';
-import { connectToRunningServer } from './session.ts';
+import { connectToRunningServer } from './connect.ts';
 import { hasAccessToWorkersStore, withStore } from './store.ts';
 
 interface ReadOptions {

@@ -14,7 +14,7 @@ import { parseApprovalOptions } from '../standing-approval/grant.ts';
 import { giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { withMandate } from '../access/session.ts';
+import { withMandate } from '../access/connect.ts';
 import { formatAge, formatMoment, formatLocalTime } from '../times.ts';
 import { resolveAgentOrSession } from '../ids.ts';
 

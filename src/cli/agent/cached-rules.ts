@@ -31,7 +31,7 @@ export async function loadRulesThroughCache(project: string, hookFolder: string)
     const { rules } = cached;
     return { rules: hasExpressions(rules) ? (await import('../../judge/conditions.ts')).withConditions(rules) : rules };
   }
-  const { loadHookRules } = await import('../../config/hook-rules.ts');
+  const { loadHookRules } = await import('../../rules/hook-rules.ts');
   const loaded = loadHookRules(project, dirname(hookFolder));
   const { rules, faults } = loaded;
   if (faults !== undefined || build === undefined) return loaded;

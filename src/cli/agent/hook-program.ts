@@ -8,7 +8,7 @@ import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
@@ -148,7 +148,7 @@ async function judgeLocally(call: HookCall): Promise<string> {
 }
 
 /** Starts Mandate in the background if necessary, and passes the call to it. */
-async function askAfterStart(call: HookCall, decision: Decision, waitSeconds: number): Promise<string> {
+async function askAfterStart(call: HookCall, decision: RuleDecision, waitSeconds: number): Promise<string> {
   const refuse = (why: string): string => {
     saveLocalCall(hookFolder, call, decision);
     return formatRefusalAnswer(

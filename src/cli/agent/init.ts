@@ -5,7 +5,7 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
-import { findRulesFile, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames } from '../../contract/coding-clients.ts';
@@ -26,7 +26,7 @@ import type { SetupFolders } from './setup/client-settings.ts';
 import { createDefaultRulesText } from './setup/default-rules.ts';
 import { installHookFiles } from './setup/hook-script.ts';
 import { applyChanges } from './setup/installation.ts';
-import type { FileChange } from './setup/installation.ts';
+import type { PlannedFile } from './setup/installation.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { undoInstallation } from './setup/undo.ts';
@@ -121,8 +121,8 @@ function print(line: string): void {
 }
 
 /** Returns the changes for a client. Reports the files that cannot be changed. */
-function planChanges(client: AgentClient, folders: SetupFolders): readonly FileChange[] {
-  return listHookFiles(client, folders).flatMap(({ file, addHook }): readonly FileChange[] => {
+function planChanges(client: AgentClient, folders: SetupFolders): readonly PlannedFile[] {
+  return listHookFiles(client, folders).flatMap(({ file, addHook }): readonly PlannedFile[] => {
     try {
       const before = readSettings(file);
       const after = addHook(before);
@@ -137,7 +137,7 @@ function planChanges(client: AgentClient, folders: SetupFolders): readonly FileC
   });
 }
 
-function printChanges(project: string, changes: readonly FileChange[]): void {
+function printChanges(project: string, changes: readonly PlannedFile[]): void {
   for (const { file, before, after } of changes) {
     const name = escapeControls(relative(project, file).startsWith('..') ? file : relative(project, file));
     print(`  ${name.padEnd(34)} ${before === undefined ? 'created' : 'changed'}`);

@@ -1,6 +1,6 @@
 import { dirname } from 'node:path';
 import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
 import {
   canModelReceiveContext,
@@ -19,7 +19,7 @@ import { takeUntold } from './told-faults.ts';
 interface JudgedHere {
   readonly project: string;
   readonly rules: RuleSet;
-  readonly decision: Decision;
+  readonly decision: RuleDecision;
   /** What the model reads if the call is denied. */
   readonly denial: string;
   /** Returns the answer for a call that may run. It tells each session once about mistakes in the rules file. */

@@ -1,4 +1,4 @@
-import { RULES_FILE } from '../../config/agent-rules.ts';
+import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { JsonObject } from '../../contract/json.ts';

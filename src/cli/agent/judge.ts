@@ -1,9 +1,9 @@
 import { homedir } from 'node:os';
 import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
-import { loadCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { loadCodingAgentRules, RULES_FILE } from '../../rules/file.ts';
 import { readUserFile } from '../../files/read-file.ts';
-import { parseYaml } from '../../config/yaml.ts';
+import { parseYaml } from '../../files/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';

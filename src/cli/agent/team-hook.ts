@@ -5,7 +5,7 @@ import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/truncate.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
 import type { AgentClient, HookCall, HookEvent } from '../../judge/hook/message.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
@@ -59,7 +59,7 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
   return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
 }
 
-function shorten({ instead: _instead, ...decision }: Decision): TeamCall['decision'] {
+function shorten({ instead: _instead, ...decision }: RuleDecision): TeamCall['decision'] {
   if (decision.verdict === 'allow') return { verdict: 'allow', rule: '', because: '' };
   const { because, reason } = decision;
   const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
@@ -96,7 +96,7 @@ function startPause(ms: number): () => Promise<void> {
   return () => new Promise((resolve) => setTimeout(resolve, Math.max(0, end - Date.now())));
 }
 
-function explainFailure({ rule, because }: Decision, { failure, message }: TeamFailure): string {
+function explainFailure({ rule, because }: RuleDecision, { failure, message }: TeamFailure): string {
   const next =
     failure === 'refused'
       ? 'The call did not run. Continue with other work.'

@@ -6,11 +6,11 @@ import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
-import { isOpen, statusText } from '../../policy/approval/request-state.ts';
+import { isOpen, requestStatusText } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { withMandate } from '../access/session.ts';
+import { withMandate } from '../access/connect.ts';
 import { currentUser } from '../access/current-user.ts';
 import { createDecider } from './decider.ts';
 import type { Decider } from './decider.ts';
@@ -113,7 +113,7 @@ async function runDecision(
     return [
       changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
         ? `Changes requested by ${who}. The work returns to the agent.`
-        : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${statusText(decided)}${why}`,
+        : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${requestStatusText(decided)}${why}`,
       ...(session && isDecisionStored(decided)
         ? ['The agent can repeat exactly the approved call until its session ends']
         : []),

@@ -13,7 +13,7 @@ import { formatLocalTime, formatAge } from '../times.ts';
 import { withStore } from '../access/store.ts';
 import { printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
-import { changePause } from '../run/pause.ts';
+import { orderPause } from '../run/pause.ts';
 import { pauseTextWithResumeCommand } from './pause-text.ts';
 
 export function addExecutorCommands(program: Command): void {
@@ -55,7 +55,7 @@ export function addExecutorCommands(program: Command): void {
 const EXECUTORS = { scope: 'executors' } as const;
 
 async function resumeExecutors(options: OrderOptions): Promise<void> {
-  const answer = await changePause('executor start', 'resume', EXECUTORS, options);
+  const answer = await orderPause('executor start', 'resume', EXECUTORS, options);
   const outcome = answer.outcome === 'accepted' ? 'started' : answer.outcome;
   printOrderAnswer(options.json, answer, { outcome, ...answer.pause });
   const pauses = await withReader((reader) => reader.pauses(), { prefersStore: true });
@@ -71,7 +71,7 @@ const TELL_EVERY_MS = 10_000;
 
 function drainExecutors({ wait = Infinity, ...options }: OrderOptions & { wait?: number }): Promise<void> {
   return withStore(async (store) => {
-    const answer = await changePause('executor stop', 'pause', EXECUTORS, options);
+    const answer = await orderPause('executor stop', 'pause', EXECUTORS, options);
     if (!isTaken(answer)) return printOrderAnswer(options.json, answer);
     const begun = await waitForRunningActions(store, Date.now() + wait * 1_000);
     const outcome = answer.outcome === 'accepted' ? 'stopped' : answer.outcome;

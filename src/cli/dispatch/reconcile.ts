@@ -5,7 +5,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { withMandate } from '../access/session.ts';
+import { withMandate } from '../access/connect.ts';
 import { getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
 import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';

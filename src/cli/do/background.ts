@@ -1,4 +1,4 @@
-import { CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
+import { TASK_CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
 import { parseRemoteAddress } from '../../activities/git/address.ts';
 import type { Config } from '../../config/config.ts';
 import { findDevServer } from '../../dev/environment.ts';
@@ -23,7 +23,7 @@ const DELIVERY_SETTING = /^MANDATE_GITHUB_(?:TOKEN|URL|REPOS)/;
 export async function ensureServer(config: Config, agent: Task['agent'], remoteUrl: string): Promise<void> {
   if ((await findRunningPageServer(config.dataFolder)) === undefined) {
     // Later tasks may use another client.
-    const names = [...Object.values(CLIENTS).flatMap((client) => client.variables), ...GIT_VARIABLES];
+    const names = [...Object.values(TASK_CLIENTS).flatMap((client) => client.variables), ...GIT_VARIABLES];
     await startDetached(config, selectVariables(process.env, names));
   }
   const server = await findDevServer(config);
@@ -36,7 +36,7 @@ export async function ensureServer(config: Config, agent: Task['agent'], remoteU
 
 async function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: string): Promise<string[]> {
   if (server.searchPath === undefined) return ['support for coding agents'];
-  const { program, variables } = CLIENTS[agent.adapter];
+  const { program, variables } = TASK_CLIENTS[agent.adapter];
   const access =
     parseRemoteAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];
   const common = selectVariables(process.env, []);

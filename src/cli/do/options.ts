@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import { CLIENTS } from '../../activities/agent/coding/clients.ts';
+import { TASK_CLIENTS } from '../../activities/agent/coding/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
@@ -73,15 +73,15 @@ export async function chooseAgent(
   }
   if (wanted !== undefined) return { id: wanted, adapter: wanted };
   for (const adapter of CodingAdapter.options) if (await isInstalled(adapter)) return { id: adapter, adapter };
-  const programs = Object.values(CLIENTS).map((client) => client.program);
+  const programs = Object.values(TASK_CLIENTS).map((client) => client.program);
   throw new CommandError('NoClient', `No coding agent is installed. The PATH has none of: ${programs.join(', ')}.`, {
-    hint: `Install one and log in, for example: npm install --global ${CLIENTS.claude.package} && ${CLIENTS.claude.loginCommand}`,
+    hint: `Install one and log in, for example: npm install --global ${TASK_CLIENTS.claude.package} && ${TASK_CLIENTS.claude.loginCommand}`,
   });
 }
 
 /** Returns the name for people. A program in place of a client is not that client. */
 export function nameAgent({ id, adapter, command }: Task['agent']): string {
-  return command === undefined ? CLIENTS[adapter].name : id;
+  return command === undefined ? TASK_CLIENTS[adapter].name : id;
 }
 
 function toCommand(program: string): string[] {
@@ -96,12 +96,12 @@ function toCommand(program: string): string[] {
 }
 
 export async function isInstalled(adapter: CodingAdapter, searchPath = process.env['PATH'] ?? ''): Promise<boolean> {
-  return (await findProgram(CLIENTS[adapter].program, '/', searchPath)).isExecutable;
+  return (await findProgram(TASK_CLIENTS[adapter].program, '/', searchPath)).isExecutable;
 }
 
 /** Reads `--budget`: dollars such as `2.50`, or tokens such as `500k` and `2M`. */
 export function parseBudget(text: string | undefined, adapter: CodingAdapter): TaskBudget {
-  const { name, reportsUsd } = CLIENTS[adapter];
+  const { name, reportsUsd } = TASK_CLIENTS[adapter];
   const given = text ?? (reportsUsd ? String(DEFAULT_USD) : DEFAULT_TOKENS);
   const refuse = (why: string): CommandError =>
     usageError(`--budget ${quoteInvalidValue(given)} is invalid: ${why}.`, { field: 'budget', given });

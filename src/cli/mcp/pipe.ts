@@ -7,7 +7,7 @@ import type { Greeting } from '../../contract/mcp.ts';
 import { MandateUnavailable, reachMandate } from './reach.ts';
 import type { ReachOptions } from './reach.ts';
 import { StandIn } from './stand-in.ts';
-import type { Message } from './stand-in.ts';
+import type { RpcMessage } from './stand-in.ts';
 
 // Requests whose effect on the session a restarted Mandate must learn again.
 const SETTING_UP = [
@@ -25,7 +25,7 @@ const MAX_SENDS = 5;
 const PATIENCE_MS = { hurried: 200, others: 3_000 };
 
 interface Unanswered {
-  readonly message: Message;
+  readonly message: RpcMessage;
   readonly line: string;
   sends: number;
   /** Set if the client already has an answer: that of the stand-in. */
@@ -42,7 +42,7 @@ export class Pipe {
   private readonly options: ReachOptions;
   private readonly standIn: StandIn;
   private readonly unanswered = new Map<unknown, Unanswered>();
-  private readonly setUp = new Map<string, Message>();
+  private readonly setUp = new Map<string, RpcMessage>();
   private socket: Socket | undefined;
   private isConnecting = false;
   private wasConnected = false;
@@ -110,7 +110,7 @@ export class Pipe {
   }
 
   private fromMandate(line: string): void {
-    const message = JSON.parse(line) as Message;
+    const message = JSON.parse(line) as RpcMessage;
     if (message.method === ACKNOWLEDGED) {
       const { _meta, notifications } = message.params as { _meta: Record<string, unknown>; notifications: unknown };
       return this.acknowledge(this.unanswered.get(_meta[SUBSCRIPTION]), notifications);
@@ -185,7 +185,7 @@ function print(message: object): void {
   process.stdout.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
 }
 
-function parseMessage(line = ''): Message | undefined {
+function parseMessage(line = ''): RpcMessage | undefined {
   try {
     const value: unknown = JSON.parse(line);
     return typeof value === 'object' && value !== null && !Array.isArray(value) ? value : undefined;

@@ -6,13 +6,13 @@ import type { Entry } from '../../adapters/shared/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 
 /** The place of the servers: a file of JSON or TOML, and a field in it. */
-export interface Place {
+export interface ServersPlace {
   readonly file: string;
   readonly field: string;
 }
 
 /** Returns the servers by name. Throws an Error with the second half of a sentence. */
-export function readEntries({ file, field }: Place, text: string): Map<string, Entry> {
+export function readEntries({ file, field }: ServersPlace, text: string): Map<string, Entry> {
   const [, settings] = splitByteOrderMark(text);
   if (settings.includes('\0')) throw new Error('it is not saved as UTF-8');
   const servers = file.endsWith('.toml')
@@ -23,7 +23,12 @@ export function readEntries({ file, field }: Place, text: string): Map<string, E
 }
 
 /** Returns the text with another entry for a server, or without one. Everything else keeps its form. */
-export function writeEntry({ file, field }: Place, text: string, name: string, entry: Entry | undefined): string {
+export function writeEntry(
+  { file, field }: ServersPlace,
+  text: string,
+  name: string,
+  entry: Entry | undefined,
+): string {
   const [mark, settings] = splitByteOrderMark(text);
   return (
     mark +

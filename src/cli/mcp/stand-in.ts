@@ -9,7 +9,7 @@ import { findProjectFolder } from '../../judge/project.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 
 /** A JSON-RPC message. */
-export interface Message {
+export interface RpcMessage {
   readonly id?: unknown;
   readonly method?: string;
   readonly params?: Readonly<Record<string, unknown>>;
@@ -36,13 +36,13 @@ export class StandIn {
     this.dataFolder = dataFolder;
   }
 
-  noteRequest({ params }: Message): void {
+  noteRequest({ params }: RpcMessage): void {
     const meta = params?.['_meta'] as Readonly<Record<string, unknown>> | undefined;
     const info = (params?.['clientInfo'] ?? meta?.[CLIENT_INFO]) as { readonly name?: unknown } | undefined;
     if (typeof info?.name === 'string') this.client = identifyClient(info.name);
   }
 
-  mayAnswer({ method }: Message): boolean {
+  mayAnswer({ method }: RpcMessage): boolean {
     return OPENING.includes(method) && this.tools === undefined;
   }
 
@@ -51,7 +51,7 @@ export class StandIn {
   }
 
   /** Returns the answer to a request, from the last known profile of the server. */
-  answer({ method, params }: Message): object | undefined {
+  answer({ method, params }: RpcMessage): object | undefined {
     if (!OPENING.includes(method)) return undefined;
     const { server } = this.greeting;
     const profile: ServerProfile | undefined =
@@ -73,7 +73,7 @@ export class StandIn {
   }
 
   /** Returns whether an answer of Mandate has other tools than the client knows. */
-  noteAnswer({ method }: Message, { result }: Message): boolean {
+  noteAnswer({ method }: RpcMessage, { result }: RpcMessage): boolean {
     if (method !== 'tools/list' || result?.tools === undefined) return false;
     const isNew = JSON.stringify(result.tools) !== JSON.stringify(this.tools);
     this.announce(result.tools);

@@ -24,7 +24,7 @@ import { CLIENT_FORMATS, startsMandate, wrapEntry } from './clients.ts';
 import type { ClientFormat } from './clients.ts';
 import { PROGRAM } from './reach.ts';
 import { readEntries, writeEntry } from './settings-file.ts';
-import type { Place } from './settings-file.ts';
+import type { ServersPlace } from './settings-file.ts';
 
 export interface WrapOptions {
   readonly yes?: boolean;
@@ -37,7 +37,7 @@ interface Folders {
 }
 
 /** A settings file with the servers that are not wrapped yet. */
-interface Plan extends Place {
+interface Plan extends ServersPlace {
   readonly format: ClientFormat;
   readonly servers: readonly (WrappedServer & { readonly entry: Entry })[];
 }

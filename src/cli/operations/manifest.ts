@@ -5,8 +5,8 @@ import { createInterface } from 'node:readline';
 import { z } from 'zod';
 import { digestFile } from '../../activities/artifact-store.ts';
 import { Digest } from '../../contract/canonical.ts';
+import { tryParseJson } from '../../contract/json.ts';
 import { MIGRATIONS } from '../../store/database/migrations.ts';
-import { tryParseJson } from '../../store/database/rows.ts';
 import { CommandError } from '../errors.ts';
 
 /** Written last, so a backup without it is incomplete. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { findRulesFile, loadRulesText, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { isNoServerConfigured } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import { ALL_AGENTS } from '../../contract/rules.ts';

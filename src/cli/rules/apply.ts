@@ -1,9 +1,9 @@
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
-import { loadRulesText, RULES_FILE } from '../../config/agent-rules.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
-import { decodeTextFile } from '../../config/decode-text.ts';
+import { decodeTextFile } from '../../files/decode-text.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
 import type { OrderFields } from '../../contract/orders.ts';

@@ -1,7 +1,7 @@
 import { basename } from 'node:path';
-import { findRulesFile, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
-import { loadHookRules } from '../../config/hook-rules.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, describeLine, toApprovers } from '../../judge/rule-line.ts';

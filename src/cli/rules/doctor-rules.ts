@@ -1,4 +1,4 @@
-import { findRulesFile, loadRulesFile } from '../../config/agent-rules.ts';
+import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList } from '../output.ts';

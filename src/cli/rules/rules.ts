@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { RULES_FILE } from '../../config/agent-rules.ts';
+import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
 import { printAnswer } from '../output.ts';
 import { formatApprovalRules, listApprovalRules } from './approval-rules.ts';

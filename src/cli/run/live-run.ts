@@ -9,7 +9,7 @@ export interface LiveRun {
   readonly pipeline: string;
   readonly pausedBy?: string | undefined;
   readonly stages: readonly LiveStage[];
-  readonly waits: readonly Wait[];
+  readonly waits: readonly ShownWait[];
 }
 
 export interface LiveStage extends StageResult {
@@ -19,7 +19,7 @@ export interface LiveStage extends StageResult {
 }
 
 /** A reason for waiting. */
-export interface Wait {
+export interface ShownWait {
   /** The id of a request or an action. */
   readonly id: string;
   /** Undefined if the whole run waits. */
@@ -119,11 +119,11 @@ function upsertStage(run: LiveRun, path: string, change: Partial<LiveStage>): Li
   return { ...run, stages };
 }
 
-function upsertWait(run: LiveRun, wait: Wait): LiveRun {
+function upsertWait(run: LiveRun, wait: ShownWait): LiveRun {
   return { ...run, waits: [...removeWait(run, wait.id).waits, wait] };
 }
 
-function updateWait(run: LiveRun, id: string, change: (wait: Wait) => Partial<Wait>): LiveRun {
+function updateWait(run: LiveRun, id: string, change: (wait: ShownWait) => Partial<ShownWait>): LiveRun {
   return { ...run, waits: run.waits.map((each) => (each.id === id ? { ...each, ...change(each) } : each)) };
 }
 

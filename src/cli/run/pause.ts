@@ -25,7 +25,7 @@ const REACH =
   'A hook that does not reach this server, such as on another machine, still runs the calls that it allows.';
 
 /** Pauses or resumes a target. All commands that do so call this. */
-export function changePause(
+export function orderPause(
   command: string,
   change: Change,
   target: PauseTarget,
@@ -103,7 +103,7 @@ function addTargetCommand(program: Command, change: Change, description: string)
         pause: _pause,
         changed: _changed,
         ...answer
-      }: PauseOutcome & { changed?: boolean } = await changePause(change, change, target, options);
+      }: PauseOutcome & { changed?: boolean } = await orderPause(change, change, target, options);
       const isStopping = change === 'pause' && (answer.goesOn?.length ?? 0) > 0;
       const rest = isStopping && {
         goesOn: await waitBriefly(
@@ -140,7 +140,7 @@ function parseTarget(change: Change, run: string | undefined, options: TargetOpt
 
 /** Stops everything or resumes the next step, and prints how far each run has stopped. */
 async function changeEverything(command: string, change: Change, options: OrderOptions): Promise<void> {
-  const { outcome, message } = await changePause(command, change, { scope: 'everything' }, options);
+  const { outcome, message } = await orderPause(command, change, { scope: 'everything' }, options);
   const isDone = (runs: readonly RunStopProgress[]): boolean => change === 'resume' || runs.every(hasStopped);
   // Without a worker, the state is unknown.
   const view =

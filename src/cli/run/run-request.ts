@@ -30,7 +30,7 @@ import {
 import { invalidInput } from '../errors.ts';
 import type { CommandError } from '../errors.ts';
 import { describeServerLack, listMissingVariables } from '../setup/server-environment.ts';
-import type { ParsedYaml } from '../../config/yaml.ts';
+import type { ParsedYaml } from '../../files/yaml.ts';
 
 export interface RunRequestOptions {
   readonly file: string;

@@ -5,7 +5,7 @@ import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { connectToRunningServer, withMandate } from '../access/session.ts';
+import { connectToRunningServer, withMandate } from '../access/connect.ts';
 import { formatMoment } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { currentUser } from '../access/current-user.ts';

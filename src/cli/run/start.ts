@@ -8,7 +8,7 @@ import type { Decider } from '../approval/decider.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { warnAboutStop } from '../access/reader.ts';
-import { connectToRunningServer, connect, requireTemporalData } from '../access/session.ts';
+import { connectToRunningServer, connect, requireTemporalData } from '../access/connect.ts';
 import { FollowedRun } from './follow.ts';
 import { resultText, summaryText } from './report-text.ts';
 

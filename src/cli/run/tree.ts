@@ -2,7 +2,7 @@ import { escapeControls } from '../../policy/plain-text.ts';
 import { errorColors as colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { activityText } from './activity-text.ts';
-import type { LiveRun, LiveStage, Wait } from './live-run.ts';
+import type { LiveRun, LiveStage, ShownWait } from './live-run.ts';
 
 /** Formats a run with a line for each stage and each reason for waiting, on at most `height` lines. */
 export function runTreeLines(run: LiveRun, nowMs: number, height: number): string[] {
@@ -74,7 +74,7 @@ function stageLine(
   return `${MARKS[status]} ${escapeControls(name)} ${colors.dim(`(${who})`)}${took}${why}${shown.length === 0 ? '' : colors.dim(`  ${shown.join(', ')}`)}`;
 }
 
-function waitLine({ title, people, until, isOverdue }: Wait, nowMs: number): string {
+function waitLine({ title, people, until, isOverdue }: ShownWait, nowMs: number): string {
   const whom = people.length === 0 ? '' : ` for ${people.map(escapeControls).join(', ')}`;
   const left = until === undefined ? '' : `, ${formatDuration(Date.parse(until) - nowMs)} left`;
   return colors.yellow(`waits${whom}${isOverdue === true ? ', overdue' : left}: ${escapeControls(title)}`);

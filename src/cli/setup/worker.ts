@@ -2,7 +2,7 @@ import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { runWorkerProcess } from '../../worker/process.ts';
 import { ROLES } from '../../worker/required-settings.ts';
-import type { Role } from '../../worker/required-settings.ts';
+import type { WorkerRole } from '../../worker/required-settings.ts';
 import { printToStderr } from '../output.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 
@@ -15,7 +15,7 @@ export function addWorkerCommand(program: Command): void {
     ])
     .option('--json', 'print errors as JSON')
     .addHelpText('after', EXAMPLE)
-    .action(({ roles }: { roles: readonly Role[] }) => {
+    .action(({ roles }: { roles: readonly WorkerRole[] }) => {
       exitWhenNpmEnds();
       return runWorkerProcess(roles, printToStderr);
     });
@@ -29,7 +29,7 @@ The TEMPORAL_* settings select the server. Decisions need a proof of identity, s
 token (mandate tokens --help). With MANDATE_TRUST_NAMESPACE=yes, everyone who can send signals in the
 namespace can decide under any name.`;
 
-function parseRoles(text: string): Role[] {
+function parseRoles(text: string): WorkerRole[] {
   const names = new Set(text.split(',').map((name) => name.trim()));
   const roles = ROLES.filter((role) => names.delete(role));
   if (names.size === 0) return roles;

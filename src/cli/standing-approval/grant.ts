@@ -12,7 +12,7 @@ import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../polic
 import { EXIT, usageError } from '../errors.ts';
 import { resolveId } from '../ids.ts';
 import { printAnswer } from '../output.ts';
-import { withMandate } from '../access/session.ts';
+import { withMandate } from '../access/connect.ts';
 import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { parseStandingApproval, parsePositiveInteger } from './grant-options.ts';

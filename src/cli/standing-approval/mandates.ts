@@ -12,7 +12,7 @@ import { requireOperator } from '../access/operator.ts';
 import { withReader } from '../access/reader.ts';
 import { CommandError, EXIT, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
-import { withMandate } from '../access/session.ts';
+import { withMandate } from '../access/connect.ts';
 import { formatMoment, formatLocalTime } from '../times.ts';
 import { withStore } from '../access/store.ts';
 import { resolveId } from '../ids.ts';

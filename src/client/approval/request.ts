@@ -33,7 +33,7 @@ export interface AskedRequest {
  * `InvalidRequest` if no decision could satisfy the request, if its timeout must not approve it, or if a group or
  * channel does not exist.
  */
-export async function askPeople(
+export async function askApprovers(
   client: Client,
   request: ApprovalRequestInput,
   { requestId = newId(), token }: { readonly requestId?: string; readonly token?: string } = {},
@@ -87,7 +87,7 @@ export async function requestAgentPromotion(
   promotion: PromotionRequest,
   token?: string,
 ): Promise<AskedRequest> {
-  return askPeople(client, createAgentPromotionRequest(promotion), omitUndefined({ token }));
+  return askApprovers(client, createAgentPromotionRequest(promotion), omitUndefined({ token }));
 }
 
 export function createAgentPromotionRequest(input: PromotionRequest): ApprovalRequestInput {

@@ -62,8 +62,8 @@ export type LimitAnswer =
   | { readonly kind: 'circuit_open'; readonly consecutiveFailures: number; readonly retryInSeconds: number }
   | { readonly kind: 'deferred_thermal'; readonly retryInSeconds: number };
 
-export const CallOutcome = z.enum(['success', 'failure', 'unknown', 'waiting']);
-export type CallOutcome = z.infer<typeof CallOutcome>;
+export const AttemptOutcome = z.enum(['success', 'failure', 'unknown', 'waiting']);
+export type AttemptOutcome = z.infer<typeof AttemptOutcome>;
 
 /** Alerts to operators, sent once per transition. */
 export type LimitAlert = 'breaker_opened' | 'breaker_closed' | 'thermal_tripped';

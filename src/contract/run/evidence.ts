@@ -7,13 +7,13 @@ export type StageUsage = Readonly<z.infer<typeof StageUsage>>;
 export const RecordedCheck = z.object({ name: z.string(), passed: z.boolean(), detail: z.string() });
 export type RecordedCheck = Readonly<z.infer<typeof RecordedCheck>>;
 
-export const RecordedCall = z.object({
+export const EvidenceCall = z.object({
   title: z.string(),
   verdict: z.enum(['allow', 'deny', 'ask']),
   rule: z.string().exactOptional(),
   because: z.string().exactOptional(),
 });
-export type RecordedCall = Readonly<z.infer<typeof RecordedCall>>;
+export type EvidenceCall = Readonly<z.infer<typeof EvidenceCall>>;
 
 /** A round whose work returned to the agent. */
 export const EndedRound = z.object({
@@ -33,7 +33,7 @@ export const Evidence = z.object({
   rounds: z.array(EndedRound).readonly(),
   usage: StageUsage.exactOptional(),
   /** The latest denied calls, oldest first. */
-  denied: z.array(RecordedCall).readonly(),
+  denied: z.array(EvidenceCall).readonly(),
   deniedCount: z.number(),
   /** Written by the agent. */
   summary: z.string().exactOptional(),

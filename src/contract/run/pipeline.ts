@@ -135,7 +135,7 @@ const PlanSettings = z.strictObject({
 const GitName = z.string().min(1).max(1_000);
 
 /** The repository that a coding agent works on, in a clone of its own. */
-export const Repository = z.strictObject({
+export const AgentRepository = z.strictObject({
   /** A folder of the checkout, which is only read. Default: the pipeline's folder. */
   path: GitName.optional(),
   /** The name of the remote in the checkout. Default: that of the current branch, or else `origin`. */
@@ -147,13 +147,13 @@ export const Repository = z.strictObject({
   /** The new branch for the kind `git_push`. Default: `mandate/` and the id of the run. */
   branch: GitName.optional(),
 });
-export type Repository = z.infer<typeof Repository>;
+export type AgentRepository = z.infer<typeof AgentRepository>;
 
 export const AgentStage = z.strictObject({
   kind: z.literal('agent'),
   name: Name,
   agent: AgentSpec,
-  repository: Repository.optional(),
+  repository: AgentRepository.optional(),
   plan: PlanSettings.optional(),
   preflight: z.array(Check).max(50).default([]),
   actions: z.array(ActionRule).max(50).default([]),
@@ -313,7 +313,7 @@ export const FIELDS = [
   ComputedVariable,
   AgentStage,
   AgentSpec,
-  Repository,
+  AgentRepository,
   GateStage,
   Votes,
   ParallelStage,

@@ -1,12 +1,12 @@
+import { quoteForShell } from '../../policy/plain-text.ts';
 import { findMassDeletion, judgeSqlText } from '../detect/sql.ts';
 import { classifyDatabase } from '../detect/target.ts';
 import { ruleMatch } from '../rules.ts';
 import type { RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
-import { quoteForShell } from '../shell/arguments.ts';
 import type { Scope } from '../shell/scope.ts';
 import { findAssignment, listCalls, MARKER, splitOutside } from './source.ts';
-import type { Call, Source } from './source.ts';
+import type { CodeCall, Source } from './source.ts';
 import { evaluate, UNKNOWN } from './values.ts';
 
 const DELETES =
@@ -28,7 +28,7 @@ const MAX_CALLS = 200;
 export function translateToShell(source: Source, language: string, scope: Scope): readonly string[] {
   const values = (expression: string | undefined, at: number): readonly string[] =>
     expression === undefined ? [] : evaluate(expression, source, at, scope).filter((value) => value !== UNKNOWN);
-  const commandsOn = (program: string, calls: readonly Call[], count = 1): readonly string[] =>
+  const commandsOn = (program: string, calls: readonly CodeCall[], count = 1): readonly string[] =>
     calls
       .slice(0, MAX_CALLS)
       .flatMap(({ args, at }) => args.slice(count - 1, count).flatMap((arg) => values(arg, at)))
@@ -64,7 +64,7 @@ export function translateToShell(source: Source, language: string, scope: Scope)
 }
 
 /** Returns calls such as `path.unlink()`, with the object as their first argument. */
-function listMethodCalls({ code }: Source, names: RegExp): readonly Call[] {
+function listMethodCalls({ code }: Source, names: RegExp): readonly CodeCall[] {
   const object = String.raw`(?:\w+\.)?\w*\((?:[^()\n]|\([^()\n]*\)){0,300}\)(?:\.\w+\(\))?|\w+`;
   if (!names.test(code)) return [];
   return [...code.matchAll(new RegExp(String.raw`(?<![\w.])(${object})\.(${names.source})\(`, 'g'))].map((found) => ({

@@ -39,14 +39,14 @@ export function parseSource(text: string, language: string): Source {
 }
 
 /** A call in code, with the expressions of its arguments. */
-export interface Call {
+export interface CodeCall {
   readonly name: string;
   readonly at: number;
   readonly args: readonly string[];
 }
 
 /** Returns the calls of the functions whose names match. Ruby and Perl need no parentheses. */
-export function listCalls({ code }: Source, names: RegExp): readonly Call[] {
+export function listCalls({ code }: Source, names: RegExp): readonly CodeCall[] {
   return [...code.matchAll(new RegExp(String.raw`(?<![\w$])(${names.source})(?:\s*\(| +(?=[§\w$]))`, 'g'))].map(
     (found) => {
       const start = found.index + found[0].length;

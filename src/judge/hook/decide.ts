@@ -3,12 +3,12 @@ import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../rule-line.ts';
 import { judgeCall } from '../rule-set.ts';
 import type { Judgement, RuleSet } from '../rule-set.ts';
-import type { ToolCall } from '../tools.ts';
+import type { ClientToolCall } from '../tools.ts';
 
 /** The comment with which an agent requests an approval for a denied call: `# ask: REASON`. */
 const ASKS = /\s#\s*ask:\s*(\S[^\n]*)$/;
 
-export interface Decision extends Judgement {
+export interface RuleDecision extends Judgement {
   /** The agent's reason for requesting a denied call. */
   readonly reason?: string;
 }
@@ -17,12 +17,12 @@ export interface Decision extends Judgement {
  * Judges a call of an agent. A denied call with the comment `# ask: REASON` needs an approval instead. In shadow mode,
  * every call is allowed.
  */
-export function decideCall(call: ToolCall, context: Context, rules: RuleSet): Decision {
+export function decideCall(call: ClientToolCall, context: Context, rules: RuleSet): RuleDecision {
   const judgement = judgeCall(call, context, rules);
   if (rules.isShadow) return { verdict: 'allow', rule: judgement.rule, because: judgement.because };
   const [, reason] = ASKS.exec(findCommand(call)?.trimEnd() ?? '') ?? [];
   const isRequested = judgement.verdict === 'deny' && judgement.isFinal !== true && reason !== undefined;
-  const decision: Decision = isRequested ? { ...judgement, verdict: 'ask', reason } : judgement;
+  const decision: RuleDecision = isRequested ? { ...judgement, verdict: 'ask', reason } : judgement;
   // An approval rule can make an allowed call of an MCP tool ask.
   const mayAsk = decision.verdict === 'ask' || (decision.verdict === 'allow' && isMcpTool(call.tool));
   return mayAsk && rules.approvers !== undefined
@@ -31,14 +31,18 @@ export function decideCall(call: ToolCall, context: Context, rules: RuleSet): De
 }
 
 /** Returns the text that explains a denied call to the model, with a note about the rules if there is one. */
-export function explainDenial({ rule, because, instead, isFinal }: Judgement, call: ToolCall, note?: string): string {
+export function explainDenial(
+  { rule, because, instead, isFinal }: Judgement,
+  call: ClientToolCall,
+  note?: string,
+): string {
   const lines = [`Denied by rule ${rule}: ${because}.`];
   if (instead !== undefined) lines.push(`Instead: ${instead}`);
   const request = isFinal ? undefined : explainRequest(call);
   return [...lines, request, note].filter((line) => line !== undefined).join('\n');
 }
 
-function explainRequest(call: ToolCall): string | undefined {
+function explainRequest(call: ClientToolCall): string | undefined {
   if (findCommand(call) !== undefined && !call.tool.endsWith('patch'))
     return 'If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.';
   return isMcpTool(call.tool)
@@ -46,7 +50,7 @@ function explainRequest(call: ToolCall): string | undefined {
     : 'If you need exactly this change, make it with a shell command that ends in " # ask: REASON".';
 }
 
-function findCommand({ input }: ToolCall): string | undefined {
+function findCommand({ input }: ClientToolCall): string | undefined {
   const command = input['command'] ?? input['cmd'];
   return typeof command === 'string' ? command : undefined;
 }

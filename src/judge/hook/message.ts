@@ -1,7 +1,7 @@
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { AgentClient } from '../../contract/coding-clients.ts';
 import { isKnownTool } from '../tools.ts';
-import type { ToolCall } from '../tools.ts';
+import type { ClientToolCall } from '../tools.ts';
 
 export type { AgentClient };
 
@@ -14,7 +14,7 @@ export interface HookSession {
 }
 
 /** A call that a client is about to make. */
-export interface HookCall extends ToolCall, HookSession {
+export interface HookCall extends ClientToolCall, HookSession {
   readonly folder: string;
   /** The name of the project, if the folder is on another machine. */
   readonly repository?: string;

@@ -87,7 +87,3 @@ export function listOptionValues(args: readonly string[], ...names: readonly str
     return names.some((name) => arg.startsWith(`${name}=`)) ? [splitAssignment(arg)[1]] : [];
   });
 }
-
-export function quoteForShell(arg: string): string {
-  return /^[\w./:=@-]+$/.test(arg) ? arg : `'${arg.replaceAll("'", `'\\''`)}'`;
-}

@@ -10,7 +10,7 @@ import {
 } from './arguments.ts';
 import { listPathPatternsPrintedByFind } from './find.ts';
 import { createPlaceholder } from './marks.ts';
-import type { Place, Scope } from './scope.ts';
+import type { RemotePlace, Scope } from './scope.ts';
 
 /** A command that another program runs, from its arguments or its input: one of `words`, `script` and `code`. */
 export interface NestedCommand {
@@ -24,7 +24,7 @@ export interface NestedCommand {
   readonly args?: readonly string[];
   readonly input?: string;
   readonly folder?: string;
-  readonly place?: Place;
+  readonly place?: RemotePlace;
   readonly variables?: readonly (readonly [string, string])[];
   readonly stopsAtUnset?: boolean;
 }

@@ -1,11 +1,11 @@
 import { toGlobRegExpSource } from '../../contract/glob.ts';
+import { quoteForShell } from '../../policy/plain-text.ts';
 import {
   countArgumentsBeforeOperands,
   getOptionValue,
   getProgramName,
   listOperands,
   listOptionValues,
-  quoteForShell,
   splitLeadingAssignments,
 } from './arguments.ts';
 import type { NestedCommand } from './carriers.ts';

@@ -21,7 +21,7 @@ export interface Checkout {
 }
 
 /** Another machine or a container that commands run in. */
-export interface Place {
+export interface RemotePlace {
   readonly host?: string;
   readonly container?: string;
   /** Folders of this machine that the container can change, by their path inside. */
@@ -56,7 +56,7 @@ export class Scope {
     checkouts: new Map(),
     worktrees: new Set(),
   };
-  place: Place = {};
+  place: RemotePlace = {};
   /** Whether the commands come from a script file of the machine. */
   isInFile = false;
   /** `set -u`: a variable without a value ends the script. */

@@ -1,4 +1,4 @@
-import { quoteForShell } from '../shell/arguments.ts';
+import { quoteForShell } from '../../policy/plain-text.ts';
 
 const ENVIRONMENT = new Map([
   ['HOMEPATH', '"$HOME"'],

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { tryParseJson } from '../../contract/json.ts';
 import { redactToken } from './answer.ts';
 import type { ProviderAnswer } from './answer.ts';
 
@@ -77,15 +78,6 @@ export async function sendHttpRequest(
     };
   } finally {
     await client.destroy();
-  }
-}
-
-/** Returns undefined for invalid JSON, because the parser's error would repeat the credential. */
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
   }
 }
 

@@ -22,7 +22,7 @@ import type { ApprovalState, Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import { toSignableDecision } from './token.ts';
-import { statusText } from './request-state.ts';
+import { requestStatusText } from './request-state.ts';
 
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;
@@ -256,7 +256,7 @@ export class ApprovalLifecycle {
     }
     if (next.status === 'expired') {
       this.notifyOfDelay(
-        `${title}: nobody decided in time. The request has ended as ${statusText(next)}. Create a new request if you still need a decision.`,
+        `${title}: nobody decided in time. The request has ended as ${requestStatusText(next)}. Create a new request if you still need a decision.`,
       );
     }
     if (isEnded(next)) {
@@ -268,7 +268,7 @@ export class ApprovalLifecycle {
         ...omitUndefined({ default: next.default, rejectedIn: this.question.rejectedIn }),
         ...(refused > MAX_RECORDED_REFUSALS ? { refusedMessages: refused } : {}),
       });
-      this.addNotification('approval_ended', [], `${title}: ${statusText(next)}.`);
+      this.addNotification('approval_ended', [], `${title}: ${requestStatusText(next)}.`);
       this.grantStandingApproval(next);
       this.grantPromotion(next);
     }

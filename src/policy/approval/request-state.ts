@@ -97,7 +97,7 @@ export function isDecidedByVotes({ status }: Pick<InboxItem, 'status'>): boolean
 }
 
 /** Returns the status. After a timeout, its effect follows: `expired(approve)`. */
-export function statusText({ status, default: applied }: Pick<DecisionAnswer, 'status' | 'default'>): string {
+export function requestStatusText({ status, default: applied }: Pick<DecisionAnswer, 'status' | 'default'>): string {
   return applied === undefined ? status : `${status}(${applied})`;
 }
 
@@ -112,7 +112,7 @@ export function createClosedRequestAnswer(item: InboxItem): DecisionAnswer {
   const request = `Request ${escapeControls(item.requestId)}`;
   const status = finalStatus(item);
   if (status === 'expired') {
-    const message = `${request} has ended as ${statusText(item)}, because the deadline ${deadline} has passed. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
+    const message = `${request} has ended as ${requestStatusText(item)}, because the deadline ${deadline} has passed. If a decision is still needed, ask ${escapeControls(item.requester)} for a new request.`;
     return { outcome: 'TooLate', status, message, deadline, ...(applied === undefined ? {} : { default: applied }) };
   }
   const deciding = isDecidedByVotes(item) ? votes : [];

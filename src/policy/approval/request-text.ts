@@ -10,7 +10,7 @@ import { findActionReversibility } from './request-undo.ts';
 import { readCodingAgentCall } from './agent-call-request.ts';
 import type { CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows } from './agent-call-text.ts';
-import { isOpen, statusText, voteText } from './request-state.ts';
+import { isOpen, requestStatusText, voteText } from './request-state.ts';
 
 /** The place of a request in its run. */
 export interface PlaceInRun {
@@ -113,7 +113,8 @@ function lastRefusedDecisionText({ lastRefusal }: InboxItem): string | undefined
 function closedStatusText(item: InboxItem, formatDeadline: (iso: string) => string): string {
   const { status, deadline } = item;
   const why = status === 'expired' ? `not decided by ${formatDeadline(deadline)}` : undefined;
-  const result = status === 'rejected' && hasRequestedChanges(item.votes) ? 'changes requested' : statusText(item);
+  const result =
+    status === 'rejected' && hasRequestedChanges(item.votes) ? 'changes requested' : requestStatusText(item);
   return `${result}: ${why === undefined ? '' : `${escapeControls(why)}; `}the request is closed`;
 }
 

@@ -1,4 +1,4 @@
-import type { CallOutcome, LimitAlert, Limits } from '../../contract/dispatch/limits.ts';
+import type { AttemptOutcome, LimitAlert, Limits } from '../../contract/dispatch/limits.ts';
 
 type BreakerLimits = NonNullable<Limits['breaker']>;
 
@@ -52,7 +52,7 @@ export function admitCall(breaker: Breaker, limits: BreakerLimits, lease: string
 export function recordCallResultInBreaker(
   breaker: Breaker,
   limits: BreakerLimits,
-  { lease, outcome }: { readonly lease: string; readonly outcome: CallOutcome },
+  { lease, outcome }: { readonly lease: string; readonly outcome: AttemptOutcome },
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   return breaker.status === 'closed'
@@ -63,7 +63,7 @@ export function recordCallResultInBreaker(
 function recordCallWhileClosed(
   breaker: ClosedBreaker,
   limits: BreakerLimits,
-  outcome: CallOutcome,
+  outcome: AttemptOutcome,
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   switch (outcome) {
@@ -86,7 +86,7 @@ function recordCallWhileClosed(
 function recordProbe(
   breaker: OpenBreaker,
   limits: BreakerLimits,
-  { lease, outcome }: { readonly lease: string; readonly outcome: CallOutcome },
+  { lease, outcome }: { readonly lease: string; readonly outcome: AttemptOutcome },
   nowMs: number,
 ): { breaker: Breaker; alerts: LimitAlert[] } {
   // The call was admitted while the breaker was not configured, so it was no probe.

@@ -1,5 +1,5 @@
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import type { AttemptOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
 import { includesSubject, isSpelledOut, isToolSubject, listMatchingNames } from '../../contract/dispatch/subject.ts';
 import {
   createClosedBreaker,
@@ -89,7 +89,7 @@ export interface EndedCall {
   readonly lease: string;
   /** The kind's epoch after the permit. */
   readonly epoch: number;
-  readonly outcome: CallOutcome;
+  readonly outcome: AttemptOutcome;
 }
 
 /** Records the result of a call. The caller ensures that each permit is settled once. */

@@ -5,7 +5,7 @@ import type { Notification, NotificationClass } from '../../contract/notificatio
 import type { MailEvidence, ReplyRefusal } from '../../contract/reply.ts';
 import { truncate } from '../../contract/text.ts';
 import { requestText } from '../approval/request-text.ts';
-import { statusText, voteText } from '../approval/request-state.ts';
+import { requestStatusText, voteText } from '../approval/request-state.ts';
 import { formatTwoColumns, escapeControls } from '../plain-text.ts';
 import { hiddenText } from './shown.ts';
 import type { Hidden } from './shown.ts';
@@ -91,7 +91,7 @@ export function requestEndedMail(item: InboxItem, event: string): MailText {
   const text = [
     'A request that you were asked about has ended. Codes of earlier messages no longer count.',
     escapeControls(event),
-    `status: ${statusText(item)}${item.status === 'expired' ? ': nobody decided in time' : ''}`,
+    `status: ${requestStatusText(item)}${item.status === 'expired' ? ': nobody decided in time' : ''}`,
     ...(votes.length === 0 ? [] : [`decided by: ${votes.join('; ')}`]),
     requestText(item, timeText),
   ];
@@ -166,7 +166,7 @@ export function decisionResultMail(subject: string, verdict: Verdict, answer: De
 /** Describes the result of an approver's answer in one or two sentences. */
 export function decisionResultText(verdict: Verdict, answer: DecisionAnswer): string {
   const { outcome, message, deadline } = answer;
-  const state = STATES[answer.status] ?? `The request is ${statusText(answer)}.`;
+  const state = STATES[answer.status] ?? `The request is ${requestStatusText(answer)}.`;
   const word = verdict === 'approve' ? 'approval' : 'rejection';
   if (outcome === 'accepted') return `Your ${word} counts. ${state}`;
   const why =

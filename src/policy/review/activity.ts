@@ -1,12 +1,12 @@
 import { z } from 'zod';
 import type { JsonObject } from '../../contract/json.ts';
-import { EndedRound, RecordedCall, StageUsage } from '../../contract/run/evidence.ts';
+import { EndedRound, EvidenceCall, StageUsage } from '../../contract/run/evidence.ts';
 import type { StageActivity } from '../../contract/run/evidence.ts';
 import { truncate } from '../../contract/truncate.ts';
 
 /** The bodies of the ledger entries `agent.event` that people see while an agent works. */
 export const WorkEvent = z.discriminatedUnion('event', [
-  RecordedCall.extend({ event: z.literal('call') }),
+  EvidenceCall.extend({ event: z.literal('call') }),
   StageUsage.extend({ event: z.literal('usage') }),
   EndedRound.extend({ event: z.literal('round') }),
   z.object({ event: z.literal('message'), message: z.string() }),

@@ -1,6 +1,6 @@
 import type {
   EndedRound,
-  RecordedCall,
+  EvidenceCall,
   RecordedCheck,
   StageActivity,
   StageUsage,
@@ -46,7 +46,7 @@ export function causeText({ cause, check = 'a check' }: EndedRound): string {
   return cause === 'check' ? `${check} failed` : 'changes requested';
 }
 
-export function denialText({ rule, because }: RecordedCall): string {
+export function denialText({ rule, because }: EvidenceCall): string {
   return [because, rule && `(rule ${rule})`].filter(Boolean).join(' ');
 }
 

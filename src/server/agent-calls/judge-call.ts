@@ -1,17 +1,17 @@
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
+import { gitBytes } from '../../activities/git/git.ts';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
-import { loadHookRules } from '../../config/hook-rules.ts';
+import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';
 import type { AskGit, Context } from '../../judge/context.ts';
 import { decideCall } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
-import { createLocalContext, MAX_GIT_MS, QUIET_GIT } from '../../judge/local-context.ts';
+import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 
-const run = promisify(execFile);
+// The limit that Node sets for the hook's own calls of git.
+const MAX_GIT_BYTES = 1_024 * 1_024;
 
 export interface JudgedCall {
   readonly decision: HookDecision;
@@ -73,8 +73,10 @@ async function decideWithGit(call: HookCall, context: Context, rules: RuleSet): 
 }
 
 async function runGit(cwd: string, args: readonly string[], timeout: number): Promise<string | undefined> {
+  if (timeout <= 0) return undefined;
   try {
-    return timeout > 0 ? (await run('git', [...QUIET_GIT, ...args], { cwd, timeout })).stdout : undefined;
+    const call = { cwd, env: process.env, asUser: true, maxBytes: MAX_GIT_BYTES, signal: AbortSignal.timeout(timeout) };
+    return (await gitBytes(args, call)).toString();
   } catch {
     return undefined;
   }

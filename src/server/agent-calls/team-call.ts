@@ -3,7 +3,7 @@ import { isWithin } from '../../calls/ruling.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
-import type { Decision } from '../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
 import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
@@ -59,7 +59,7 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
 }
 
 /** Returns the decision that keeps both restrictions. A budget must not let a call pass the other side's line. */
-function pickStricter(hook: Decision, own: HookDecision): HookDecision {
+function pickStricter(hook: RuleDecision, own: HookDecision): HookDecision {
   const isAsking = hook.verdict === 'ask' && hook.budget === undefined;
   if (isAsking || isWithin(hook.budget, own.budget)) return hook;
   const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
@@ -72,7 +72,7 @@ function pickStricter(hook: Decision, own: HookDecision): HookDecision {
  * Returns the denial by a line of the server's file. Its own patterns are final. Its built-in rules can be asked about
  * with a reason, as on the hook's machine.
  */
-function findDenial({ tool, input, decision }: TeamCall, rules: RuleSet): Decision | undefined {
+function findDenial({ tool, input, decision }: TeamCall, rules: RuleSet): RuleDecision | undefined {
   const written = rules.lines.filter(
     ({ kind, line }) => line !== undefined && (kind !== 'rule' || decision.reason === undefined),
   );

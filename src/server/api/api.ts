@@ -11,13 +11,13 @@ import { summarizeFaults, listFaults } from '../../contract/issues.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { AgentCallHandler } from '../agent-calls.ts';
 import { logToStderr } from '../log.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines, SAY_EVERY_MS, STREAM_MS } from '../streams.ts';
 import { createAgentHandlers } from './agent-handlers.ts';
 import type { AgentRequest } from './agent-handlers.ts';
 import { checkAgentKey, LapsedKey } from './agent-key.ts';
 import type { KeyHolder } from './agent-key.ts';
-import { createHandlers } from './handlers.ts';
+import { createApiHandlers } from './handlers.ts';
 import type { ApiRequest } from './handlers.ts';
 import { requirePermission } from './caller.ts';
 import { createOpenApiDocument } from './document.ts';
@@ -28,8 +28,8 @@ const MAX_BODY_BYTES = 1024 * 1024;
 const MAX_DISCARDED_BYTES = 128 * 1024 * 1024;
 
 export function createApiRoutes(options: ServerOptions, hooks?: AgentCallHandler): Page {
-  const api: Page = new Hono<Env>();
-  const answers = createHandlers(options) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
+  const api: Page = new Hono<PageEnv>();
+  const answers = createApiHandlers(options) as Readonly<Record<string, (asking: ApiRequest<never>) => unknown>>;
   // Created on demand, because it would delay each start.
   let document: ReturnType<typeof createOpenApiDocument> | undefined;
 
@@ -103,7 +103,7 @@ function toRoute({ path }: Operation): string {
 }
 
 /** Lets a report with a lapsed key pass. The gate accepts it only from the holder of the claim. */
-async function findKeyHolder(context: Context<Env>, operation: string): Promise<KeyHolder> {
+async function findKeyHolder(context: Context<PageEnv>, operation: string): Promise<KeyHolder> {
   try {
     return await context.get('agent');
   } catch (error) {
@@ -113,7 +113,7 @@ async function findKeyHolder(context: Context<Env>, operation: string): Promise<
 }
 
 /** Checks the key before the body is read, and then the body's size. */
-function guardAgentBody(operation: string, maxSize: number): [MiddlewareHandler<Env>, MiddlewareHandler<Env>] {
+function guardAgentBody(operation: string, maxSize: number): [MiddlewareHandler<PageEnv>, MiddlewareHandler<PageEnv>] {
   const message = `The request is larger than ${maxSize} bytes, so nothing was done. Send less data, or refer to it by a path or an address.`;
   return [
     async (context, next) => {

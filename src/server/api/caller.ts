@@ -2,7 +2,7 @@ import { authenticateAuthor } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
 import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
 import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { Permission, Role, Roles } from '../../policy/roles.ts';
+import type { RolePermission, Role, Roles } from '../../policy/roles.ts';
 import type { Store } from '../../store/open.ts';
 
 /** The authenticated caller of the API. */
@@ -18,7 +18,7 @@ const LIFE_MS = 15 * 60_000;
 const HOW = 'send the header "Authorization: Bearer PROOF", where PROOF is the output of `mandate prove access`';
 
 /** Throws `NotAllowed` if the caller lacks the permission. */
-export function requirePermission({ role }: Caller, act: Permission, roles: Roles): void {
+export function requirePermission({ role }: Caller, act: RolePermission, roles: Roles): void {
   const refusal = missingPermissionText(act, role, roles);
   if (refusal !== undefined) throw new MandateError('NotAllowed', refusal);
 }

@@ -21,7 +21,7 @@ import { askForSignedInRequester, requestStandingApprovalAs } from '../ask-as.ts
 import { createCursor, splitCursor, RUNS_ORDER, SESSIONS_ORDER } from '../cursor.ts';
 import { readInboxPage } from '../inbox-pages.ts';
 import type { Store } from '../../store/open.ts';
-import { giveOrder, ordersOf } from '../orders.ts';
+import { giveApiOrder, ordersOf } from '../orders.ts';
 import type { ServerOptions } from '../routes.ts';
 import { requirePermission } from './caller.ts';
 import type { Caller } from './caller.ts';
@@ -61,7 +61,7 @@ export type ApiHandlers = {
 };
 
 /** Creates the handlers. They read from the database, and change state through the library. */
-export function createHandlers(options: ServerOptions): ApiHandlers {
+export function createApiHandlers(options: ServerOptions): ApiHandlers {
   const { store, mandate, cancelStandingApproval, limits } = options;
   const now = (): string => new Date().toISOString();
   const reads = createReadActivities({ store, hardening: limits });
@@ -70,7 +70,7 @@ export function createHandlers(options: ServerOptions): ApiHandlers {
     ...mapOrders(
       (name) =>
         ({ caller, path, input }: ApiRequest<OrderName>) =>
-          giveOrder(name, { ...input, ...path } as Order<OrderName>, caller.id, options),
+          giveApiOrder(name, { ...input, ...path } as Order<OrderName>, caller.id, options),
     ),
 
     me: ({ caller }) => caller,

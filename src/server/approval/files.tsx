@@ -34,7 +34,7 @@ export async function listRequestFiles(action: Action, artifacts: Artifacts | un
 }
 
 /** Lists the files that the approver decides about, with their sizes. */
-export function Files({ files, requestId }: { files: readonly RequestFile[]; requestId: string }): Html {
+export function RequestFiles({ files, requestId }: { files: readonly RequestFile[]; requestId: string }): Html {
   if (files.length === 0) return <></>;
   return (
     <section>

@@ -9,7 +9,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { readInboxPage } from '../inbox-pages.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import type { Decided } from './decided-row.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
@@ -17,7 +17,7 @@ import { FILTERS, InboxPage } from './inbox.tsx';
 import type { InboxFilter, InboxTab } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, extractInboxItems, PAGE } from './requests.tsx';
+import { findApprovalRequest, extractInboxItems, ROWS_PER_PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { groupSimilar, batchDecisionKey } from './similar-requests.ts';
 
@@ -37,8 +37,8 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     }
     const keys = new Set(items.map(batchDecisionKey));
     const areSimilar = keys.size === 1 && !keys.has(undefined);
-    if (!areSimilar || items.length < chosen.length || chosen.length > PAGE) {
-      const text = `These requests cannot be decided together. Nothing was decided. Select at most ${PAGE} requests that the inbox shows as similar.`;
+    if (!areSimilar || items.length < chosen.length || chosen.length > ROWS_PER_PAGE) {
+      const text = `These requests cannot be decided together. Nothing was decided. Select at most ${ROWS_PER_PAGE} requests that the inbox shows as similar.`;
       return showInboxTab(context, <Notice isBad>{text}</Notice>, 400);
     }
     // An approval does not include the reason that was entered for a rejection.
@@ -88,7 +88,11 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     return showInboxTab(context, notice, failed.length === 0 ? 200 : 409);
   });
 
-  async function showInboxTab(context: Context<Env>, notice?: Html, status: 200 | 400 | 409 = 200): Promise<Response> {
+  async function showInboxTab(
+    context: Context<PageEnv>,
+    notice?: Html,
+    status: 200 | 400 | 409 = 200,
+  ): Promise<Response> {
     const { tab: wantedTab, q = '', only: wanted, after } = context.req.query();
     const tab: InboxTab = wantedTab === 'all' || wantedTab === 'decided' ? wantedTab : 'mine';
     const filters: readonly InboxFilter[] = FILTERS[tab === 'decided' ? 'decided' : 'open'];
@@ -140,16 +144,16 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     filters: Omit<InboxQuery, 'after' | 'limit'>,
     after?: string,
   ): Promise<PageOfRequests> {
-    const { rows, next } = await readInboxPage(store, { ...filters, waitingFirst: true, limit: PAGE }, after);
+    const { rows, next } = await readInboxPage(store, { ...filters, waitingFirst: true, limit: ROWS_PER_PAGE }, after);
     return { rows, end: next };
   }
 
   async function listClosedRequests(query: Omit<DecidedQuery, 'limit'>): Promise<PageOfRequests> {
-    const found = await store.requestPages.listClosed({ ...query, limit: PAGE });
+    const found = await store.requestPages.listClosed({ ...query, limit: ROWS_PER_PAGE });
     const decided = found.flatMap(({ decidedAt, state }) =>
       state.question === undefined ? [] : [{ decidedAt, state, item: toInboxItem(state, state.question) }],
     );
-    const last = decided[PAGE - 1];
+    const last = decided[ROWS_PER_PAGE - 1];
     return { decided, end: last && createCursor({ ...last, requestId: last.item.requestId }, DECIDED_ORDER) };
   }
 
@@ -157,7 +161,7 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
   async function findRequestsForBatchDecision(rows: readonly InboxRow[]): Promise<ReadonlyMap<string, InboxItem>> {
     const groups = groupSimilar(rows).filter((members) => members.length > 1);
     const ids = groups.flat().map(({ requestId }) => requestId);
-    const items = extractInboxItems(await store.requests.listStates({ ids, limit: PAGE }));
+    const items = extractInboxItems(await store.requests.listStates({ ids, limit: ROWS_PER_PAGE }));
     return new Map(items.filter((item) => batchDecisionKey(item) !== undefined).map((item) => [item.requestId, item]));
   }
 }

@@ -9,17 +9,17 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
-import type { Env } from '../routes.ts';
+import type { PageEnv } from '../routes.ts';
 import { missingApprovalsText } from './decision-state.ts';
 import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, PAGE } from './requests.tsx';
+import { findApprovalRequest, ROWS_PER_PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
 
 /** Shows the result of the viewer's last decisions. Reads them from the database, because anyone can write a URL. */
-export async function createDecisionNotice(context: Context<Env>, store: Store): Promise<Html | undefined> {
+export async function createDecisionNotice(context: Context<PageEnv>, store: Store): Promise<Html | undefined> {
   const { person } = context.get('viewer');
-  const ids = (context.req.queries('decided') ?? []).slice(0, PAGE);
+  const ids = (context.req.queries('decided') ?? []).slice(0, ROWS_PER_PAGE);
   const all = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
   const found = all.flatMap((each) => (each?.item.votes.some(({ by }) => by === person) === true ? [each] : []));
   const [first] = found;

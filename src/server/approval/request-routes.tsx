@@ -30,7 +30,7 @@ import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { findApprovalRequest, findPlaceInInbox, extractInboxRows } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { findAgentNamedInRequest, doesMandateExecuteAction, requestPath, summarizeRequest } from './request-summary.ts';
 import type { EarlierWork } from '../record/track-record.tsx';
 
@@ -133,7 +133,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
 
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
   async function showConfirmation(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     item: InboxItem,
     { digest, edits, reason }: ShownAction,
     notice?: Html,
@@ -159,7 +159,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
   }
 
   async function showRequest(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     id: string,
     notice?: Html,
     status: 200 | 400 | 409 = 200,
@@ -229,7 +229,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
    * Returns its id, or the reason why it was not granted.
    */
   async function grantStandingApprovalForRun(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     { item, state }: FoundRequest,
   ): Promise<string | { readonly refused: Html }> {
     const scope = findRepeatScope(item);
@@ -288,7 +288,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
 
   /** Returns the path of the next request in the inbox, or of the inbox if there is none. */
   async function findPathAfterDecision(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     item: InboxItem,
     standingApprovalId: string | undefined,
   ): Promise<string> {

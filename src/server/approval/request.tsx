@@ -17,7 +17,7 @@ import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { readEditable } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
 import { RequestFacts } from './facts.tsx';
-import { Files } from './files.tsx';
+import { RequestFiles } from './files.tsx';
 import type { RequestFile } from './files.tsx';
 import { DecisionHistory } from './history.tsx';
 import { CollapsibleText } from './long-text.tsx';
@@ -111,7 +111,7 @@ export function RequestPage(props: RequestProps): Html {
             <RequestedCall {...{ call, edits, editor, clock }} isOpen={isOpen(item)} endedAt={session?.endedAt} />
           )}
           {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
-          <Files
+          <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
           />

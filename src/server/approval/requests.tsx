@@ -8,7 +8,7 @@ import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Number of rows on a page. */
-export const PAGE = 50;
+export const ROWS_PER_PAGE = 50;
 
 export interface FoundRequest {
   readonly state: RequestState;

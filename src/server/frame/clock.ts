@@ -34,7 +34,7 @@ export class Clock {
 
   /** Returns the time until or since a moment, for example `38 min`, `3 h 35 min` or `4 days`. */
   formatDistance(iso: string): string {
-    return formatDuration(Math.abs(Date.parse(iso) - this.nowMs));
+    return formatRoughDuration(Math.abs(Date.parse(iso) - this.nowMs));
   }
 
   isToday(iso: string): boolean {
@@ -58,7 +58,7 @@ export class Clock {
 }
 
 /** Returns, for example, `0.4 s`, `38 s`, `4 min`, `3 h 35 min` or `4 days`. */
-export function formatDuration(ms: number): string {
+export function formatRoughDuration(ms: number): string {
   if (ms < 10_000) return `${(ms / 1_000).toFixed(1)} s`;
   if (ms < MINUTE) return `${Math.floor(ms / 1_000)} s`;
   if (ms < HOUR) return `${Math.floor(ms / MINUTE)} min`;

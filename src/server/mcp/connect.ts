@@ -15,7 +15,12 @@ const KEPT_ERROR_OUTPUT = 400;
 export class ServerUnavailable extends Error {}
 
 /** Starts or reaches a server, without offering it roots, sampling or elicitation. */
-export async function connect(server: McpServer, folder: string, redact: Redact, signal: AbortSignal): Promise<Client> {
+export async function connectUpstream(
+  server: McpServer,
+  folder: string,
+  redact: Redact,
+  signal: AbortSignal,
+): Promise<Client> {
   const { name, launch } = server;
   let errorOutput = '';
   const transport = createTransport(server, folder, (text) => {

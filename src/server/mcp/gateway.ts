@@ -1,7 +1,7 @@
 import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { serveStdio, StdioServerTransport } from '@modelcontextprotocol/server/stdio';
-import { loadCodingAgentRules } from '../../config/agent-rules.ts';
+import { loadCodingAgentRules } from '../../rules/file.ts';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import type { Greeting } from '../../contract/mcp.ts';
 import { findProjectFolder } from '../../judge/project.ts';

@@ -1,13 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { createMcpHandler } from '@modelcontextprotocol/server';
 import type { McpHttpHandler, Notification } from '@modelcontextprotocol/server';
-import { loadCodingAgentRules } from '../../config/agent-rules.ts';
+import { loadCodingAgentRules } from '../../rules/file.ts';
 import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient } from '../../contract/mcp.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { createMcpServer } from './protocol.ts';
 import { refuseRequest } from './refusal.ts';
-import type { Gateway, Session } from './session.ts';
+import type { Gateway, McpSession } from './session.ts';
 import { Upstream } from './upstream.ts';
 
 const SESSION_HEADER = 'Mcp-Session-Id';
@@ -48,7 +48,7 @@ interface Message {
 export function createHttpSessions(gateway: Gateway): HttpSessions {
   const sessions = new Map<string, HttpSession>();
 
-  const open = (key: string, session: Session & { agent: string }, clientName: string | undefined): HttpSession => {
+  const open = (key: string, session: McpSession & { agent: string }, clientName: string | undefined): HttpSession => {
     const waits = new Map<unknown, AbortController>();
     const watch = (id: string | number): AbortSignal => {
       if (waits.size > 1_000) waits.delete(waits.keys().next().value);
@@ -129,7 +129,7 @@ function createSessionId({ params }: Message): string {
 function findTarget(
   { agent, name }: HttpCall,
   { dataFolder, calls }: Gateway,
-): Omit<Session, 'gateway' | 'id'> | Response {
+): Omit<McpSession, 'gateway' | 'id'> | Response {
   if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
   const all = listWrappedFiles(dataFolder).flatMap(({ project, servers }) =>
     servers.filter((each) => each.name === name).map((server) => ({ project, server })),

@@ -30,7 +30,7 @@ import { checkRequest, requestApproval } from './own-tools.ts';
 import { admitReading, NotRead, read } from './reading.ts';
 import { callServerTool } from './server-tools.ts';
 import { refuse } from './session.ts';
-import type { Exchange, Session } from './session.ts';
+import type { Exchange, McpSession } from './session.ts';
 import type { Upstream } from './upstream.ts';
 
 const PASSED_ON = {
@@ -47,7 +47,7 @@ const PASSED_ON = {
 } as const;
 
 /** What differs between the pipe and HTTP. */
-export interface Channel {
+export interface McpChannel {
   /** Whether the JSON-RPC ids are unique in the session, so that a repeated request can be recognised. */
   readonly hasStableIds: boolean;
   /** The name of the client, if an earlier connection has received it. */
@@ -57,7 +57,7 @@ export interface Channel {
 }
 
 /** Returns the MCP server that a client talks to. */
-export async function createMcpServer(session: Session, channel: Channel): Promise<Server> {
+export async function createMcpServer(session: McpSession, channel: McpChannel): Promise<Server> {
   const { upstream } = session;
   const { serverInfo, capabilities, instructions } =
     upstream === undefined ? OWN_PROFILE : await findProfile(upstream, session);
@@ -74,7 +74,7 @@ export async function createMcpServer(session: Session, channel: Channel): Promi
 }
 
 /** Uses the last known profile, because clients do not wait long for a server's start. */
-async function findProfile(upstream: Upstream, { gateway }: Session): Promise<ServerProfile> {
+async function findProfile(upstream: Upstream, { gateway }: McpSession): Promise<ServerProfile> {
   const { id, name } = upstream.server;
   const opened = upstream.open().then(
     ({ known }) => known,
@@ -130,7 +130,12 @@ async function callTool(name: string, given: unknown, exchange: Exchange): Promi
   }
 }
 
-function createExchange(session: Session, channel: Channel, server: Server, { mcpReq, http }: ServerContext): Exchange {
+function createExchange(
+  session: McpSession,
+  channel: McpChannel,
+  server: Server,
+  { mcpReq, http }: ServerContext,
+): Exchange {
   const envelope = mcpReq.envelope as Readonly<Record<string, Implementation | undefined>> | undefined;
   const info = envelope?.[CLIENT_INFO_META_KEY] ?? server.getClientVersion();
   const { agent, patienceSeconds } = identifyClient(info?.name ?? channel.clientName);

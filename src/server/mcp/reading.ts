@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { ProtocolError, SdkError, SdkErrorCode } from '@modelcontextprotocol/client';
 import type { RequestMethod, ResultTypeMap } from '@modelcontextprotocol/client';
 import { explainStop } from '../../activities/agent/calls/explain.ts';
-import type { CallOutcome } from '../../contract/dispatch/limits.ts';
+import type { AttemptOutcome } from '../../contract/dispatch/limits.ts';
 import { errorMessage } from '../../contract/text.ts';
 import {
   breakerRefusesUntilMs,
@@ -46,7 +46,7 @@ export async function read<Method extends RequestMethod>(
     endCall(exchange.signal.aborted ? 'waiting' : isAnswer ? 'success' : 'failure');
     if (isAnswer) throw new ProtocolError(error.code, upstream.redact(error.message), upstream.redact(error.data));
     const next = 'Nothing was changed. Continue with other work, and tell the person who runs you if it fails again.';
-    throw new NotRead(`${describeFailure(error, upstream, exchange)} ${next}`);
+    throw new NotRead(`${describeNoAnswer(error, upstream, exchange)} ${next}`);
   }
 }
 
@@ -68,7 +68,7 @@ export async function admitReading({ session, agent }: Exchange, tool?: string):
 }
 
 /** Returns a sentence about a request that got no answer. */
-export function describeFailure(error: unknown, { server, redact }: Upstream, exchange: Exchange): string {
+export function describeNoAnswer(error: unknown, { server, redact }: Upstream, exchange: Exchange): string {
   if (error instanceof ServerUnavailable) return error.message;
   if (isTimeout(error))
     return `The MCP server ${server.name} has not answered within ${limitTime(exchange).timeout / 1_000} s.`;
@@ -102,7 +102,7 @@ async function sendWithRetries<Method extends RequestMethod>(
 }
 
 /** Returns a function that records the outcome of the call. Throws {@link NotRead} while the breaker is open. */
-function passBreaker(name: string, { server }: Upstream, { session }: Exchange): (outcome: CallOutcome) => void {
+function passBreaker(name: string, { server }: Upstream, { session }: Exchange): (outcome: AttemptOutcome) => void {
   const { breakers, limits: configured } = session.gateway;
   if (configured?.breaker === null) return () => undefined;
   const limits = configured?.breaker ?? DEFAULT_BREAKER;

@@ -3,7 +3,7 @@ import { bodyLimit } from 'hono/body-limit';
 import { MandateError } from '../../client/error.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { authenticateAgent } from '../api/agent-key.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import type { McpEntrance } from './entrance.ts';
 import { refuseRequest } from './refusal.ts';
 
@@ -12,7 +12,7 @@ const MAX_BODY_BYTES = 4 * 1_024 * 1_024;
 interface Checks {
   readonly isOwnOrigin: (origin: string, context: Context) => boolean;
   /** Counts a request without a valid key. Returns a text if there were too many. */
-  readonly countFailure: (context: Context<Env>) => Promise<string | undefined>;
+  readonly countFailure: (context: Context<PageEnv>) => Promise<string | undefined>;
 }
 
 /** Adds `/mcp` with Mandate's own tools, and `/mcp/NAME` for wrapped servers. Both need an agent key. */

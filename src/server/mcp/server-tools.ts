@@ -7,7 +7,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import { CHANGED_TOOL, governCall } from './governed.ts';
 import type { Continuation, Execution } from './governed.ts';
-import { admitReading, describeFailure, isTimeout, read } from './reading.ts';
+import { admitReading, describeNoAnswer, isTimeout, read } from './reading.ts';
 import { isReadingTool } from './judgement.ts';
 import { limitTime, refuse } from './session.ts';
 import type { Exchange } from './session.ts';
@@ -76,7 +76,7 @@ export async function callServerTool(
       if (concern !== undefined) upstream.pin(definition);
       ({ client } = current);
     } catch (error) {
-      return { outcome: 'failed', error: describeFailure(error, upstream, exchange) };
+      return { outcome: 'failed', error: describeNoAnswer(error, upstream, exchange) };
     }
     const execution = await send(client, { name, input: approved }, upstream, exchange);
     return isReading && execution.outcome === 'unknown' ? { ...execution, outcome: 'failed' } : execution;
@@ -113,7 +113,7 @@ async function send(
     const isRefused = isAnswer
       ? REFUSALS.includes(error.code) && !INVALID_OUTPUT.test(error.message)
       : findNotSentCode(error) !== undefined || REFUSING_STATUSES.includes((error as { status?: unknown }).status);
-    const text = describeFailure(error, upstream, exchange);
+    const text = describeNoAnswer(error, upstream, exchange);
     return isRefused
       ? { outcome: 'failed', error: `${text} You may call it again.` }
       : { outcome: 'unknown', error: text };

@@ -29,7 +29,7 @@ export interface Gateway extends GatewayOptions {
 }
 
 /** The connection of one client to Mandate's own tools, or to one server. */
-export interface Session extends McpRules {
+export interface McpSession extends McpRules {
   readonly gateway: Gateway;
   readonly id: string;
   /** The owner of the agent key. Default: the name of the client. */
@@ -39,7 +39,7 @@ export interface Session extends McpRules {
 
 /** One request of a client. */
 export interface Exchange {
-  readonly session: Session;
+  readonly session: McpSession;
   readonly agent: string;
   /** The same if the pipe sends the request again after a restart. */
   readonly message: string;

@@ -6,14 +6,14 @@ import type { KnownServer } from '../../config/mcp/files.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage, truncate } from '../../contract/text.ts';
-import { connect, readProfile, ServerUnavailable } from './connect.ts';
+import { connectUpstream, readProfile, ServerUnavailable } from './connect.ts';
 import { createRedactor } from './credentials.ts';
 import type { Redact } from './credentials.ts';
 
 const MAX_DIFF_LENGTH = 4_000;
 
 /** A running server with its current tools. */
-export interface Connection {
+export interface UpstreamConnection {
   readonly client: Client;
   readonly known: KnownServer;
 }
@@ -28,7 +28,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
   private readonly running = new Set<Promise<unknown>>();
   private client: Promise<Client> | undefined;
   private started: Client | undefined;
-  private connection: Promise<Connection> | undefined;
+  private connection: Promise<UpstreamConnection> | undefined;
 
   constructor(server: McpServer, folder: string, dataFolder: string) {
     super();
@@ -39,7 +39,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
   }
 
   /** Rejects with {@link ServerUnavailable}. */
-  open(): Promise<Connection> {
+  open(): Promise<UpstreamConnection> {
     this.connection ??= this.readTools().catch((error: unknown) => {
       this.reset();
       if (error instanceof ServerUnavailable) throw error;
@@ -101,7 +101,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
     await client?.then((each) => each.close()).catch(() => undefined);
   }
 
-  private async readTools(): Promise<Connection> {
+  private async readTools(): Promise<UpstreamConnection> {
     const client = await (this.client ??= this.start());
     const profile = this.redact(await readProfile(client, this.server.name));
     const before = readKnownServer(this.dataFolder, this.server.id);
@@ -113,7 +113,7 @@ export class Upstream extends EventEmitter<{ notification: [Notification] }> {
 
   private start(): Promise<Client> {
     this.closing.signal.throwIfAborted();
-    return connect(this.server, this.folder, this.redact, this.closing.signal).then((client) => {
+    return connectUpstream(this.server, this.folder, this.redact, this.closing.signal).then((client) => {
       this.started = client;
       // oxlint-disable-next-line unicorn/prefer-add-event-listener
       client.onclose = () => this.reset(client);

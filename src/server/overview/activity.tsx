@@ -1,6 +1,6 @@
 import { countText } from '../../policy/review/phrases.ts';
 import type { Figures } from '../../store/overview/figures.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import type { Html } from '../frame/icon.tsx';
 import type { ResultKind } from '../frame/result.tsx';
 import type { Buckets } from './buckets.ts';
@@ -49,7 +49,7 @@ const MONEY: Scale = {
   findTop: (max) => roundUp(max / CENT) * CENT,
 };
 const TIME: Scale = {
-  format: (seconds) => (seconds < 60 ? `${Math.round(seconds)} s` : formatDuration(seconds * 1_000)),
+  format: (seconds) => (seconds < 60 ? `${Math.round(seconds)} s` : formatRoughDuration(seconds * 1_000)),
   formatTick(seconds) {
     const [length, name] = TIME_UNITS.find(([each]) => seconds % each === 0) ?? [1, 's'];
     return `${seconds / length} ${name}`;

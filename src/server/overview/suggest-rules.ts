@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { findRulesFile, loadCodingAgentRules, parseCodingAgentRules, RULES_FILE } from '../../config/agent-rules.ts';
+import { findRulesFile, loadCodingAgentRules, parseCodingAgentRules, RULES_FILE } from '../../rules/file.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';

@@ -3,7 +3,7 @@ import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
 import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';
 import { AgentPage, toPeriodQuery } from './agent.tsx';
 import { agentPath, AgentsPage } from './agents.tsx';
@@ -51,7 +51,7 @@ export function addAgentRoutes(app: Page, options: ServerOptions): void {
     return result.isAccepted ? context.redirect(agentPath(agent), 303) : showAgent(context, result);
   });
 
-  async function showAgent(context: Context<Env>, { notice, status }: PageNotice = {}): Promise<Response> {
+  async function showAgent(context: Context<PageEnv>, { notice, status }: PageNotice = {}): Promise<Response> {
     const agent = context.req.param('id') ?? '';
     const viewer = context.get('viewer');
     const shown = parsePeriodQuery(context.req.query(), viewer.clock, '7d');

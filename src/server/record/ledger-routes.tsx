@@ -3,7 +3,7 @@ import { LedgerEntryType } from '../../contract/ledger.ts';
 import { toExportedEntries } from '../../policy/ledger-content.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage } from '../frame/message.tsx';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines } from '../streams.ts';
 import { EntryPage } from './ledger-entry.tsx';
 import { LedgerPage, VerificationNotice } from './ledger.tsx';
@@ -54,7 +54,7 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     return showLedger(context, <VerificationNotice progress={progress} clock={context.get('viewer').clock} />);
   });
 
-  async function showLedger(context: Context<Env>, notice?: Html): Promise<Response> {
+  async function showLedger(context: Context<PageEnv>, notice?: Html): Promise<Response> {
     const query = context.req.query();
     const viewer = context.get('viewer');
     const { run = '', agent = '', technical = '' } = query;

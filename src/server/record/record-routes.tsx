@@ -7,7 +7,7 @@ import { INCOMPLETE, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { LimitsPage, ActiveStandingApprovalsPage } from './records.tsx';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 
 /** Adds the pages of agents, standing approvals and limits, where operators can change them. */
 export function addRecordRoutes(app: Page, options: ServerOptions): void {
@@ -44,7 +44,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
   });
 
   async function showActiveStandingApprovals(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     notice?: Html,
     status: 200 | 400 | 403 = 200,
   ): Promise<Response> {
@@ -55,7 +55,7 @@ export function addRecordRoutes(app: Page, options: ServerOptions): void {
     );
   }
 
-  async function showLimits(context: Context<Env>, { notice, status = 200 }: PageNotice = {}): Promise<Response> {
+  async function showLimits(context: Context<PageEnv>, { notice, status = 200 }: PageNotice = {}): Promise<Response> {
     const now = new Date().toISOString();
     const rows = await store.limits.listActiveLimits({
       limits,

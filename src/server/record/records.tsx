@@ -2,7 +2,7 @@ import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
@@ -106,7 +106,7 @@ export function LimitsPage({ viewer, notice, rows }: ListProps<LimitView>): Html
               </span>
             </p>
             <span class="deadline">
-              {retryInSeconds !== null && retryInSeconds > 0 ? formatDuration(retryInSeconds * 1_000) : ''}
+              {retryInSeconds !== null && retryInSeconds > 0 ? formatRoughDuration(retryInSeconds * 1_000) : ''}
             </span>
           </li>
         ))}

@@ -2,7 +2,7 @@ import { describeCallAction, toSessionCall } from '../../activities/agent/view-a
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
 import { sessionIdOfLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { RecordedCall } from '../../contract/run/evidence.ts';
+import { EvidenceCall } from '../../contract/run/evidence.ts';
 import { callResultText } from '../../policy/approval/agent-call-text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { TimelineItem } from '../../store/agent/timeline.ts';
@@ -36,12 +36,12 @@ export function toTimelineEvents(items: readonly TimelineItem[]): TimelineEvent[
     if (call === undefined) return entry === undefined && state !== undefined ? describeAction(at, state) : [];
     const sessionId = entry === undefined ? state?.draft?.call?.sessionId : sessionIdOfLedgerRun(entry.run);
     const notes = [call.output, ruleText(call), state?.question && decidedByText(state)];
-    return { ...describeCall(call), notes: dropEmpty(notes), sessionId, runId: state?.draft?.request.run };
+    return { ...describeSessionCall(call), notes: dropEmpty(notes), sessionId, runId: state?.draft?.request.run };
   });
 }
 
 /** Describes a call of a session, without its details. */
-export function describeCall(call: AgentSessionCall): TimelineEvent {
+export function describeSessionCall(call: AgentSessionCall): TimelineEvent {
   const { time: at, call: title, result, status, requestId, draftStatus } = call;
   // A call that a rule has allowed has no request to show.
   const hasRequest = requestId !== undefined && (status !== undefined || result !== 'allowed');
@@ -58,7 +58,7 @@ function getCallKind({ result, status, draftStatus }: AgentSessionCall): ResultK
 }
 
 function describeStageCall({ time: at, run: runId, body }: LedgerEntry): TimelineEvent | undefined {
-  const { data: call } = RecordedCall.safeParse(body);
+  const { data: call } = EvidenceCall.safeParse(body);
   if (call === undefined) return undefined;
   const [kind, result] = call.verdict === 'deny' ? (['rejected', 'Denied'] as const) : (['done', 'Allowed'] as const);
   return { at, title: call.title, isCall: true, kind, result, notes: dropEmpty([ruleText(call)]), runId };

@@ -14,7 +14,7 @@ import type { PageNotice } from '../frame/message.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { runPath } from './run-text.ts';
 import { ordersOf } from '../orders.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 
 const STEP_CHANGED: PageNotice = {
   notice: <Notice isBad>That step is no longer the next one. Nothing was changed.</Notice>,
@@ -42,7 +42,10 @@ export function addGlobalStopRoutes(app: Page, options: ServerOptions): void {
     return answer.status === 200 ? context.redirect('/stop', 303) : showGlobalStop(context, answer);
   });
 
-  async function showGlobalStop(context: Context<Env>, { notice, status = 200 }: PageNotice = {}): Promise<Response> {
+  async function showGlobalStop(
+    context: Context<PageEnv>,
+    { notice, status = 200 }: PageNotice = {},
+  ): Promise<Response> {
     const [view, pauses] = await Promise.all([store.globalStops.readGlobalStopView(), store.pauses.list()]);
     const its = { viewer: context.get('viewer'), view, pauses, notice };
     return context.html(

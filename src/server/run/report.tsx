@@ -4,7 +4,7 @@ import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame } from '../frame/frame.tsx';
@@ -24,7 +24,7 @@ export function ReportPage({ viewer, report }: { viewer: Viewer; report: RunRepo
     status,
     report.effects.map((effect) => effect.status),
   );
-  const took = formatDuration(Date.parse(endedAt) - Date.parse(startedAt));
+  const took = formatRoughDuration(Date.parse(endedAt) - Date.parse(startedAt));
   return (
     <Frame
       title={`Report of ${pipeline}`}

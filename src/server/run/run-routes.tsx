@@ -8,7 +8,7 @@ import type { RunFilter } from '../../contract/read-activities.ts';
 import { createCursor, splitCursor, RUNS_ORDER } from '../cursor.ts';
 import { summarizeRequest } from '../approval/request-summary.ts';
 import { extractInboxItems } from '../approval/requests.tsx';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { INCOMPLETE, MessagePage, runOrderWithNotice, readReason } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { actionTitle } from '../record/action-title.ts';
@@ -132,7 +132,7 @@ export function addRunRoutes(app: Page, options: ServerOptions): void {
   });
 
   async function showRun(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     runId: string,
     { notice, status = 200 }: PageNotice = {},
   ): Promise<Response> {

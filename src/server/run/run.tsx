@@ -3,7 +3,7 @@ import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunView } from '../../contract/run/run.ts';
 import { totalCostText } from '../../policy/review/phrases.ts';
 import type { Clock } from '../frame/clock.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -43,7 +43,7 @@ export function RunPage({ viewer, run, waits, titles, continues, stopping, newRu
   );
   const startMs = Date.parse(startedAt);
   const endMs = endedAt === undefined ? clock.nowMs : Date.parse(endedAt);
-  const took = formatDuration(endMs - startMs);
+  const took = formatRoughDuration(endMs - startMs);
   return (
     <Frame title={pipeline} place="Runs" viewer={viewer} top={<BackLink href="/runs">Runs</BackLink>} notice={notice}>
       <header class="head head-split">

@@ -3,7 +3,7 @@ import type { RunState } from '../../contract/run/run.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RunFilter } from '../../contract/read-activities.ts';
 import type { RunCounts } from '../../store/run/run-states.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
@@ -114,7 +114,7 @@ function RunRow({ run, result: { kind, label }, viewer }: { run: RunState; resul
       </p>
       <span class="deadline">
         {endedAt === undefined
-          ? `For ${formatDuration(clock.nowMs - Date.parse(startedAt))}`
+          ? `For ${formatRoughDuration(clock.nowMs - Date.parse(startedAt))}`
           : clock.formatDateTime(endedAt)}
       </span>
     </li>

@@ -4,7 +4,7 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { doingText, progressText } from '../../policy/review/phrases.ts';
 import { requestPath } from '../approval/request-summary.ts';
-import { formatDuration } from '../frame/clock.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Icon } from '../frame/icon.tsx';
@@ -93,7 +93,7 @@ function Stage({ stage, run, waits, startMs, endMs, clock }: StagesProps & { sta
             ))}
         </svg>
         <span class="stage-time">
-          {startedAt !== undefined && formatDuration(to - from)} <Icon name="right" tone="arrow" />
+          {startedAt !== undefined && formatRoughDuration(to - from)} <Icon name="right" tone="arrow" />
         </span>
       </summary>
       {error !== undefined && <p>{escapeMisleadingCharacters(error)}</p>}

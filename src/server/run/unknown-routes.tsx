@@ -5,7 +5,7 @@ import { INCOMPLETE, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import type { PageNotice } from '../frame/message.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { getRequestOutcome, outcomeText } from '../record/outcome.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { UnknownOutcomesPage } from './unknown.tsx';
 import type { OutcomeFormInput } from './unknown.tsx';
 
@@ -54,7 +54,7 @@ export function addUnknownOutcomeRoutes(app: Page, { store, mandate }: ServerOpt
   });
 
   async function showUnknownOutcomes(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     { notice, status = 200 }: PageNotice = {},
     refused?: OutcomeFormInput,
   ): Promise<Response> {

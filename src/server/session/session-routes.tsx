@@ -6,7 +6,7 @@ import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice } from '../fram
 import type { PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { toTimelineEvents } from '../record/timeline-event.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CodingAgentSessionPage } from './session.tsx';
 import type { SessionRun } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
@@ -43,7 +43,7 @@ export function addCodingAgentSessionRoutes(app: Page, options: ServerOptions): 
   });
 
   async function showCodingAgentSession(
-    context: Context<Env>,
+    context: Context<PageEnv>,
     { notice, status = 200 }: PageNotice = {},
   ): Promise<Response> {
     const client = context.req.param('client') ?? '';

@@ -45,7 +45,7 @@ export function createRateLimiter(overrides: Partial<Record<Rate, number>> = {})
 }
 
 /** Returns the address of the client, also behind trusted proxies. IPv6 addresses are reduced to their network. */
-export function identifyClient({ env, req }: Context, proxies: readonly string[] = []): string {
+export function readClientAddress({ env, req }: Context, proxies: readonly string[] = []): string {
   const { incoming } = (env ?? {}) as Partial<HttpBindings>;
   const forwardedFor = (req.header('x-forwarded-for') ?? '').split(',').map((each) => each.trim());
   let address = incoming?.socket.remoteAddress ?? '';

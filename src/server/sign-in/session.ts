@@ -14,7 +14,7 @@ type SessionStore = Pick<Store, 'principals' | 'tokens' | 'sessions'>;
  * A session of a signed-in person. It is a personal token that only the browser keeps: it proves decisions and can be
  * revoked like any other token, and readers of the database cannot use it.
  */
-export interface Session {
+export interface LoginSession {
   /** The id of its token. */
   readonly id: string;
   readonly person: string;
@@ -37,7 +37,7 @@ const SESSION_MS = 12 * 60 * MINUTE_MS;
 const LINK_MS = 10 * MINUTE_MS;
 
 /** Returns the valid session of a request, and records its use. */
-export async function resumeSession(context: Context, store: SessionStore): Promise<Session | undefined> {
+export async function resumeLoginSession(context: Context, store: SessionStore): Promise<LoginSession | undefined> {
   const token = getCookie(context, getCookieName(context, COOKIE), getCookiePrefix(context));
   const owner = token === undefined ? undefined : await findTokenOwner(token, store);
   if (token === undefined || owner === undefined) return undefined;
@@ -60,7 +60,7 @@ export async function resumeSession(context: Context, store: SessionStore): Prom
 }
 
 /** Returns whether a form has the token of this session. */
-export function isOwnForm({ formToken }: Session, submittedToken: unknown): boolean {
+export function isOwnForm({ formToken }: LoginSession, submittedToken: unknown): boolean {
   return typeof submittedToken === 'string' && isSameSecret(submittedToken, formToken);
 }
 
@@ -79,19 +79,19 @@ export async function signInOwnerOfToken(
     });
     if (revoked.outcome !== 'revoked') return undefined;
   }
-  await replaceSession(context, owner.id, store, owner.isLink ? undefined : owner);
+  await replaceLoginSession(context, owner.id, store, owner.isLink ? undefined : owner);
   return owner.id;
 }
 
 /** Replaces the session of the browser with a new one for this person. */
-export async function replaceSession(
+export async function replaceLoginSession(
   context: Context,
   person: string,
   store: SessionStore,
   openedWith?: { readonly tokenId: string; readonly expiresAt: string },
 ): Promise<void> {
-  const before = await resumeSession(context, store);
-  if (before !== undefined) await revokeSession(before.id, before.person, store);
+  const before = await resumeLoginSession(context, store);
+  if (before !== undefined) await revokeLoginSession(before.id, before.person, store);
   const now = Date.now();
   const expiresMs = Math.min(now + SESSION_MS, Date.parse(openedWith?.expiresAt ?? '9999-01-01'));
   const { token, id } = await issueToken(person, SESSION_LABEL, expiresMs, store);
@@ -130,7 +130,7 @@ export function getCookiePrefix(context: Context): 'host' | undefined {
   return context.get('isSecure') === true ? 'host' : undefined;
 }
 
-export async function revokeSession(id: string, revokedBy: string, { tokens }: SessionStore): Promise<void> {
+export async function revokeLoginSession(id: string, revokedBy: string, { tokens }: SessionStore): Promise<void> {
   await tokens.revokeWithSessions(id, { by: revokedBy, time: new Date().toISOString() });
 }
 

@@ -3,14 +3,14 @@ import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { Identified, Identity } from '../../store/approval/identities.ts';
 import { PendingSignIn, createSignInProvider, createPendingSignIn, SignInFault } from './provider.ts';
 import type { PageEvent } from '../log.ts';
-import { identifyClient } from './rate-limits.ts';
-import type { Env, Page, ServerOptions } from '../routes.ts';
+import { readClientAddress } from './rate-limits.ts';
+import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import {
   getCookieName,
   getCookieOptions,
-  revokeSession,
+  revokeLoginSession,
   deleteSessionCookie,
-  replaceSession,
+  replaceLoginSession,
   getCookiePrefix,
   signInOwnerOfToken,
 } from './session.ts';
@@ -30,13 +30,13 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
   const provider = url && settings ? createSignInProvider(settings, signInSecret, url) : undefined;
 
   const reportSignInFault = (
-    context: Context<Env>,
+    context: Context<PageEnv>,
     fault: string,
     next: string,
     why: string,
     isProviderDown = false,
   ) => {
-    const address = identifyClient(context, page?.proxies);
+    const address = readClientAddress(context, page?.proxies);
     log({ level: 'WARN', message: 'sign-in refused', address, why });
     return context.html(<SignInPage next={next} fault={fault} provider={provider?.name} />, isProviderDown ? 503 : 403);
   };
@@ -60,7 +60,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       level: 'INFO',
       message: 'signed in',
       person,
-      address: identifyClient(context, page?.proxies),
+      address: readClientAddress(context, page?.proxies),
       by: 'token',
     });
     return context.redirect(to, 303);
@@ -106,12 +106,12 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
         return reportSignInFault(context, explainUnidentifiedAccount(identified.outcome, identity), next, why);
       }
       const { id: person } = identified.principal;
-      await replaceSession(context, person, store);
+      await replaceLoginSession(context, person, store);
       log({
         level: 'INFO',
         message: 'signed in',
         person,
-        address: identifyClient(context, page?.proxies),
+        address: readClientAddress(context, page?.proxies),
         by: provider.name,
       });
       return context.redirect(next, 303);
@@ -120,7 +120,7 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     }
   });
 
-  function handleSignInError(context: Context<Env>, error: unknown, next: string): Response | Promise<Response> {
+  function handleSignInError(context: Context<PageEnv>, error: unknown, next: string): Response | Promise<Response> {
     if (!(error instanceof SignInFault)) throw error;
     return reportSignInFault(context, error.message, next, formatErrorWithoutTokens(error), error.isProviderDown);
   }
@@ -139,7 +139,7 @@ export function addAccountRoutes(app: Page, { store }: ServerOptions): void {
     const { session = id } = await context.req.parseBody();
     const open = await store.sessions.listActive(person, new Date().toISOString());
     const ended = open.filter(({ token }) => session === 'all' || token === session);
-    for (const { token } of ended) await revokeSession(token, person, store);
+    for (const { token } of ended) await revokeLoginSession(token, person, store);
     if (!ended.some(({ token }) => token === id)) return context.redirect('/me', 303);
     deleteSessionCookie(context);
     return context.redirect('/sign-in', 303);

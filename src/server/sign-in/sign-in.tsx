@@ -1,4 +1,4 @@
-import type { OpenSession } from '../../store/approval/sessions.ts';
+import type { OpenLoginSession } from '../../store/approval/login-sessions.ts';
 import { Document, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
@@ -57,7 +57,7 @@ export function SignInPage({ fault, next, provider }: SignInProps): Html {
 
 interface MeProps {
   readonly viewer: Viewer;
-  readonly sessions: readonly OpenSession[];
+  readonly sessions: readonly OpenLoginSession[];
   /** Id of the current session. */
   readonly here: string;
 }

@@ -7,7 +7,7 @@ import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findToolPauses, pauseKey } from '../../policy/pause.ts';
-import type { PauseTarget } from '../../policy/pause.ts';
+import type { PartTarget } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
@@ -35,7 +35,7 @@ export interface SessionStatus {
   /** The global stop or the revocation that blocks all calls of the session. */
   readonly stop?: { readonly what: string; readonly by: string | null; readonly reason: string };
   /** The pause that names the given agent or tool. */
-  readonly pause?: { readonly target: PauseTarget; readonly by: string | null; readonly reason: string };
+  readonly pause?: { readonly target: PartTarget; readonly by: string | null; readonly reason: string };
   /** Decided requests whose decisions the session has not received. */
   readonly decided: readonly string[];
   /** Whether other requests of the session are still open. */

@@ -42,7 +42,7 @@ export function toGroupKey(name: string): string {
 // Literal conditions, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`requests.ended = 0`;
 /** Includes approved actions that may have happened after a restored backup. */
-export const UNKNOWN = sql<boolean>`requests.status in ('needs_reconciliation', 'approved')
+export const HAS_UNKNOWN_OUTCOME = sql<boolean>`requests.status in ('needs_reconciliation', 'approved')
   and (requests.status <> 'approved' or requests.restored_from is not null)`;
 const ENDED = sql<boolean>`requests.ended = 1`;
 
@@ -156,7 +156,9 @@ export function createRequestListQueries(database: Database) {
           .$if(run !== '', (query) => query.where('run', '=', run))
           .$if(agent !== '', (query) => query.where('agent', '=', agent))
           .$if(status !== '', (query) =>
-            query.where(OPEN).where(status === 'needs_reconciliation' ? UNKNOWN : sql<boolean>`status = ${status}`),
+            query
+              .where(OPEN)
+              .where(status === 'needs_reconciliation' ? HAS_UNKNOWN_OUTCOME : sql<boolean>`status = ${status}`),
           )
           .$if(hasEnded === true, (query) => query.where(ENDED))
           .$if(after !== undefined, (query) =>
@@ -182,7 +184,7 @@ export function createRequestListQueries(database: Database) {
         const unknown = db
           .selectFrom('requests')
           .select(({ fn }) => fn.countAll().as('count'))
-          .where(UNKNOWN)
+          .where(HAS_UNKNOWN_OUTCOME)
           .where(OPEN);
         const counts = await db
           .selectNoFrom([

@@ -67,7 +67,7 @@ export interface RestoredClaim {
   readonly use: StandingApprovalUse | undefined;
 }
 
-export interface Caller {
+export interface RequestCaller {
   readonly id: string;
   /** Identifies a call. A repeated call changes nothing and gets the same answer. */
   readonly call: string;
@@ -86,7 +86,7 @@ export type Requests = ReturnType<typeof createRequests>;
 export function createRequests(database: Database, notices: Notifications) {
   const watchers = new RequestWatch();
   const upsertInTransaction = <Answer>(
-    caller: Caller,
+    caller: RequestCaller,
     createUpdate: (
       current: StoredRequest | undefined,
       tx: Transaction<Tables>,
@@ -106,13 +106,13 @@ export function createRequests(database: Database, notices: Notifications) {
 
     /** Creates a request. `createUpdate` receives an existing request with the same id. */
     upsertRequest: <Answer>(
-      { execution, given, ...caller }: Caller & Pick<StoredRequest, 'execution' | 'given'>,
+      { execution, given, ...caller }: RequestCaller & Pick<StoredRequest, 'execution' | 'given'>,
       createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<Answer>,
     ): Promise<Answer> => upsertInTransaction(caller, createUpdate, { execution, given }),
 
     /** Changes a request in one transaction, with its facts and notifications. */
     updateRequest: <Answer>(
-      caller: Caller,
+      caller: RequestCaller,
       createUpdate: (current: StoredRequest | undefined) => RequestUpdate<Answer>,
     ): Promise<Answer> => upsertInTransaction(caller, createUpdate),
 
@@ -122,7 +122,7 @@ export function createRequests(database: Database, notices: Notifications) {
      * caller must then judge the request again. With `created`, the same transaction creates the request.
      */
     async claimRequestEffect<Answer>(
-      caller: Caller & { readonly version: number; readonly byMs: number },
+      caller: RequestCaller & { readonly version: number; readonly byMs: number },
       claim: ClaimRequest,
       terms: ClaimTerms,
       createUpdate: (state: RequestState, result: ClaimResult) => RequestUpdate<Answer>,
@@ -165,7 +165,7 @@ export function createRequests(database: Database, notices: Notifications) {
      * @throws if the request is missing and there is no copy.
      */
     settleRequestEffect: <Answer>(
-      caller: Caller,
+      caller: RequestCaller,
       settlement: SettleClaim,
       terms: LimitTerms,
       createUpdate: (state: RequestState, result: SettleResult, restored?: RestoredClaim) => RequestUpdate<Answer>,
@@ -191,7 +191,7 @@ export function createRequests(database: Database, notices: Notifications) {
      * approval.
      */
     restoreRequestEnd: (
-      { execution, given, ...caller }: Caller & Pick<StoredRequest, 'execution' | 'given'>,
+      { execution, given, ...caller }: RequestCaller & Pick<StoredRequest, 'execution' | 'given'>,
       effectToCount: PastEffect | undefined,
       terms: LimitTerms,
       createUpdate: (existing: StoredRequest | undefined) => RequestUpdate<null>,
@@ -246,7 +246,7 @@ async function lockRequestRow(database: Database, tx: Transaction<Tables>, id: s
 async function saveRequestChange<Answer>(
   { database, notices }: { readonly database: Database; readonly notices: Notifications },
   tx: Transaction<Tables>,
-  { id, call, nowMs }: Caller,
+  { id, call, nowMs }: RequestCaller,
   current: StoredRequest | undefined,
   { state, changes, execution, versionFrom = 0, claimEnd, createCallerAnswer }: RequestUpdate<Answer>,
   opening: Pick<StoredRequest, 'execution' | 'given'>,

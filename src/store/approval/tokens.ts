@@ -5,7 +5,7 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import { createPeopleFact, findPrincipal } from './principals.ts';
 import type { Changer } from './principals.ts';
-import { addIdleTimeout } from './sessions.ts';
+import { addIdleTimeout } from './login-sessions.ts';
 
 /** Contains the public key, which can only verify proofs. */
 export type StoredToken = Tables['tokens'];

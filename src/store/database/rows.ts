@@ -10,11 +10,3 @@ export function omitNull<Row extends object>(row: Row): Known<Row> {
 export function replaceNullCharacters(text: string | null | undefined): string | null {
   return text?.replaceAll('\0', '\ufffd') ?? null;
 }
-
-export function tryParseJson(text: string): unknown {
-  try {
-    return JSON.parse(text) as unknown;
-  } catch {
-    return undefined;
-  }
-}

@@ -1,10 +1,10 @@
 import type { Transaction } from 'kysely';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { Attestation, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
+import { tryParseJson } from '../../contract/json.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
 import type { Database } from '../database/database.ts';
-import { tryParseJson } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 

@@ -8,7 +8,7 @@ const KEPT_MS = 30 * 86_400_000;
 // Old attempts are deleted only once an hour, because finding them costs more than their space.
 const SWEPT_EVERY_MS = 3_600_000;
 
-export type Calls = ReturnType<typeof createCallAttemptLog>;
+export type CallAttemptLog = ReturnType<typeof createCallAttemptLog>;
 
 export function createCallAttemptLog(database: Database) {
   let sweptAtMs = Number.NEGATIVE_INFINITY;

@@ -2,7 +2,8 @@ import type { Insertable, Updateable } from 'kysely';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { omitNull, tryParseJson, replaceNullCharacters } from '../database/rows.ts';
+import { tryParseJson } from '../../contract/json.ts';
+import { omitNull, replaceNullCharacters } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 
 /** The permission to execute a draft. A draft has at most one claim, ever. */

@@ -12,7 +12,7 @@ import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
 import {
   toAgentScope,
-  ALL,
+  ALL_CALLS,
   type LimitTerms,
   lockLimiterScopes,
   parseProviderPauseKey,
@@ -46,7 +46,7 @@ export function createLimitControls(database: Database) {
       const rows = await database.read((db) => db.selectFrom('limiters').selectAll().execute());
       return rows.flatMap(({ scope, state }) =>
         describeLimiter(
-          { limits: scope === ALL ? limits : perAgent, state: JSON.parse(state) as LimiterState },
+          { limits: scope === ALL_CALLS ? limits : perAgent, state: JSON.parse(state) as LimiterState },
           [],
           nowMs,
         )
@@ -78,18 +78,18 @@ export function createLimitControls(database: Database) {
           ({ tool }) => tool === null || includesSubject(kinds, tool) || kinds.some((kind) => namesSubject(tool, kind)),
         );
         const known = new Set([...rows, ...paused].map(({ scope }) => scope));
-        const agents = [...known].filter((scope) => scope !== ALL).sort();
-        const scopes = [ALL, ...(chosen === undefined ? agents : [chosen])];
+        const agents = [...known].filter((scope) => scope !== ALL_CALLS).sort();
+        const scopes = [ALL_CALLS, ...(chosen === undefined ? agents : [chosen])];
         const states = await readLimiterStates(db, scopes);
         const layers = scopes.flatMap((scope) => {
-          const limiter = { limits: scope === ALL ? limits : perAgent, state: getLimiterState(states, scope) };
+          const limiter = { limits: scope === ALL_CALLS ? limits : perAgent, state: getLimiterState(states, scope) };
           const used = Object.keys(limiter.state.tools).filter((tool) => includesSubject(kinds, tool));
           // Each tool has its own layers, so their kind has none.
           const shown = [...new Set([...kinds, ...used])].filter((tool) => tool !== TOOL_CALL);
           const views = describeLimiter(limiter, shown, nowMs).map((view) => ({ scope, ...view }));
           return [
             ...paused.filter((pause) => pause.scope === scope),
-            ...(scope === ALL || scope === chosen ? views : views.filter(isDelayingCalls)),
+            ...(scope === ALL_CALLS || scope === chosen ? views : views.filter(isDelayingCalls)),
           ];
         });
         const holds = await db
@@ -103,7 +103,7 @@ export function createLimitControls(database: Database) {
           .filter(({ tool: kind }) => kinds.includes(kind))
           .map(({ until, ...hold }): LimitView => {
             const retryInSeconds = secondsUntil(Date.parse(until), nowMs);
-            return { scope: ALL, layer: 'hold', state: 'waiting', retryInSeconds, ...hold };
+            return { scope: ALL_CALLS, layer: 'hold', state: 'waiting', retryInSeconds, ...hold };
           });
         return [...held, ...layers];
       });
@@ -117,7 +117,7 @@ export function createLimitControls(database: Database) {
       const { tool: kind, agent } = order;
       await database.write(async (tx) => {
         const known = await tx.selectFrom('limiters').select('scope').execute();
-        const scopes = agent === undefined ? [ALL, ...known.map(({ scope }) => scope)] : [toAgentScope(agent)];
+        const scopes = agent === undefined ? [ALL_CALLS, ...known.map(({ scope }) => scope)] : [toAgentScope(agent)];
         const distinct = [...new Set(scopes)];
         await lockLimiterScopes(database, tx, distinct);
         const states = await readLimiterStates(tx, distinct);
@@ -151,7 +151,7 @@ async function listPauseLayers(db: Kysely<Tables>): Promise<LimitView[]> {
   return rows.flatMap(({ what, ...pause }) => {
     const target = parsePauseKey(what);
     if (target?.scope !== 'tool' && target?.scope !== 'agent') return [];
-    const scope = target.agent === undefined ? ALL : toAgentScope(target.agent);
+    const scope = target.agent === undefined ? ALL_CALLS : toAgentScope(target.agent);
     const kind = target.scope === 'tool' ? (target.tool ?? null) : null;
     return [{ scope, layer: 'pause', tool: kind, state: 'paused', retryInSeconds: null, ...pause }];
   });

@@ -1,6 +1,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { Kysely, Transaction } from 'kysely';
-import type { CallOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
+import type { AttemptOutcome, LimitAlert, LimitAnswer, Limits } from '../../contract/dispatch/limits.ts';
 import { type LimiterState, NEW_LIMITER } from '../../policy/dispatch/limiter-state.ts';
 import { acquirePermit, getBreakerVersion, type Limiter, recordCallResult } from '../../policy/dispatch/limits.ts';
 import type { Database } from '../database/database.ts';
@@ -29,7 +29,7 @@ export interface PermitResult {
 
 export interface Settled extends LimitTerms {
   readonly lease: string;
-  readonly outcome: CallOutcome;
+  readonly outcome: AttemptOutcome;
   readonly now: string;
 }
 
@@ -42,7 +42,7 @@ export interface ProviderPause {
 }
 
 /** The scope of all calls together. */
-export const ALL = 'all';
+export const ALL_CALLS = 'all';
 
 /**
  * Checks every limiter of a call in the transaction that starts it, and reserves the permits. A refusal only saves a
@@ -54,7 +54,7 @@ export async function requestRateLimitPermit(
   request: PermitRequest,
 ): Promise<PermitResult> {
   const { tool: kind, lease, now } = request;
-  const asked = Object.entries({ [ALL]: request.limits, [toAgentScope(request.agent)]: request.perAgent }).filter(
+  const asked = Object.entries({ [ALL_CALLS]: request.limits, [toAgentScope(request.agent)]: request.perAgent }).filter(
     ([, limits]) => limits !== undefined,
   );
   const scopes = asked.map(([scope]) => scope);
@@ -95,7 +95,7 @@ export async function settleRateLimitPermit(
 
   const alerts = new Set<LimitAlert>();
   for (const { scope, tool: kind, epoch } of ended) {
-    const limiter: Limiter = { limits: scope === ALL ? limits : perAgent, state: getLimiterState(states, scope) };
+    const limiter: Limiter = { limits: scope === ALL_CALLS ? limits : perAgent, state: getLimiterState(states, scope) };
     const settled = recordCallResult(limiter, { kind, lease, epoch, outcome }, Date.parse(now));
     if (!isDeepStrictEqual(settled.state, limiter.state)) await saveLimiterState(tx, scope, settled.state);
     for (const alert of settled.alerts) alerts.add(alert);

@@ -40,7 +40,7 @@ export interface Occurrence {
   readonly nowMs: number;
 }
 
-export interface Progress extends Pick<StoredNotification, 'over' | 'pending'> {
+export interface NotificationProgress extends Pick<StoredNotification, 'over' | 'pending'> {
   readonly toldAt?: string | undefined;
   readonly facts: readonly LedgerFact[];
 }
@@ -225,7 +225,10 @@ export function createNotifications(
     },
 
     /** Saves the state of the deliveries and appends `facts`. With `toldAt`, the notification has ended. */
-    async saveProgress(notification: Notification, { over, pending, toldAt, facts }: Progress): Promise<void> {
+    async saveProgress(
+      notification: Notification,
+      { over, pending, toldAt, facts }: NotificationProgress,
+    ): Promise<void> {
       const { id } = notification;
       // Details can be large and are not needed again.
       const ended =

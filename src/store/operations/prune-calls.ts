@@ -6,7 +6,7 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { Notification } from '../../contract/notification.ts';
 import { quotesDeniedCall } from '../../policy/call/denial-text.ts';
 import { REMOVED } from '../../policy/retention.ts';
-import type { Period } from '../../policy/retention.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 
@@ -45,7 +45,7 @@ export async function eraseQuotedCalls(tx: Transaction<Tables>, runs: readonly s
  */
 export async function listDueContents(
   db: Kysely<Tables>,
-  { from, before }: Period,
+  { from, before }: RetentionPeriod,
   after: ContentPlace = { position: 0, time: '' },
 ): Promise<ContentPlace[]> {
   const { rows } = await sql<ContentPlace>`

@@ -7,29 +7,29 @@ import type { AgentRecord } from '../../policy/agent/record.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { emptyAgent, emptyRequest, emptyRunInput, emptyStage } from '../../policy/retention.ts';
-import type { Period } from '../../policy/retention.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 import { eraseCalls, eraseQuotedCalls } from './prune-calls.ts';
 
-export interface Place {
+export interface PruneCursor {
   readonly id: string;
   readonly time: string;
 }
 
-export interface DueRequest extends Place {
+export interface DueRequest extends PruneCursor {
   /** Null if the request belongs to no run, for example to a session. */
   readonly run: string | null;
 }
 
-const START: Place = { id: '', time: '' };
+const START: PruneCursor = { id: '', time: '' };
 const NO_ANSWER = { lastCall: '', lastAnswer: 'null' };
 
 /** Returns ended requests whose decision and outcome are due, unless their run is open. */
 export async function listDueRequests(
   db: Kysely<Tables>,
-  { from, before }: Period,
+  { from, before }: RetentionPeriod,
   after = START,
 ): Promise<DueRequest[]> {
   // Literal conditions, because databases do not use a partial index for parameters.
@@ -43,8 +43,12 @@ export async function listDueRequests(
   return rows;
 }
 
-export async function listDueRuns(db: Kysely<Tables>, { from, before }: Period, after = START): Promise<Place[]> {
-  const { rows } = await sql<Place>`
+export async function listDueRuns(
+  db: Kysely<Tables>,
+  { from, before }: RetentionPeriod,
+  after = START,
+): Promise<PruneCursor[]> {
+  const { rows } = await sql<PruneCursor>`
     select id, ended_at as time from runs
     where ended_at is not null and pruned_at is null and ended_at < ${before} and started_at >= ${from}
       and (ended_at, id) > (${after.time}, ${after.id})
@@ -139,7 +143,11 @@ export async function emptyRuns(tx: Transaction<Tables>, ids: readonly string[],
 }
 
 /** Returns the artifacts that only due runs have. One of several runs counts for the run with the lowest id. */
-export async function listOwnArtifacts(db: Kysely<Tables>, runs: readonly string[], period: Period): Promise<string[]> {
+export async function listOwnArtifacts(
+  db: Kysely<Tables>,
+  runs: readonly string[],
+  period: RetentionPeriod,
+): Promise<string[]> {
   const { rows } = await sql<{ digest: string }>`
     select distinct artifact_digest as digest from outputs as own
     where run in (${sql.join(runs)}) and coalesce(artifact_digest, '') <> '' and not exists (

@@ -1,6 +1,6 @@
 import { sql } from 'kysely';
 import type { RawBuilder } from 'kysely';
-import type { Period } from '../../policy/retention.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
 import { eraseContents, listDueContents } from './prune-calls.ts';
@@ -13,7 +13,7 @@ import {
   listDueRuns,
   listOwnArtifacts,
 } from './prune-content.ts';
-import type { DueRequest, Place } from './prune-content.ts';
+import type { DueRequest, PruneCursor } from './prune-content.ts';
 
 export interface PruneOptions {
   readonly isDryRun: boolean;
@@ -72,7 +72,7 @@ export function createPruning(database: Database) {
     },
 
     /** Omits ids that are not runs. */
-    classifyRuns(ids: readonly string[], { from, before }: Period): Promise<Map<string, RunRetention>> {
+    classifyRuns(ids: readonly string[], { from, before }: RetentionPeriod): Promise<Map<string, RunRetention>> {
       return database.read(async (db) => {
         const runs = await db
           .selectFrom('runs')
@@ -88,7 +88,7 @@ export function createPruning(database: Database) {
       });
     },
 
-    async pruneSessions({ from, before }: Period, options: PruneOptions) {
+    async pruneSessions({ from, before }: RetentionPeriod, options: PruneOptions) {
       const expired = [before, new Date(options.nowMs - CREDENTIALS_MS).toISOString()].sort()[0];
       const used = sql`used_at >= ${from} and used_at < ${expired}`;
       const idle = sql`started_at >= ${from} and last_call_at < ${before}
@@ -102,7 +102,7 @@ export function createPruning(database: Database) {
     },
 
     /** Removes the delivered notifications that are due in any of the periods. */
-    pruneNotifications(periods: readonly Period[], options: PruneOptions): Promise<number> {
+    pruneNotifications(periods: readonly RetentionPeriod[], options: PruneOptions): Promise<number> {
       const sent = periods.map(({ from, before }) => sql`created_at >= ${from} and told_at < ${before}`);
       const due = sql`(${sql.join([sql`1 = 0`, ...sent], sql` or `)})
         and not exists (select 1 from requests where requests.id = notices.subject and ended = 0)`;
@@ -110,7 +110,7 @@ export function createPruning(database: Database) {
     },
 
     /** Erases the contents of ledger entries that no request or run takes with it. */
-    async pruneEntries(period: Period, { isDryRun, signal }: PruneOptions): Promise<number> {
+    async pruneEntries(period: RetentionPeriod, { isDryRun, signal }: PruneOptions): Promise<number> {
       let count = 0;
       for await (const page of readPages<ContentPlace>((last) =>
         database.read((db) => listDueContents(db, period, last)),
@@ -128,7 +128,7 @@ export function createPruning(database: Database) {
       await database.read((db) => sql`pragma wal_checkpoint(truncate)`.execute(db));
     },
 
-    async pruneRequests(period: Period, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {
+    async pruneRequests(period: RetentionPeriod, { isDryRun, nowMs, signal }: PruneOptions): Promise<number> {
       let count = 0;
       for await (const page of readPages<DueRequest>((last) =>
         database.read((db) => listDueRequests(db, period, last)),
@@ -146,12 +146,12 @@ export function createPruning(database: Database) {
 
     /** In a dry run, `onArtifacts` receives the artifacts that would be released. */
     async pruneRuns(
-      period: Period,
+      period: RetentionPeriod,
       { isDryRun, nowMs, signal }: PruneOptions,
       onArtifacts?: (digests: string[]) => Promise<void>,
     ): Promise<number> {
       let count = 0;
-      for await (const page of readPages<Place>((last) => database.read((db) => listDueRuns(db, period, last)))) {
+      for await (const page of readPages<PruneCursor>((last) => database.read((db) => listDueRuns(db, period, last)))) {
         signal?.throwIfAborted();
         const all = page.map(({ id }) => id);
         const kept = await database.read((db) => findUnfinishedRuns(db, all));

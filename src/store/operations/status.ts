@@ -4,7 +4,7 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';
 import { pauseKey } from '../../policy/pause.ts';
-import { ALL, UNKNOWN } from '../approval/request-lists.ts';
+import { ALL, HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
 import type { Database, DatabaseKind } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { createExecutorRegistry } from '../dispatch/executors.ts';
@@ -84,7 +84,7 @@ async function countOpenWork(db: Kysely<Tables>, kind: DatabaseKind): Promise<Ro
       from requests where ended = 0 and status = 'approved' and restored_from is null group by 2
     union all select 'unknown', null, count(*),
       min(coalesce((select claimed_at from effect_claims where draft_id = requests.id), created_at))
-      from requests where ended = 0 and ${UNKNOWN}
+      from requests where ended = 0 and ${HAS_UNKNOWN_OUTCOME}
     union all select 'run', null, count(*), min(started_at) from runs where ended_at is null
     union all select 'notice', null, count(*), min(created_at) from notices where told_at is null and retry_at is not null
     union all select 'pause', what, 1, since from pauses where what in (${sql.join(STOP_SCOPES.map(toPauseKey))})

@@ -1,5 +1,5 @@
 import type { Kysely } from 'kysely';
-import type { PauseTarget } from '../../policy/pause.ts';
+import type { PartTarget } from '../../policy/pause.ts';
 import type { Tables } from '../database/tables.ts';
 
 interface WorkingProgram {
@@ -21,7 +21,7 @@ export interface UnfinishedWork {
   readonly working: readonly WorkingProgram[];
   readonly begun: readonly BegunEffect[];
   /** Describes the programs and effects that a pause has not stopped. */
-  describeWorkNotYetStopped(target: PauseTarget | { readonly scope: 'everything' }): string[];
+  describeWorkNotYetStopped(target: PartTarget | { readonly scope: 'everything' }): string[];
 }
 
 export async function readRunningWork(db: Kysely<Tables>): Promise<UnfinishedWork> {

@@ -12,7 +12,7 @@ import {
   parsePauseKey,
   resumeCommand,
 } from '../../policy/pause.ts';
-import type { CallsTarget, Pause, PauseTarget } from '../../policy/pause.ts';
+import type { CallsTarget, Pause, PartTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
@@ -41,7 +41,7 @@ export type Pauses = ReturnType<typeof createPauses>;
 export function createPauses(database: Database) {
   const pauseInTransaction = async (
     tx: Transaction<Tables>,
-    target: PauseTarget,
+    target: PartTarget,
     order: PauseOrder,
   ): Promise<Paused> => {
     const { isPauseChanged, ...paused } = await addPause(tx, pauseKey(target), order);
@@ -179,10 +179,10 @@ const ENTRY_TYPES = {
   tool: { paused: 'limits.paused', resumed: 'limits.resumed' },
   agent: { paused: 'limits.paused', resumed: 'limits.resumed' },
   executors: { paused: 'executor.stopped', resumed: 'executor.started' },
-} as const satisfies Record<PauseTarget['scope'], Record<'paused' | 'resumed', LedgerEntryType>>;
+} as const satisfies Record<PartTarget['scope'], Record<'paused' | 'resumed', LedgerEntryType>>;
 
 function createPauseFact(
-  target: PauseTarget,
+  target: PartTarget,
   change: 'paused' | 'resumed',
   { by, reason, time }: ResumeOrder,
 ): LedgerFact {
@@ -192,7 +192,7 @@ function createPauseFact(
   return { entryId: `pause/${pauseKey(target)}/${change}/${time}/${by}`, run, agent, type, time, body };
 }
 
-function omitScope(target: PauseTarget): { run?: string; tool?: string; agent?: string } {
+function omitScope(target: PartTarget): { run?: string; tool?: string; agent?: string } {
   const { scope: _scope, ...names } = target;
   return omitUndefined(names);
 }

@@ -5,7 +5,7 @@ import type { Aimed } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { findToolPauses, pauseKey, resumeCommand } from '../../policy/pause.ts';
-import type { Pause, PauseTarget } from '../../policy/pause.ts';
+import type { Pause, PartTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 
@@ -52,7 +52,7 @@ interface StopSubject {
   readonly target?: Aimed['target'];
 }
 
-type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PauseTarget];
+type NamedTarget = readonly [Extract<Stop, { kind: 'paused' }>['what'], PartTarget];
 
 /** Returns the pauses that would hold an effect, the widest first. Only those that name it hold the call of a hook. */
 function listPauseTargets({ run, agent, kind, target }: StopSubject, keys: readonly string[]): NamedTarget[] {

@@ -5,7 +5,7 @@ import type { Config } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { newId } from '../../lib/new-id.ts';
 import { findDuePeriod } from '../../policy/retention.ts';
-import type { Period } from '../../policy/retention.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { Store } from '../../store/open.ts';
 import type { PruneOptions, Pruning } from '../../store/operations/retention.ts';
 import { listDueWorkspaces, measureFolder, removeFolder } from './workspaces.ts';
@@ -93,7 +93,7 @@ class FilePruner {
     this.options = options;
   }
 
-  async removeWorkspaces(period: Period): Promise<void> {
+  async removeWorkspaces(period: RetentionPeriod): Promise<void> {
     const { kept } = this.result;
     const root = path.join(this.dataFolder, 'workspaces');
     for await (const { folder, isKept } of listDueWorkspaces(root, period, this.pruning)) {
@@ -102,7 +102,7 @@ class FilePruner {
     }
   }
 
-  async removeReleasedArtifacts(period: Period): Promise<void> {
+  async removeReleasedArtifacts(period: RetentionPeriod): Promise<void> {
     for await (const page of this.pruning.listReleasedArtifacts()) {
       const done: string[] = [];
       for (const { digest, isUsed } of page)
@@ -112,7 +112,7 @@ class FilePruner {
   }
 
   /** Returns false if the file stays. */
-  async removeArtifact(digest: string, { before }: Period): Promise<boolean> {
+  async removeArtifact(digest: string, { before }: RetentionPeriod): Promise<boolean> {
     const file = createArtifactStore(path.join(this.dataFolder, 'artifacts')).getArtifactPath(digest);
     const found = await stat(file).catch(() => undefined);
     if (found === undefined) return true;

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import { chmod, lstat, opendir, rm } from 'node:fs/promises';
 import path from 'node:path';
-import type { Period } from '../../policy/retention.ts';
+import type { RetentionPeriod } from '../../policy/retention.ts';
 import { PAGE } from '../../store/operations/pages.ts';
 import type { Pruning } from '../../store/operations/retention.ts';
 
@@ -14,7 +14,7 @@ export interface WorkspaceFolder {
 /** Yields the folders of the runs that are due. Folders that belong to no known run are never due. */
 export async function* listDueWorkspaces(
   root: string,
-  period: Period,
+  period: RetentionPeriod,
   pruning: Pruning,
 ): AsyncGenerator<WorkspaceFolder, void> {
   for await (const names of listFolderPages(root)) {

@@ -1,7 +1,7 @@
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CLIENTS } from '../../../src/activities/agent/coding/clients.ts';
+import { TASK_CLIENTS } from '../../../src/activities/agent/coding/clients.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { CodingAdapter } from '../../../src/contract/run/pipeline.ts';
 import { startMandate } from '../../support/mandate.ts';
@@ -21,7 +21,7 @@ const PLAN = { plan: { agent: true, approval: ANA } } as const;
 /** Tests what must hold for each client when people intervene or something dies. */
 export async function describeInterruptions(adapter: CodingAdapter): Promise<void> {
   const program = await installCodingAgent(CODING_AGENTS[adapter]);
-  describe.runIf(program !== undefined)(`${CLIENTS[adapter].name} in a run`, () => {
+  describe.runIf(program !== undefined)(`${TASK_CLIENTS[adapter].name} in a run`, () => {
     let mandate: Mandate;
     beforeAll(async () => {
       mandate = await startMandate();
@@ -125,7 +125,7 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
       const task = await create();
       await task.start([FIX, BAD_LOGIN, { say: 'Round the total' }]);
       const login = await task.request('login');
-      expect(login.action.payload['command']).toBe(CLIENTS[adapter].loginCommand);
+      expect(login.action.payload['command']).toBe(TASK_CLIENTS[adapter].loginCommand);
       task.steps.shift();
       await login.approve();
 
@@ -168,7 +168,7 @@ export async function describeInterruptions(adapter: CodingAdapter): Promise<voi
 
     it('asks before a round that its budget does not cover', async () => {
       const task = await create();
-      const budget = CLIENTS[adapter].reportsUsd ? { maxUsd: 0.15 } : { maxTokens: 30_000 };
+      const budget = TASK_CLIENTS[adapter].reportsUsd ? { maxUsd: 0.15 } : { maxTokens: 30_000 };
       const notes = (text: string) => [`echo ${text} > notes.txt`, { say: 'Add notes' }];
       await task.start([...notes('one'), ...notes('two'), ...DONE], { agent: { budget }, verify: [TEST] });
       const asked = await task.request('budget');

@@ -1,12 +1,12 @@
 import { expect, it } from 'vitest';
 import { createNoticeCommand } from '../../../src/cli/agent/desktop-notice.ts';
-import type { Status } from '../../../src/cli/status-text.ts';
+import type { ShownStatus } from '../../../src/cli/status-text.ts';
 import type { AgentSessionView } from '../../../src/contract/agent/session.ts';
 import { until } from '../../support/until.ts';
 import { HookHome } from './hook-home.ts';
 
-async function readStatus(home: HookHome): Promise<Status> {
-  return JSON.parse(await home.mandate(['status', '--json'])) as Status;
+async function readStatus(home: HookHome): Promise<ShownStatus> {
+  return JSON.parse(await home.mandate(['status', '--json'])) as ShownStatus;
 }
 
 it('announces a waiting call on the desktop, in the terminal and in the status', async () => {

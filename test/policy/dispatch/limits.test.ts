@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { CallOutcome, Limits } from '../../../src/contract/dispatch/limits.ts';
+import { AttemptOutcome, Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { LimitAlert, LimitAnswer } from '../../../src/contract/dispatch/limits.ts';
 import { NEW_LIMITER } from '../../../src/policy/dispatch/limiter-state.ts';
 import { describeLimiter } from '../../../src/policy/dispatch/limiter-view.ts';
@@ -323,7 +323,10 @@ const event = fc.record({
   waitMs: fc.constantFrom(0, 0, 1, 500, 1_000, 2_000, 6_000, 6_000, 599_999, 1_800_000),
   act: fc.oneof(
     { weight: 10, arbitrary: fc.record({ ask: fc.constantFrom('post', ...TOOLS) }) },
-    { weight: 8, arbitrary: fc.record({ end: fc.nat(), outcome: fc.constantFrom('failure', ...CallOutcome.options) }) },
+    {
+      weight: 8,
+      arbitrary: fc.record({ end: fc.nat(), outcome: fc.constantFrom('failure', ...AttemptOutcome.options) }),
+    },
     { weight: 1, arbitrary: fc.record({ reset: fc.constantFrom(undefined, ...TOOLS) }) },
   ),
 });
@@ -338,7 +341,7 @@ interface Played {
   readonly after: Limiter;
   readonly alerts: readonly LimitAlert[];
   readonly answer?: LimitAnswer;
-  readonly ended?: CallOutcome;
+  readonly ended?: AttemptOutcome;
   readonly wasReset?: string;
 }
 

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { parseCodingAgentRules } from '../../../src/config/agent-rules.ts';
+import { parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { judgeExampleCalls } from '../../../src/judge/corpus.ts';
 import type { Judgement } from '../../../src/judge/rule-set.ts';
 import { adoptDecision } from '../../../src/server/agent-calls/team-call.ts';

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
-import { MAX_BYTES } from '../../../src/contract/request-size.ts';
+import { MAX_REQUEST_BYTES } from '../../../src/contract/request-size.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
@@ -107,7 +107,11 @@ it('holds an allowed call during the cooldown of its tool', async () => {
 });
 
 it('denies an allowed call above the size limit, also if it does not come through the API', async () => {
-  const call = ToolCall.parse({ ...aCall('ping'), input: { text: 'x'.repeat(MAX_BYTES) }, attempt: randomUUID() });
+  const call = ToolCall.parse({
+    ...aCall('ping'),
+    input: { text: 'x'.repeat(MAX_REQUEST_BYTES) },
+    attempt: randomUUID(),
+  });
 
   expect(await world.calls.govern('support', call)).toMatchObject({ status: 'denied' });
 });

@@ -10,7 +10,7 @@ import type { McpRules } from '../../../src/calls/entrances/mcp.ts';
 import { createCalls } from '../../../src/calls/gate.ts';
 import type { Calls } from '../../../src/calls/gate.ts';
 import { createMandate } from '../../../src/client.ts';
-import { loadRulesText } from '../../../src/config/agent-rules.ts';
+import { loadRulesText } from '../../../src/rules/file.ts';
 import { saveWrappedFile } from '../../../src/config/mcp/wrapped.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { Limits } from '../../../src/contract/dispatch/limits.ts';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { loadCodingAgentRules, parseCodingAgentRules } from '../../../src/config/agent-rules.ts';
+import { loadCodingAgentRules, parseCodingAgentRules } from '../../../src/rules/file.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { judgeExampleCalls } from '../../../src/judge/corpus.ts';

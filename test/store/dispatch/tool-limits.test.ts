@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { loadRulesText } from '../../../src/config/agent-rules.ts';
+import { loadRulesText } from '../../../src/rules/file.ts';
 import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { BudgetUse } from '../../../src/judge/rule-line.ts';

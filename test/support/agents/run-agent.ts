@@ -4,13 +4,13 @@ import { join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { type CommandAgentOptions, runCommandAgent } from '../../../src/activities/agent/command/command.ts';
 import type { AgentTurnOutcome } from '../../../src/activities/agent/command/turn-outcome.ts';
-import type { Refusal, TurnEvent } from '../../../src/activities/agent/command/turn-reader.ts';
+import type { RefusedLine, TurnEvent } from '../../../src/activities/agent/command/turn-reader.ts';
 import type { AgentPacket, DecisionLine } from '../../../src/contract/agent/protocol.ts';
 
 export interface Turn {
   readonly outcome: AgentTurnOutcome;
   readonly events: readonly TurnEvent[];
-  readonly refusals: readonly Refusal[];
+  readonly refusals: readonly RefusedLine[];
 }
 
 export function aPacket(overrides: Partial<AgentPacket> = {}): AgentPacket {
@@ -38,7 +38,7 @@ export function aDecision(proposal: string, overrides: Partial<DecisionLine> = {
 export async function runAgent(command: readonly string[], options: Partial<CommandAgentOptions> = {}): Promise<Turn> {
   const workspace = options.packet?.workspace ?? (await temporaryFolder());
   const events: TurnEvent[] = [];
-  const refusals: Refusal[] = [];
+  const refusals: RefusedLine[] = [];
   const outcome = await runCommandAgent({
     command,
     cwd: workspace,

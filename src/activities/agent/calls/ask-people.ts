@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import type { Connection } from '../../../calls/call.ts';
+import type { CallerLink } from '../../../calls/call.ts';
 import { createHookEntrance, toPlace } from '../../../calls/entrances/hook.ts';
 import type { HookDecision } from '../../../calls/entrances/hook.ts';
 import type { Calls } from '../../../calls/gate.ts';
@@ -19,7 +19,7 @@ import { toRecordedCall, toSessionId } from './describe-call.ts';
 import { findEarlierRequest } from './earlier-requests.ts';
 import { explainEnd, explainPause, explainStop } from './explain.ts';
 
-export interface AskingTerms extends Omit<Connection, 'signal'> {
+export interface AskingTerms extends Omit<CallerLink, 'signal'> {
   /** Who decides if the rules name nobody. */
   readonly approvers: ApprovalRequestInput['approvers'];
   /** How long the call waits for the decision. The request stays open afterwards. */
@@ -38,7 +38,7 @@ export interface AskingDeps {
 }
 
 /** The model reads `reason`. After `waiting`, the same call finds its request again. */
-export type HookAnswer =
+export type AskedCallAnswer =
   | { readonly verdict: 'allow' }
   | { readonly verdict: 'deny'; readonly reason: string }
   | { readonly verdict: 'waiting'; readonly requestId: string; readonly reason: string };
@@ -59,7 +59,7 @@ export async function askAboutCall(
   terms: AskingTerms,
   deps: AskingDeps,
   signal: AbortSignal,
-): Promise<HookAnswer> {
+): Promise<AskedCallAnswer> {
   const { calls, store } = deps;
   const input = selectInputCoveredByApproval(call);
   if (isShellTool(call.tool) && listTexts(input).some(({ text }) => hidesCommands(text))) {
@@ -108,7 +108,7 @@ export async function withdrawDeniedCall(call: HookCall, decision: HookDecision,
   await calls.withdraw(call.agent ?? call.client, toToolCall(call, toPlace(call, {})), denial);
 }
 
-function deny(reason: string): HookAnswer {
+function deny(reason: string): AskedCallAnswer {
   return { verdict: 'deny', reason };
 }
 
@@ -134,7 +134,7 @@ async function allowCovered(
   call: HookCall,
   decision: HookDecision,
   { store }: AskingDeps,
-): Promise<HookAnswer> {
+): Promise<AskedCallAnswer> {
   // Operators may have stopped or paused the session while it waited.
   const { stop, pause } = await store.agentSessions.getStatus(toSessionId(call), { agent, tool: call.tool });
   if (stop !== undefined) return deny(explainStop(stop));
@@ -153,7 +153,7 @@ async function leaveWaiting(
   call: HookCall,
   { rule }: HookDecision,
   { store }: AskingDeps,
-): Promise<HookAnswer> {
+): Promise<AskedCallAnswer> {
   const requestId = answer.id;
   const isHeld = (await store.requests.get(requestId))?.state.draft?.deferred !== undefined;
   if (isHeld && 'message' in answer) return deny(answer.message ?? '');

@@ -5,7 +5,7 @@ import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { withConditions } from '../../../judge/conditions.ts';
 import { decideCall, explainDenial } from '../../../judge/hook/decide.ts';
-import type { Decision } from '../../../judge/hook/decide.ts';
+import type { RuleDecision } from '../../../judge/hook/decide.ts';
 import { readHookCall } from '../../../judge/hook/message.ts';
 import type { HookCall } from '../../../judge/hook/message.ts';
 import { addMoves } from '../../../judge/hook/moves.ts';
@@ -23,7 +23,7 @@ import { askAboutCall, needsGate } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
 import { explainPause } from '../calls/explain.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
-import { CLIENTS } from './clients.ts';
+import { TASK_CLIENTS } from './clients.ts';
 import { foldersOf } from './clone.ts';
 
 interface CallOptions {
@@ -47,7 +47,7 @@ const FORBIDDEN = ['change-guardrails', 'leak-secrets'];
 const STOPPED = 'Mandate has stopped this turn, so the call did not run. You will be told when to continue.';
 
 /** Judges and records the calls of one turn. */
-export class Calls {
+export class TurnCalls {
   /** How many calls were let through. */
   allowed = 0;
   /** Called when calls start or stop to wait for people. */
@@ -86,9 +86,9 @@ export class Calls {
     return rejection;
   }
 
-  private decide(call: HookCall): { readonly decision: Decision; readonly refusal?: string } {
+  private decide(call: HookCall): { readonly decision: RuleDecision; readonly refusal?: string } {
     const { adapter, agent, coding, deps } = this.options;
-    const deny = (rule: string, because: string): ReturnType<Calls['decide']> => ({
+    const deny = (rule: string, because: string): ReturnType<TurnCalls['decide']> => ({
       decision: { verdict: 'deny', rule, because },
       refusal: `Denied: ${because}.`,
     });
@@ -99,11 +99,11 @@ export class Calls {
     const isForbidden = decision.verdict === 'deny' && FORBIDDEN.includes(decision.rule);
     if (!isForbidden && judgeCall(call, context, DELIVERY).verdict === 'deny') return deny('deliver', ONLY_MANDATE);
     if (decision.verdict === 'deny') return { decision, refusal: explainDenial(decision, call) };
-    const isReading = decision.verdict === 'allow' && CLIENTS[adapter].planTools.test(call.tool);
+    const isReading = decision.verdict === 'allow' && TASK_CLIENTS[adapter].planTools.test(call.tool);
     return agent.phase === 'PLAN' && !isReading ? deny('plan', READ_ONLY) : { decision };
   }
 
-  private async askPeople(call: HookCall, decision: Decision, gone: AbortSignal): Promise<string | undefined> {
+  private async askPeople(call: HookCall, decision: RuleDecision, gone: AbortSignal): Promise<string | undefined> {
     const { agent, events, deps } = this.options;
     const { runId: run, stage, requester } = agent.spec;
     const named = decision.terms?.approvers;
@@ -145,7 +145,7 @@ export class Calls {
 function recordCall(
   changing: AgentLifecycle,
   call: HookCall,
-  { verdict, rule, line, because }: Decision,
+  { verdict, rule, line, because }: RuleDecision,
   rulesVersion: string | undefined,
 ): void {
   const { phase } = changing.agent;

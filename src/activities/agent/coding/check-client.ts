@@ -5,7 +5,7 @@ import { z } from 'zod';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { findProgram, isProgramMissing } from '../../../lib/find-program.ts';
-import { CLIENTS, selectVariables } from './clients.ts';
+import { TASK_CLIENTS, selectVariables } from './clients.ts';
 
 interface Machine {
   readonly env: Env;
@@ -21,7 +21,7 @@ export async function checkClient(
   adapter: CodingAdapter,
   { env: hostEnv, folder, command = [] }: Machine,
 ): Promise<{ readonly version: string } | { readonly fault: string }> {
-  const client = CLIENTS[adapter];
+  const client = TASK_CLIENTS[adapter];
   if (process.platform === 'win32')
     return { fault: `Mandate runs ${client.name} only on Linux and macOS. On Windows, run Mandate in WSL 2.` };
   const [program = client.program, ...first] = command;

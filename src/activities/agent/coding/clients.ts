@@ -13,7 +13,7 @@ export interface Client extends TaskFacts, TaskAdapter {
   readonly program: CodingAdapter;
 }
 
-export const CLIENTS = Object.fromEntries(
+export const TASK_CLIENTS = Object.fromEntries(
   listClientsWith('task').map((program): [CodingAdapter, Client] => {
     const { name, task } = CODING_CLIENTS[program];
     return [program, { name, program, ...task, ...ADAPTERS[program].task }];

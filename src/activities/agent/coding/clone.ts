@@ -19,7 +19,7 @@ import { runCheck, runPhaseChecks } from '../checks.ts';
 import type { CheckPlace } from '../checks.ts';
 import { confineTo, isSandboxed } from '../sandbox.ts';
 import type { Confinement } from '../sandbox.ts';
-import { CLIENTS, selectVariables } from './clients.ts';
+import { TASK_CLIENTS, selectVariables } from './clients.ts';
 
 /** The folders of a coding agent's stage, whose workspace must exist. The agent can write only `tree`. */
 export interface Folders {
@@ -81,7 +81,7 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     // An interrupted attempt may have left half a set-up. The agent has not worked yet.
     await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));
     await createClone({ folder, base, tree, gitFolder }, access);
-    const refusal = agent.adapter === 'command' ? undefined : CLIENTS[agent.adapter].refuseProject?.(tree);
+    const refusal = agent.adapter === 'command' ? undefined : TASK_CLIENTS[agent.adapter].refuseProject?.(tree);
     if (refusal !== undefined) return { fault: refusal };
     const results = await runChecksIn(tree, 'PREFLIGHT', spec, deps, signal);
     const startDigest = await treeDigest({ tree, gitFolder }, options);

@@ -14,7 +14,7 @@ import { quoteForShell } from '../../../policy/plain-text.ts';
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
 export type AnswerCall = (message: string, gone: AbortSignal) => Promise<string | undefined>;
 
-export interface Hook {
+export interface HookSocket {
   readonly socket: string;
   /** Refuses further calls, and resolves when the calls in progress are recorded. */
   close(): Promise<void>;
@@ -24,7 +24,7 @@ const MAX_MESSAGE_BYTES = 32 * 2 ** 20;
 const FAILURE = 'Mandate could not judge this call, so it did not run.';
 
 /** Answers the hook of one turn on a Unix socket, and writes the script that asks there. */
-export async function startHook(adapter: CodingAdapter, script: string, answerCall: AnswerCall): Promise<Hook> {
+export async function startHook(adapter: CodingAdapter, script: string, answerCall: AnswerCall): Promise<HookSocket> {
   // The workspace's path may be too long for a socket.
   const folder = await realpath(await mkdtemp(path.join(tmpdir(), 'mandate-hook-')));
   const socket = path.join(folder, 'socket');

@@ -16,12 +16,12 @@ import { createTurnFailure } from '../command/turn-outcome.ts';
 import type { AgentTurnOutcome, Failure } from '../command/turn-outcome.ts';
 import { runTurnProcess } from '../command/turn-process.ts';
 import { isSandboxed, listHosts, withSandbox } from '../sandbox.ts';
-import type { Confinement, Launch } from '../sandbox.ts';
+import type { Confinement, ProgramLaunch } from '../sandbox.ts';
 import { superviseProgram } from '../turn/run-agent-program.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
-import { Calls } from './calls.ts';
-import { CLIENTS, selectVariables } from './clients.ts';
+import { TurnCalls } from './calls.ts';
+import { TASK_CLIENTS, selectVariables } from './clients.ts';
 import type { Client } from './clients.ts';
 import { confineToClone, foldersOf } from './clone.ts';
 import { startHook } from './hook.ts';
@@ -44,8 +44,8 @@ export async function runClient(
   turn: CodingTurn,
 ): Promise<{ readonly outcome: AgentTurnOutcome; readonly transcript: Transcript }> {
   const { adapter, program, agent, events, deps } = turn;
-  const client = CLIENTS[adapter];
-  const calls = new Calls(turn);
+  const client = TASK_CLIENTS[adapter];
+  const calls = new TurnCalls(turn);
   const transcript = new Transcript(client, events, calls);
   const { home } = foldersOf(agent.spec, deps);
   await mkdir(home, { recursive: true });
@@ -77,9 +77,9 @@ async function prepareLaunch(
   { adapter, agent, coding, deps }: CodingTurn,
   hookScript: string,
   socket: string,
-): Promise<{ readonly launch: Launch; readonly confinement: Confinement }> {
+): Promise<{ readonly launch: ProgramLaunch; readonly confinement: Confinement }> {
   const { spec, phase } = agent;
-  const client = CLIENTS[adapter];
+  const client = TASK_CLIENTS[adapter];
   const { tree, home } = foldersOf(spec, deps);
   // The agent may have written these settings in an earlier turn.
   const refusal = client.refuseProject?.(tree);

@@ -3,12 +3,12 @@ import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
 import { createLineSplitter } from '../command/line-splitter.ts';
-import type { Line } from '../command/line-splitter.ts';
+import type { OutputLine } from '../command/line-splitter.ts';
 import { readChunks } from '../command/streams.ts';
 import { createTurnFailure } from '../command/turn-outcome.ts';
 import type { TurnControl } from '../command/turn-process.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
-import type { Calls } from './calls.ts';
+import type { TurnCalls } from './calls.ts';
 import type { Client } from './clients.ts';
 
 // A line can hold a whole file or picture.
@@ -25,7 +25,7 @@ export class Transcript {
   private executed = 0;
   private readonly client: Client;
   private readonly events: Pick<TurnEvents, 'updateAgent' | 'recordFact'>;
-  private readonly calls: Pick<Calls, 'allowed'>;
+  private readonly calls: Pick<TurnCalls, 'allowed'>;
 
   constructor(client: Client, events: Transcript['events'], calls: Transcript['calls']) {
     this.client = client;
@@ -38,7 +38,7 @@ export class Transcript {
     const { program, stopped } = control;
     const splitter = createLineSplitter(MAX_LINE_BYTES, 200);
     const readLine = this.client.createReader();
-    const handleLines = async (lines: Iterable<Line>): Promise<void> => {
+    const handleLines = async (lines: Iterable<OutputLine>): Promise<void> => {
       for (const line of lines) {
         for (const event of readLine(this.parse(line))) if (!stopped.aborted) await this.handle(event, control);
         onHeard();
@@ -51,7 +51,7 @@ export class Transcript {
     await handleLines(splitter.end());
   }
 
-  private parse({ bytes, tooLong }: Line): unknown {
+  private parse({ bytes, tooLong }: OutputLine): unknown {
     const text = bytes.toString('utf8');
     try {
       return JSON.parse(text);

@@ -19,7 +19,7 @@ import { isSandboxed } from '../sandbox.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
-import { CLIENTS } from './clients.ts';
+import { TASK_CLIENTS } from './clients.ts';
 import type { Client } from './clients.ts';
 import { foldersOf } from './clone.ts';
 import { createCommitMessage } from './prompt.ts';
@@ -52,7 +52,7 @@ export async function runCodingTurn(
   const { adapter } = spec.stage.agent;
   if (coding === undefined || adapter === 'command') throw new Error(`Agent ${program.id} has no clone.`);
   const turn = { adapter, program, agent, coding, events, deps };
-  const client = CLIENTS[adapter];
+  const client = TASK_CLIENTS[adapter];
   const { outcome, transcript } = await runClient(turn);
   const exitCause =
     outcome.status === 'failed'

@@ -5,7 +5,7 @@ import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../../contract/strict-json.ts';
 import { toValidTitle, truncate } from '../../../contract/text.ts';
 import { toSafeText } from '../../../policy/plain-text.ts';
-import type { Line } from './line-splitter.ts';
+import type { OutputLine } from './line-splitter.ts';
 
 /** Longer lines are refused and never held in memory. */
 export const MAX_LINE_BYTES = 1024 * 1024;
@@ -20,7 +20,7 @@ export type EventLine =
   { readonly kind: 'event'; readonly event: AgentEvent } | { readonly kind: 'refused'; readonly reason: string };
 
 /** Parses one line of an agent's output. Returns the event, or the reason why the line is refused. */
-export function readEventLine(line: Line): EventLine {
+export function readEventLine(line: OutputLine): EventLine {
   if (line.tooLong) {
     return createRefusedEventLine(
       `the output line is longer than ${MAX_LINE_BYTES} bytes; write large data to a file and send the path of the file`,

@@ -2,7 +2,7 @@ const NEWLINE = 0x0a;
 const CARRIAGE_RETURN = 0x0d;
 
 /** A line without its line ending. Only the beginning of a line that is too long is kept. */
-export interface Line {
+export interface OutputLine {
   /** Counted from 1. */
   readonly number: number;
   readonly bytes: Buffer;
@@ -11,9 +11,9 @@ export interface Line {
 
 export interface LineSplitter {
   /** Returns the lines that a chunk completes, and a line as soon as it is too long. */
-  push(chunk: Buffer): Iterable<Line>;
+  push(chunk: Buffer): Iterable<OutputLine>;
   /** Returns the last line if the stream ended without a newline. */
-  end(): Iterable<Line>;
+  end(): Iterable<OutputLine>;
 }
 
 /**
@@ -26,7 +26,7 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
   let length = 0;
   let dropping = false;
 
-  function* push(chunk: Buffer): Iterable<Line> {
+  function* push(chunk: Buffer): Iterable<OutputLine> {
     let from = 0;
     while (from < chunk.length) {
       const newline = chunk.indexOf(NEWLINE, from);
@@ -40,7 +40,7 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
     }
   }
 
-  function* appendPiece(piece: Buffer): Iterable<Line> {
+  function* appendPiece(piece: Buffer): Iterable<OutputLine> {
     pieces.push(piece);
     length += piece.length;
     if (length <= maxBytes) return;
@@ -48,14 +48,14 @@ export function createLineSplitter(maxBytes: number, keptBytes: number): LineSpl
     yield takeBufferedLine(true);
   }
 
-  function takeBufferedLine(tooLong: boolean): Line {
+  function takeBufferedLine(tooLong: boolean): OutputLine {
     const bytes = Buffer.concat(pieces, tooLong ? keptBytes : length);
     pieces = [];
     length = 0;
     return { number, bytes: bytes.at(-1) === CARRIAGE_RETURN ? bytes.subarray(0, -1) : bytes, tooLong };
   }
 
-  function* end(): Iterable<Line> {
+  function* end(): Iterable<OutputLine> {
     if (length > 0) yield takeBufferedLine(false);
   }
 

@@ -7,7 +7,7 @@ import type {
 } from '../../../contract/agent/protocol.ts';
 import { toSafeText } from '../../../policy/plain-text.ts';
 import { MAX_LINE_BYTES, readEventLine } from './event-line.ts';
-import { createLineSplitter, type Line } from './line-splitter.ts';
+import { createLineSplitter, type OutputLine } from './line-splitter.ts';
 import type { Program } from './process.ts';
 import { readChunks } from './streams.ts';
 import { createTurnFailure } from './turn-outcome.ts';
@@ -18,7 +18,7 @@ import { findWorkspaceFile } from './workspace-file.ts';
 export type TurnEvent = Exclude<AgentEvent, DoneEvent>;
 
 /** A refused line of an agent, safe to print on a terminal. */
-export interface Refusal {
+export interface RefusedLine {
   /** Counted from 1. */
   readonly line: number;
   readonly reason: string;
@@ -35,7 +35,7 @@ export interface TurnHandlers {
   /** Called after an answer was written to the agent. */
   readonly onAnswered?: (answer: DecisionLine) => Promise<void>;
   /** Records an invalid line. */
-  readonly onRefusedLine: (refusal: Refusal) => Promise<void> | void;
+  readonly onRefusedLine: (refusal: RefusedLine) => Promise<void> | void;
   /** Called when the agent becomes idle or active. It is idle while it is paused or waits for decisions. */
   readonly onWaiting?: (isWaiting: boolean) => void;
   /** Receives a function that reads the end of the log, even while the program runs. */
@@ -67,11 +67,11 @@ export function processAgentEvents(turn: Turn): {
   readonly done: Promise<DoneEvent | undefined>;
   /** Resolves when all proposals have their answers. */
   waitForAnswers(): Promise<unknown>;
-  getLastRefusedLine(): Refusal | undefined;
+  getLastRefusedLine(): RefusedLine | undefined;
 } {
   const { stopped } = turn;
   let [bytes, events, refusedLines] = [0, 0, 0];
-  let lastRefused: Refusal | undefined;
+  let lastRefused: RefusedLine | undefined;
   // Enough bytes of UTF-8 for the characters of an excerpt.
   const splitter = createLineSplitter(MAX_LINE_BYTES, EXCERPT_CHARACTERS * 4);
   const proposed = new Set<string>();
@@ -97,7 +97,7 @@ export function processAgentEvents(turn: Turn): {
     if (!stopped.aborted) onDone(finished);
   }
 
-  async function processLinesUntilDone(lines: Iterable<Line>): Promise<DoneEvent | undefined> {
+  async function processLinesUntilDone(lines: Iterable<OutputLine>): Promise<DoneEvent | undefined> {
     for (const line of lines) {
       if (stopped.aborted) return undefined;
       const event = await handleLine(line);
@@ -106,7 +106,7 @@ export function processAgentEvents(turn: Turn): {
     return undefined;
   }
 
-  async function handleLine(line: Line): Promise<AgentEvent | undefined> {
+  async function handleLine(line: OutputLine): Promise<AgentEvent | undefined> {
     const read = readEventLine(line);
     if (read.kind === 'refused') return refuseLine(line, read.reason);
     events += 1;
@@ -154,7 +154,7 @@ export function processAgentEvents(turn: Turn): {
     await turn.onAnswered?.(answer);
   }
 
-  async function refuseLine(line: Line, fault: string): Promise<undefined> {
+  async function refuseLine(line: OutputLine, fault: string): Promise<undefined> {
     const reason = toSafeText(fault, 500);
     const excerpt = toSafeText(line.bytes.toString('utf8'), EXCERPT_CHARACTERS);
     lastRefused = { line: line.number, reason, excerpt };

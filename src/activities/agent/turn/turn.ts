@@ -20,7 +20,7 @@ import { injectDueFault } from '../chaos.ts';
 import { runCodingTurn } from '../coding/turn.ts';
 import { describeTurnFailure, wasKilledFromOutside } from '../command/turn-outcome.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
-import type { Refusal, TurnEvent } from '../command/turn-reader.ts';
+import type { RefusedLine, TurnEvent } from '../command/turn-reader.ts';
 import { applyPendingRevocation } from '../agent-record.ts';
 import { signalRunToContinue } from '../../run/continue-run.ts';
 import { NOT_REPEATABLE } from '../end-agent.ts';
@@ -121,7 +121,7 @@ async function runTurnProgram(
     shouldRestartForInstructions: () => (agentSpec.repeatable ? redirections.hasNewPlans() : Promise.resolve(false)),
     onViolation: (...broken: Parameters<AgentLifecycle['applyViolation']>) =>
       events.updateAgent((changing) => changing.applyViolation(...broken)),
-    onRefusedLine: (refusal: Refusal) => events.recordFact('message.refused', { ...refusal }),
+    onRefusedLine: (refusal: RefusedLine) => events.recordFact('message.refused', { ...refusal }),
     onEvent: (event: TurnEvent) => events.handleEvent(event),
     onAnswered: (answer: DecisionLine) => events.recordOutcomeReceivedByAgent(answer),
   };

@@ -1,6 +1,6 @@
 import { z } from 'zod';
 import type { Verdict } from '../../../contract/approval/terms.ts';
-import { tryParseJson } from '../../../lib/http/api.ts';
+import { tryParseJson } from '../../../contract/json.ts';
 import type { Answer } from '../channel.ts';
 import type { SlackCall } from './web-api.ts';
 

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream';
 import { ping, WebSocket } from 'undici';
 import type { Dispatcher } from 'undici';
 import { z } from 'zod';
-import { tryParseJson } from '../../../lib/http/api.ts';
+import { tryParseJson } from '../../../contract/json.ts';
 import { createProxyAgent } from '../../../lib/http/proxy.ts';
 
 const PING_EVERY_MS = 20_000;

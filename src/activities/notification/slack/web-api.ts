@@ -1,6 +1,7 @@
 import { z } from 'zod';
+import { tryParseJson } from '../../../contract/json.ts';
 import { parseRetryAfterSeconds } from '../../../lib/http/answer.ts';
-import { tryParseJson, sendHttpRequest } from '../../../lib/http/api.ts';
+import { sendHttpRequest } from '../../../lib/http/api.ts';
 import { TryLater, Undeliverable } from '../channel.ts';
 
 export interface SlackSetting {

@@ -1,12 +1,12 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { Addition } from '../../../adapters/shared/json-hooks.ts';
-import { RULES_FILE } from '../../../config/agent-rules.ts';
+import { RULES_FILE } from '../../../rules/file.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
 import { readSettings } from './client-settings.ts';
 
 /** A file that `init` writes. `before` is undefined when it does not exist yet. */
-export interface FileChange {
+export interface PlannedFile {
   readonly file: string;
   readonly before: string | undefined;
   readonly after: string;
@@ -51,7 +51,7 @@ export function saveInstallation(dataFolder: string, { files, projects }: Instal
 }
 
 /** Records the changes for `--undo`, and writes the files. */
-export function applyChanges(dataFolder: string, project: string, changes: readonly FileChange[]): void {
+export function applyChanges(dataFolder: string, project: string, changes: readonly PlannedFile[]): void {
   const installation = readInstallation(dataFolder);
   const files = { ...installation.files };
   for (const { file, before, after } of changes) {

@@ -1,8 +1,8 @@
 import { appendFileSync } from 'node:fs';
 import { relative } from 'node:path';
-import { findRulesFile, loadRulesText } from '../../../config/agent-rules.ts';
+import { findRulesFile, loadRulesText } from '../../../rules/file.ts';
 import type { Config } from '../../../config/config.ts';
-import { loadHookRules } from '../../../config/hook-rules.ts';
+import { loadHookRules } from '../../../rules/hook-rules.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { readOptionalText } from '../../../files/read-file.ts';
 import { nameFallback } from '../../../judge/hook/faults.ts';

@@ -1,7 +1,7 @@
-import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, rmdirSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import { RULES_FILE } from '../../../config/agent-rules.ts';
+import { runGit } from '../../../judge/local-context.ts';
+import { RULES_FILE } from '../../../rules/file.ts';
 import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { containsMandateHook } from '../../../judge/hook/folder.ts';
@@ -74,9 +74,7 @@ function restoreFile(
 
 /** Returns the text of a file in the latest commit, if it is there. */
 function readCommitted(file: string): string | undefined {
-  const options = { cwd: dirname(file), encoding: 'utf8' } as const;
-  const { status, stdout } = spawnSync('git', ['cat-file', 'blob', `HEAD:./${basename(file)}`], options);
-  return status === 0 ? stdout : undefined;
+  return runGit(dirname(file), ['cat-file', 'blob', `HEAD:./${basename(file)}`]);
 }
 
 function report(file: string, outcome: string): void {

@@ -5,12 +5,12 @@ import { MockActivityEnvironment } from '@temporalio/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentDeps } from '../../../../src/activities/agent/agent-deps.ts';
 import { ensureAgentRecord, requireAgentRecord } from '../../../../src/activities/agent/agent-record.ts';
-import { Calls } from '../../../../src/activities/agent/coding/calls.ts';
+import { TurnCalls } from '../../../../src/activities/agent/coding/calls.ts';
 import { finishStage } from '../../../../src/activities/agent/finish.ts';
 import { runPreflight } from '../../../../src/activities/agent/preflight.ts';
 import { takeTurn } from '../../../../src/activities/agent/turn/turn.ts';
 import { createArtifactStore } from '../../../../src/activities/artifact-store.ts';
-import { loadCodingAgentRules } from '../../../../src/config/agent-rules.ts';
+import { loadCodingAgentRules } from '../../../../src/rules/file.ts';
 import { createMandate } from '../../../../src/client.ts';
 import { AgentRunInput } from '../../../../src/contract/agent/agent.ts';
 import { agentWorkflowId } from '../../../../src/contract/ids.ts';
@@ -152,7 +152,7 @@ it.each<[string, (changing: AgentLifecycle) => void]>([
   if (coding === undefined) throw new Error('The stage has no clone.');
   const events = { updateAgent: (change: typeof stop) => agents.update(id, change) };
   const call = { session_id: id, cwd: coding.tree, tool_name: 'Bash', tool_input: { command: 'make deploy' } };
-  const calls = new Calls({ adapter: 'claude', agent, coding, events, deps });
+  const calls = new TurnCalls({ adapter: 'claude', agent, coding, events, deps });
   const refusal = calls.answer(JSON.stringify(call), WORK.signal);
   const requestId = await until(
     'the request',

@@ -5,9 +5,9 @@ import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { DEFAULT_RULES, hasExpressions } from '../judge/rule-set.ts';
 import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
-import { decodeTextFile } from './decode-text.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseNames, parseRuleLine } from './rule-line.ts';
-import { parseYaml } from './yaml.ts';
+import { decodeTextFile } from '../files/decode-text.ts';
+import { describeUnknownWord, isPlainObject, LineFault, parseNames, parseRuleLine } from './line.ts';
+import { parseYaml } from '../files/yaml.ts';
 
 export { findRulesFile, RULES_FILE };
 

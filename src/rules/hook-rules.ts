@@ -5,7 +5,7 @@ import { readOptionalText } from '../files/read-file.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import type { HookRules } from '../judge/hook/faults.ts';
 import { HOOK_FOLDER } from '../judge/hook/folder.ts';
-import { findRulesFile, loadRulesFile, loadRulesText } from './agent-rules.ts';
+import { findRulesFile, loadRulesFile, loadRulesText } from './file.ts';
 
 // A missing copy reads as an empty text, so each copy begins with a line.
 const HEADING = '# kept\n';

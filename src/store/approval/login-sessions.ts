@@ -6,7 +6,7 @@ type SessionRow = Tables['sessions'];
 // The limit of NIST SP 800-63B-4 for two factors.
 const IDLE_MS = 60 * 60_000;
 
-export interface OpenSession extends SessionRow {
+export interface OpenLoginSession extends SessionRow {
   readonly createdAt: string;
 }
 
@@ -32,7 +32,7 @@ export function createLoginSessions(database: Database) {
       database.read((db) => db.selectFrom('sessions').selectAll().where('token', '=', tokenId).executeTakeFirst()),
 
     /** Returns the sessions with a valid token, the most recently used first. */
-    listActive: (person: string, now: string): Promise<OpenSession[]> =>
+    listActive: (person: string, now: string): Promise<OpenLoginSession[]> =>
       database.read((db) =>
         db
           .selectFrom('sessions')
