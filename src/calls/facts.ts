@@ -48,7 +48,9 @@ async function findAction(
   const found = { stop, action: chosen, latest: equal.at(-1), grant };
   if (chosen === undefined || !isRejectedByPeople(chosen.state)) return found;
   // People can lift a rejection, and it does not cover other arguments under the same key.
-  const { run, action: rejected } = chosen.state.draft.request;
+  const { draft, question } = chosen.state;
+  // Under a key, another session than the first may have asked people.
+  const [run, rejected] = [question?.subject.run ?? draft.request.run, draft.request.action];
   const rejection = await findRejection(run, digestOf({ ...rejected, payload: action.payload }), store);
   return { ...found, action: rejection && chosen };
 }

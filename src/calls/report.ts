@@ -13,7 +13,7 @@ import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
 import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
 import type { CallerLink } from './call.ts';
 import type { OutcomeDeps } from './deps.ts';
-import { endWorkflow, startWorkflow, wakeWorkflow } from './workflow.ts';
+import { endWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
 import { endCopy } from './copy.ts';
 import { giveBack } from './give-back.ts';
 
@@ -91,7 +91,7 @@ export async function attendCalls(deps: OutcomeDeps): Promise<void> {
   const [now, before] = [new Date(nowMs).toISOString(), new Date(nowMs - LEFT_AFTER_MS).toISOString()];
   for (const { state } of await deps.store.toolCalls.listUnattended(now, before, PAGE)) {
     if (state.draft.status === 'executing') await markOverdue(state, deps);
-    else await startWorkflow(deps.client, state);
+    else await startMissingWorkflow(deps.client, state);
   }
 }
 

@@ -24,6 +24,18 @@ export async function startWorkflow(client: Client, request: CallRequest): Promi
   await withinTime(client, () => client.workflow.start('action', createStart(request)));
 }
 
+/**
+ * Starts the workflow of a call that no workflow has opened. One that is older than the call belongs to an equal call
+ * that a restored database has lost, and would never open this one, so it is replaced.
+ */
+export async function startMissingWorkflow(client: Client, request: CallRequest): Promise<void> {
+  await startWorkflow(client, request);
+  const { startTime } = await withinTime(client, () => client.workflow.getHandle(request.workflowId).describe());
+  if (startTime.getTime() >= request.createdAtMs) return;
+  const start = { ...createStart(request), workflowIdConflictPolicy: 'TERMINATE_EXISTING' } as const;
+  await withinTime(client, () => client.workflow.start('action', start));
+}
+
 /** Tells the workflow of an ended call, if it has one. Without the signal, it ends at its next timer. */
 export async function endWorkflow(client: Client, { workflowId }: CallRequest): Promise<void> {
   try {

@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { sql } from 'kysely';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
@@ -103,6 +104,34 @@ describeOnSharedDatabases('calls on several servers', (useDatabase) => {
     });
 
     expect(await answer).toMatchObject({ status: 'waiting', message: expect.stringContaining('wrong account') });
+  });
+
+  it('ask again about a call whose row is lost while its workflow still runs', async () => {
+    const call = aCall('pay', { session: 'lost' });
+    const { id = '' } = await world.calls.govern('support', call);
+    await until('the request', () => world.client.request(id).catch(() => undefined));
+    await (
+      await openOther()
+    ).write(async (tx) => {
+      await tx.deleteFrom('asked').where('requestId', '=', id).execute();
+      for (const table of ['tool_calls', 'requests'] as const)
+        await tx.deleteFrom(table).where('id', '=', id).execute();
+    });
+
+    await world.calls.govern('support', call);
+
+    await until('the new request', async () => (await world.mandate.store.requests.get(id))?.state.question);
+  });
+
+  it('keep the rejection of a call with a key, which another session than the first has asked about', async () => {
+    const [call, rules] = [aCall('ping', { key: 'invoice-7' }), join(world.mandate.folder, 'asking.yaml')];
+    writeFileSync(rules, 'approvers: [ana]');
+    expect(await world.calls.govern('keyed', { ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
+    const { id = '' } = await createCallsOn(world.mandate, rules).govern('keyed', { ...call, session: 'second' });
+    await until('the request', () => world.client.request(id).catch(() => undefined));
+    await world.client.decide(id, { by: 'ana', verdict: 'reject', reason: 'not this one' });
+
+    expect(await world.calls.govern('keyed', { ...call, session: 'third' })).toMatchObject({ status: 'rejected', id });
   });
 
   it('wait without reading anything for themselves, until another process or the rules change something', async () => {
