@@ -7,7 +7,7 @@ import type { Tables } from './database/tables.ts';
 import { appendFacts } from './ledger.ts';
 
 /** The time that a restored database has lost, before it was compared with Temporal. */
-export interface Loss extends Gap {
+export interface LostTime extends Gap {
   readonly id: string;
   /** Whether the restore has found the local Temporal server's data in place. */
   readonly hasTemporalSurvived: boolean;
@@ -23,13 +23,13 @@ export function createGaps(database: Database) {
   return {
     get: (): Promise<Gap | undefined> => database.read(readGap),
 
-    async getLoss(): Promise<Loss | undefined> {
+    async getLoss(): Promise<LostTime | undefined> {
       const row = await database.read(readLoss);
       return row && { id: row.id, from: row.since, until: row.until, hasTemporalSurvived: row.status === 'survived' };
     },
 
     /** Replaces a loss by the part of it that Temporal lacks too. Of several processes, the first one counts. */
-    settleLoss: ({ id }: Loss, gap: Gap | undefined): Promise<void> =>
+    settleLoss: ({ id }: LostTime, gap: Gap | undefined): Promise<void> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const removed = await tx.deleteFrom('gaps').where('id', '=', id).returning('id').execute();

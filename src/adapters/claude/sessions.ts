@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
 import { asEntries, asEntry, asString, readSessionFiles } from '../shared/sessions.ts';
-import type { Entry, PastCall, ReadSessions } from '../shared/sessions.ts';
+import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
 
 export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
   readSessionFiles(join(getClientFolder('claude', env, home), 'projects'), sinceMs, readCalls);
 
-function readCalls({ message, cwd, gitBranch }: Entry): readonly PastCall[] {
+function readCalls({ message, cwd, gitBranch }: SessionLine): readonly PastCall[] {
   return asEntries(asEntry(message)['content'])
     .filter(({ type }) => type === 'tool_use')
     .map(({ id, name, input }) => ({

@@ -1,12 +1,12 @@
 import { join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
 import { asEntry, asString, parseEntry, readSessionFiles } from '../shared/sessions.ts';
-import type { Entry, PastCall, ReadSessions } from '../shared/sessions.ts';
+import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
 
 export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
   readSessionFiles(join(getClientFolder('codex', env, home), 'sessions'), sinceMs, readCalls);
 
-function readCalls({ payload }: Entry, session: Entry): readonly PastCall[] {
+function readCalls({ payload }: SessionLine, session: SessionLine): readonly PastCall[] {
   const { type, name, call_id: id, arguments: given, input } = asEntry(payload);
   const folder = asString(session['cwd']);
   const call = { id: asString(id) ?? '', tool: asString(name) ?? '', folder };

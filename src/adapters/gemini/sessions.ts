@@ -1,13 +1,13 @@
 import { basename, join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
 import { asEntries, asEntry, asString, readSessionFiles } from '../shared/sessions.ts';
-import type { Entry, PastCall, ReadSessions } from '../shared/sessions.ts';
+import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
 
 // Gemini CLI does not record the folder.
 export const sessions: ReadSessions = ({ project, home, env, sinceMs }) =>
   readSessionFiles(join(getClientFolder('gemini', env, home), 'tmp', basename(project)), sinceMs, readCalls);
 
-function readCalls({ toolCalls }: Entry): readonly PastCall[] {
+function readCalls({ toolCalls }: SessionLine): readonly PastCall[] {
   return asEntries(toolCalls).map(({ id, name, args }) => ({
     id: asString(id) ?? '',
     tool: asString(name) ?? '',

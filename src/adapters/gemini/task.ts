@@ -4,7 +4,7 @@ import { getClientFolder } from '../../files/client-places.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { HOOK_SECONDS } from '../shared/task.ts';
 import type { ClientEvent, Problem, TaskAdapter } from '../shared/task.ts';
-import { mirrorFolder, readSettings, replaceFile } from '../shared/user-files.ts';
+import { mirrorFolder, readJsonSettings, recreateFile } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [
   z.object({ type: z.literal('init'), session_id: z.string() }),
@@ -40,7 +40,7 @@ const EXIT_CODES = new Map<number | null, Problem['cause']>([
 ]);
 
 const readFrom = (folder: string): z.infer<typeof Settings> =>
-  Settings.parse(readSettings(path.join(folder, 'settings.json')));
+  Settings.parse(readJsonSettings(path.join(folder, 'settings.json')));
 
 export const task: TaskAdapter = {
   async hasLogin(env) {
@@ -67,7 +67,7 @@ export const task: TaskAdapter = {
       timeout: HOOK_SECONDS * 1_000,
     };
     const hooks = { hooksConfig: { enabled: true }, hooks: { BeforeTool: [{ matcher: '.*', hooks: [hook] }] } };
-    await replaceFile(
+    await recreateFile(
       path.join(mirror, 'settings.json'),
       JSON.stringify({ ...readFrom(own), ...hooks, mcpServers: {} }),
     );

@@ -2,7 +2,7 @@ import { z } from 'zod';
 import type { Launch } from '../../contract/mcp.ts';
 
 /** The settings of one server in a client. */
-export type Entry = Readonly<Record<string, unknown>>;
+export type McpEntry = Readonly<Record<string, unknown>>;
 
 /** The command that replaces a server. */
 export interface Wrapper {
@@ -15,8 +15,8 @@ export interface Wrapper {
 /** How a client writes down an MCP server. */
 export interface McpAdapter {
   /** Throws a ZodError, or an Error with the reason why the server cannot be wrapped. */
-  readonly read: (entry: Entry) => Launch;
-  readonly write: (wrapper: Wrapper) => Entry;
+  readonly read: (entry: McpEntry) => Launch;
+  readonly write: (wrapper: Wrapper) => McpEntry;
 }
 
 export const Texts = z.record(z.string(), z.union([z.string(), z.number(), z.boolean()]).transform(String)).default({});
@@ -28,9 +28,10 @@ const Local = z.object({
 });
 const Remote = z.object({ url: z.string().min(1), headers: Texts });
 
-export const withEnv = (field: string, env: Entry): Entry => (Object.keys(env).length === 0 ? {} : { [field]: env });
+export const withEnv = (field: string, env: McpEntry): McpEntry =>
+  Object.keys(env).length === 0 ? {} : { [field]: env };
 
-export function readCommon(entry: Entry, isSse: boolean): Launch {
+export function readCommon(entry: McpEntry, isSse: boolean): Launch {
   const isRemote = entry['url'] !== undefined;
   if (entry['headersHelper'] !== undefined || (entry['oauth'] ?? entry['authProviderType'] ?? false) !== false)
     throw new Error('its client signs in to it, and Mandate sends only fixed headers');

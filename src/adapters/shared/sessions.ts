@@ -22,8 +22,8 @@ interface Search {
 /** Returns the calls of each session that a client has recorded since a time. Some may belong to other projects. */
 export type ReadSessions = (search: Search) => readonly (readonly PastCall[])[];
 
-export type Entry = Readonly<Record<string, unknown>>;
-type ReadLine = (line: Entry, session: Entry) => readonly PastCall[];
+export type SessionLine = Readonly<Record<string, unknown>>;
+type ReadLine = (line: SessionLine, session: SessionLine) => readonly PastCall[];
 
 /** Reads the recent files in a folder that have one session each, as lines of JSON. */
 export function readSessionFiles(folder: string, sinceMs: number, readLine: ReadLine): ReturnType<ReadSessions> {
@@ -38,7 +38,7 @@ export function readSessionFiles(folder: string, sinceMs: number, readLine: Read
 
 function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] {
   const calls = new Map<string, PastCall>();
-  let session: Entry = {};
+  let session: SessionLine = {};
   for (const text of readLines(file)) {
     const line = parseEntry(text);
     if (line['type'] === 'session_meta') session = asEntry(line['payload']);
@@ -47,7 +47,7 @@ function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] 
   return [...calls.values()];
 }
 
-export function parseEntry(text: unknown): Entry {
+export function parseEntry(text: unknown): SessionLine {
   try {
     return asEntry(JSON.parse(String(text)));
   } catch {
@@ -56,14 +56,14 @@ export function parseEntry(text: unknown): Entry {
   }
 }
 
-export function asEntry(value: unknown): Entry {
-  return typeof value === 'object' && value !== null ? (value as Entry) : {};
+export function asEntry(value: unknown): SessionLine {
+  return typeof value === 'object' && value !== null ? (value as SessionLine) : {};
 }
 
 export function asString(value: unknown): string | undefined {
   return typeof value === 'string' ? value : undefined;
 }
 
-export function asEntries(value: unknown): readonly Entry[] {
+export function asEntries(value: unknown): readonly SessionLine[] {
   return Array.isArray(value) ? value.map(asEntry) : [];
 }

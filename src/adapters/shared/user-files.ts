@@ -5,7 +5,7 @@ import { parse } from 'jsonc-parser';
 import { readOptionalText } from '../../files/read-file.ts';
 
 /** Returns the settings in a JSON file that may have comments, or an empty object. */
-export function readSettings(file: string): unknown {
+export function readJsonSettings(file: string): unknown {
   return (parse(readOptionalText(file)) as unknown) ?? {};
 }
 
@@ -29,7 +29,7 @@ export async function mirrorFolder(
 }
 
 /** Writes a file in a folder that the agent can write, where it may have left a link to another file. */
-export async function replaceFile(file: string, text: string): Promise<void> {
+export async function recreateFile(file: string, text: string): Promise<void> {
   await rm(file, { recursive: true, force: true });
   await writeFile(file, text, { flag: 'wx', mode: 0o600 });
 }

@@ -1,5 +1,5 @@
 import { ADAPTERS } from '../../adapters/adapters.ts';
-import type { Entry, McpAdapter, Wrapper } from '../../adapters/shared/mcp.ts';
+import type { McpEntry, McpAdapter, Wrapper } from '../../adapters/shared/mcp.ts';
 import { listReferences } from '../../config/mcp/wrapped.ts';
 import { CODING_CLIENTS, listClientsWith } from '../../contract/coding-clients.ts';
 import type { AgentClient, McpFacts } from '../../contract/coding-clients.ts';
@@ -23,16 +23,16 @@ const LAUNCH_FIELD =
 /** Returns the entry that starts the gateway in place of a server. */
 export function wrapEntry(
   format: ClientFormat,
-  entry: Entry,
+  entry: McpEntry,
   launch: Launch,
   wrapper: Omit<Wrapper, 'variables'>,
-): Entry {
+): McpEntry {
   const kept = Object.entries(entry).filter(([field]) => !LAUNCH_FIELD.test(field));
   return { ...format.write({ ...wrapper, variables: listReferences(launch) }), ...Object.fromEntries(kept) };
 }
 
 /** Returns whether an entry already starts Mandate. */
-export function startsMandate(entry: Entry): boolean {
+export function startsMandate(entry: McpEntry): boolean {
   return /(?:^|[\s/\\])mandate(?:\.js|\.cmd|@\S+)? mcp(?: |$)/.test(
     [entry['command'], entry['args']].flat().join(' ').trim(),
   );

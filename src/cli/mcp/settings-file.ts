@@ -2,7 +2,7 @@ import { applyEdits, findNodeAtLocation, format, getNodeValue } from 'jsonc-pars
 import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
 import type { AST } from 'toml-eslint-parser';
 import { parseSettings, setValue, splitByteOrderMark } from '../../adapters/shared/json-hooks.ts';
-import type { Entry } from '../../adapters/shared/mcp.ts';
+import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 
 /** The place of the servers: a file of JSON or TOML, and a field in it. */
@@ -12,14 +12,14 @@ export interface ServersPlace {
 }
 
 /** Returns the servers by name. Throws an Error with the second half of a sentence. */
-export function readEntries({ file, field }: ServersPlace, text: string): Map<string, Entry> {
+export function readEntries({ file, field }: ServersPlace, text: string): Map<string, McpEntry> {
   const [, settings] = splitByteOrderMark(text);
   if (settings.includes('\0')) throw new Error('it is not saved as UTF-8');
   const servers = file.endsWith('.toml')
-    ? (getStaticTOMLValue(parseToml(settings)) as Entry)[field]
+    ? (getStaticTOMLValue(parseToml(settings)) as McpEntry)[field]
     : readJsonField(settings, field);
   const entries = isTable(servers) ? Object.entries(servers) : [];
-  return new Map(entries.filter((each): each is [string, Entry] => isTable(each[1])));
+  return new Map(entries.filter((each): each is [string, McpEntry] => isTable(each[1])));
 }
 
 /** Returns the text with another entry for a server, or without one. Everything else keeps its form. */
@@ -27,7 +27,7 @@ export function writeEntry(
   { file, field }: ServersPlace,
   text: string,
   name: string,
-  entry: Entry | undefined,
+  entry: McpEntry | undefined,
 ): string {
   const [mark, settings] = splitByteOrderMark(text);
   return (
@@ -45,7 +45,7 @@ function spread(text: string): string {
     : applyEdits(text, format(text, undefined, { insertSpaces: true, tabSize: 2 }));
 }
 
-function isTable(value: unknown): value is Entry {
+function isTable(value: unknown): value is McpEntry {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
@@ -64,7 +64,7 @@ function parseToml(text: string): AST.TOMLProgram {
 }
 
 /** Removes the tables and fields of an entry, and writes it as one table. */
-function writeTomlEntry(text: string, [field, name]: readonly [string, string], entry: Entry | undefined): string {
+function writeTomlEntry(text: string, [field, name]: readonly [string, string], entry: McpEntry | undefined): string {
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n';
   const parts = parseToml(text).body[0].body.flatMap((node): (AST.TOMLTable | AST.TOMLKeyValue)[] => {
     const path = node.type === 'TOMLTable' ? node.resolvedKey : getStaticTOMLValue(node.key);

@@ -1,7 +1,7 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
 import { z } from 'zod';
-import type { Entry, Wrapper } from '../../adapters/shared/mcp.ts';
+import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { saveKnownServer } from '../../config/mcp/files.ts';
@@ -39,7 +39,7 @@ interface Folders {
 /** A settings file with the servers that are not wrapped yet. */
 interface Plan extends ServersPlace {
   readonly format: ClientFormat;
-  readonly servers: readonly (WrappedServer & { readonly entry: Entry })[];
+  readonly servers: readonly (WrappedServer & { readonly entry: McpEntry })[];
 }
 
 const OWN_SERVER = 'mandate';
@@ -212,7 +212,7 @@ function unwrap({ file, client, entries, before, after }: WrappedFile, current: 
   if (own.length === 0) return current;
   return Buffer.from(
     own.reduce(
-      (rest, [name]) => writeEntry(place, rest, name, (entries[name] ?? undefined) as Entry | undefined),
+      (rest, [name]) => writeEntry(place, rest, name, (entries[name] ?? undefined) as McpEntry | undefined),
       text,
     ),
   );

@@ -2,7 +2,7 @@ import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { CLIENT_FORMATS } from '../../../src/cli/mcp/clients.ts';
-import type { Entry } from '../../../src/adapters/shared/mcp.ts';
+import type { McpEntry } from '../../../src/adapters/shared/mcp.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { installRealServers } from '../../mcp/support/real-servers.ts';
 import { until } from '../../support/until.ts';
@@ -16,11 +16,11 @@ type Headers = Readonly<Record<string, string>>;
 /** How a client configures MCP servers, and how its model names their tools. */
 interface Dialect {
   readonly name: (server: string, tool: string) => { tool: string; namespace?: string };
-  readonly local: (words: readonly string[]) => Entry;
-  readonly remote: (url: string, headers: Headers) => Entry;
+  readonly local: (words: readonly string[]) => McpEntry;
+  readonly remote: (url: string, headers: Headers) => McpEntry;
 }
 
-const local = ([command, ...args]: readonly string[]): Entry => ({ command, args });
+const local = ([command, ...args]: readonly string[]): McpEntry => ({ command, args });
 
 const DIALECTS: Readonly<Record<keyof typeof CODING_AGENTS, Dialect>> = {
   claude: {
@@ -98,7 +98,7 @@ export async function openMcpWorkplace({ id, agent, program }: McpClient): Promi
   const read = (name: string): string => readFileSync(path(name), 'utf8');
   const { field = '', files: [name = ''] = [] } = CLIENT_FORMATS.find(({ client }) => client === id) ?? {};
   const place = { file: path(name), field };
-  const setServer = (server: string, entry: Entry): void =>
+  const setServer = (server: string, entry: McpEntry): void =>
     writeFileSync(place.file, writeEntry(place, read(name), server, entry));
   mkdirSync(dirname(place.file), { recursive: true });
   writeFileSync(place.file, id === 'codex' ? '' : '{}');
