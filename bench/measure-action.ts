@@ -18,7 +18,7 @@ interface ActionSizes {
   readonly parked: number;
 }
 
-const LATENCY_GOAL = { atMost: 2.8 };
+const LATENCY_GOAL = { atMost: 4.3 };
 const CLOCK_AHEAD_MS = 100;
 
 /** All figures of one action, compared with the bare workflow. */

@@ -54,7 +54,9 @@ describe('the code cache', () => {
   });
 
   it('is not needed', async () => {
-    await listInbox(join('mandate.db', 'below-a-file'));
+    const env = { MANDATE_CACHE: join(cli.folder, 'mandate.db', 'below-a-file') };
+
+    expect(await cli.start(['inbox', '--json'], env).ended()).toEqual({ exitCode: 0, stdout: '[]', stderr: '' });
   });
 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { refundBudget, sumSpent, useBudget } from '../../src/store/call/budgets.ts';
 import { migrate } from '../../src/store/database/migrate.ts';

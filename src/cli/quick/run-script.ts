@@ -32,7 +32,7 @@ export function runScript(file: string, runFullProgram: () => Promise<void>): Pr
     module.exports.mandate().then(() => {
       // A command that failed has compiled too little.
       if (!isCached && cache !== undefined && !process.exitCode) writeCodeCache(cache, () => script.createCachedData());
-      resolve();
+      return resolve();
     }, reject);
   });
 }

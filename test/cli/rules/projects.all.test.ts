@@ -89,7 +89,7 @@ it('names the source of each agent in every diagnosis, from any folder', async (
   const judged = ['judge', '--tool', 'refund', '{"amount": 90}'];
 
   for (const args of [['status'], ['keys'], ['rules'], ['doctor', '--all'], [...judged, '--agent', 'strict']])
-    expect((await mandate('generous', args)).stdout, args.join(' ')).toContain(file);
+    expect((await mandate('generous', args)).stdout).toContain(file);
   expect(await json('generous', ...judged)).toMatchObject({ verdict: 'allow' });
   expect(await json('generous', ...judged, '--agent', 'strict')).toMatchObject({ verdict: 'deny', line: 3 });
 });
@@ -142,7 +142,7 @@ it('warns of a mistyped pause, and of a rules file under another name', async ()
   writeFileSync(join(root, 'other', 'mandate.rules.yml'), STRICT);
   for (const args of [['rules'], ['doctor'], ['keys', 'create', 'other']]) {
     const { stdout, stderr } = await mandate('other', args);
-    expect(stdout + stderr, args.join(' ')).toContain('mandate.rules.yml does not apply');
+    expect(stdout + stderr).toContain('mandate.rules.yml does not apply');
   }
 });
 
@@ -151,6 +151,6 @@ it('reports a mistyped tool in rules, doctor and apply', async () => {
 
   for (const args of [['rules'], ['doctor'], ['apply', 'mandate.rules.yaml', '--dry-run']]) {
     const { stdout, stderr } = await mandate('strict', args);
-    expect(stdout + stderr, args.join(' ')).toMatch(/mandate\.rules\.yaml:3: .*refnud/);
+    expect(stdout + stderr).toMatch(/mandate\.rules\.yaml:3: .*refnud/);
   }
 });

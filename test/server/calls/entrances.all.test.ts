@@ -134,10 +134,10 @@ describe('a hook', () => {
   });
 
   it('loses its request to a new denial, also if it never asks again', async () => {
-    world.writeRules('wait: 1s\nask: [{ run: make four }, { run: make five }]');
-    for (const command of ['make four', 'make five']) await world.call(command);
-    const [denied, other] = [await findRequest('make four'), await findRequest('make five')];
-    world.writeRules('deny: [{ run: make four }]\nask: [{ run: make five }]');
+    world.writeRules('wait: 1s\nask: [{ run: make left }, { run: make kept }]');
+    for (const command of ['make left', 'make kept']) await world.call(command);
+    const [denied, other] = [await findRequest('make left'), await findRequest('make kept')];
+    world.writeRules('deny: [{ run: make left }]\nask: [{ run: make kept }]');
 
     await until('the withdrawal', async () => {
       await calls.recheck();

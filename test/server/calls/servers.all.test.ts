@@ -121,6 +121,7 @@ describeOnSharedDatabases('calls on several servers', (useDatabase) => {
     await world.calls.govern('support', call);
 
     await until('the new request', async () => (await world.mandate.store.requests.get(id))?.state.question);
+    expect(await world.client.decide(id, { by: 'ana', verdict: 'approve' })).toMatchObject({ outcome: 'accepted' });
   });
 
   it('keep the rejection of a call with a key, which another session than the first has asked about', async () => {

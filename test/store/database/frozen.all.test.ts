@@ -31,10 +31,12 @@ describeOnPostgresql('a pause within a transaction', (fresh) => {
       frozen.write(async (tx) => {
         asked += 1;
         // A frozen process does not react to an error either.
-        await frozen
-          .lockLedger(tx)
-          .then(() => (hasLock = true))
-          .finally(() => thawed);
+        try {
+          await frozen.lockLedger(tx);
+          hasLock = true;
+        } finally {
+          await thawed;
+        }
         return 'done';
       }),
     );
