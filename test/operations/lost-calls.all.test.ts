@@ -84,9 +84,9 @@ it('repeats no payment unasked after the loss of both databases', async () => {
   expect(await cli.json(['inbox', waitingId])).toMatchObject({ title: expect.stringMatching(/^May have happened/) });
   for (const id of [waitingId, approvedId])
     await until('the sweep', async () =>
-      (await run('ledger', 'export')).includes(
-        `"draftId":"${id}","kind":"tool_call","reason":"The request was cancelled`,
-      ),
+      (await run('ledger', 'export'))
+        .split('\n')
+        .some((entry) => entry.includes(`"draftId":"${id}"`) && entry.includes('The request was cancelled')),
     );
   await resume();
 

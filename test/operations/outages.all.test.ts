@@ -50,7 +50,8 @@ it('shows calls that fail, until a call succeeds', async () => {
   const database = await openDatabase({ file: join(world.mandate.folder, 'mandate.db') });
   onTestFinished(() => database.close());
   const change = (text: string): Promise<unknown> => database.write((tx) => sql.raw(text).execute(tx));
-  const call = (): Promise<unknown> => world.call({ session: 's', tool: 'search', input: {} });
+  const call = async (): Promise<number> =>
+    (await world.post('/calls', { session: 's', tool: 'search', input: {} })).status;
   const readCalls = async (): Promise<unknown> =>
     ((await (await fetch(`${world.url}/ready`)).json()) as Readiness).checks['calls'];
   // Keeps the failures from expiring on a slow machine.
@@ -58,7 +59,7 @@ it('shows calls that fail, until a call succeeds', async () => {
 
   await change("create trigger broken before insert on ledger begin select raise(abort, 'broken'); end");
   for (const expected of [true, true, false]) {
-    await expect(call()).rejects.toThrow(/^5\d\d/);
+    expect(await call()).toBeGreaterThanOrEqual(500);
     expect(await readCalls()).toBe(expected);
   }
   expect(await askCommands(cli, env)).toEqual([
@@ -67,8 +68,7 @@ it('shows calls that fail, until a call succeeds', async () => {
   ]);
 
   await change('drop trigger broken');
-  await call();
-  expect(await readCalls()).toBe(true);
+  expect([await call(), await readCalls()]).toEqual([200, true]);
 });
 
 it.each([

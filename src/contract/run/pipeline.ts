@@ -135,18 +135,20 @@ const PlanSettings = z.strictObject({
 const GitName = z.string().min(1).max(1_000);
 
 /** The repository that a coding agent works on, in a clone of its own. */
-export const AgentRepository = z.strictObject({
-  /** A folder of the checkout, which is only read. Default: the pipeline's folder. */
-  path: GitName.optional(),
-  /** The name of the remote in the checkout. Default: that of the current branch, or else `origin`. */
-  remote: GitName.optional(),
-  /** The branch of the remote to start from. Default: the remote's default branch. */
-  base: GitName.optional(),
-  /** Runs in the clone before the agent starts, and in the clean checkout before the checks. */
-  setup: Command.optional(),
-  /** The new branch for the kind `git_push`. Default: `mandate/` and the id of the run. */
-  branch: GitName.optional(),
-});
+export const AgentRepository = z
+  .strictObject({
+    /** A folder of the checkout, which is only read. Default: the pipeline's folder. */
+    path: GitName.optional(),
+    /** The name of the remote in the checkout. Default: that of the current branch, or else `origin`. */
+    remote: GitName.optional(),
+    /** The branch of the remote to start from. Default: the remote's default branch. */
+    base: GitName.optional(),
+    /** Runs in the clone before the agent starts, and in the clean checkout before the checks. */
+    setup: Command.optional(),
+    /** The new branch for the kind `git_push`. Default: `mandate/` and the id of the run. */
+    branch: GitName.optional(),
+  })
+  .meta({ id: 'Repository' });
 export type AgentRepository = z.infer<typeof AgentRepository>;
 
 export const AgentStage = z.strictObject({
