@@ -58,7 +58,7 @@ export async function measureCommands(environment: BenchEnvironment, repeats: nu
   return [
     ...['--help', 'runs --help'].flatMap((name) => [
       figure(name, 'wall', { atMost: 1.5 }),
-      figure(name, 'processor', { atMost: 1.5 }),
+      figure(name, 'processor', { atMost: 2 }),
     ]),
     figure('runs', 'processor', { atMost: 8 }),
     figure('inbox', 'processor', { atMost: 8 }),

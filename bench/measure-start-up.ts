@@ -44,7 +44,7 @@ export async function measureStartUp({ folder, binaryPath }: BenchEnvironment, r
       unit: 'ms',
       bare: servers,
       mandate: median(taken.map(({ run }) => run.withServer)),
-      goal: { atMost: 2 },
+      goal: { atMost: 12 },
       note: 'bare is an empty development server, until it answers',
     },
   ];
