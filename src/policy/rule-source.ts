@@ -4,6 +4,11 @@ import type { RuleSource } from '../contract/rules.ts';
 type Key = Pick<RuleSource, 'owner' | 'kind'>;
 type ShownSource = Omit<RuleSource, 'since' | 'revision'> & { readonly isGone: boolean };
 
+/** A server's MANDATE_RULES. */
+export const SETTING_SOURCE = { owner: ALL_AGENTS, kind: 'setting' } as const;
+/** A server's file for agents that have none. */
+export const FALLBACK_SOURCE = { owner: ALL_AGENTS, kind: 'file' } as const;
+
 export function findSource<Source extends Key>(sources: readonly Source[], { owner, kind }: Key): Source | undefined {
   return sources.find((each) => each.owner === owner && each.kind === kind);
 }
@@ -12,9 +17,9 @@ export function findSource<Source extends Key>(sources: readonly Source[], { own
 export function chooseSource<Source extends Key>(sources: readonly Source[], agent: string): Source | undefined {
   return (
     findAppliedSource(sources, agent) ??
-    findSource(sources, { owner: ALL_AGENTS, kind: 'setting' }) ??
+    findSource(sources, SETTING_SOURCE) ??
     findSource(sources, { owner: agent, kind: 'file' }) ??
-    findSource(sources, { owner: ALL_AGENTS, kind: 'file' })
+    findSource(sources, FALLBACK_SOURCE)
   );
 }
 

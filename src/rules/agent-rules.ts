@@ -4,7 +4,7 @@ import { ALL_AGENTS } from '../contract/rules.ts';
 import type { RuleSource } from '../contract/rules.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
-import { chooseSource, findAppliedSource, findSource } from '../policy/rule-source.ts';
+import { chooseSource, findAppliedSource, findSource, FALLBACK_SOURCE, SETTING_SOURCE } from '../policy/rule-source.ts';
 import { isSameSource } from '../store/agent/rules.ts';
 import type { SourceChange } from '../store/agent/rules.ts';
 import type { Store } from '../store/open.ts';
@@ -20,8 +20,6 @@ export interface AgentRules {
   readonly loadApplied: (agent: string) => Promise<LoadedRules | undefined>;
 }
 
-const SETTING = { owner: ALL_AGENTS, kind: 'setting' } as const;
-const FALLBACK = { owner: ALL_AGENTS, kind: 'file' } as const;
 const BY_SERVER = { by: null };
 const NO_RULES: LoadedRules = { rules: DEFAULT_RULES, isMissing: true };
 
@@ -65,7 +63,7 @@ export function createAgentRules(
       return false;
     }
     if (setting !== undefined && findAppliedSource(sources, agent) === undefined)
-      return followSetting(setting, findSource(sources, SETTING));
+      return followSetting(setting, findSource(sources, SETTING_SOURCE));
     // What other servers have announced does not count here.
     const others = sources.filter(({ owner, kind }) => owner === agent || kind === 'applied');
     const stored = chooseSource(others, agent);
@@ -87,9 +85,9 @@ export function createAgentRules(
   return {
     async announce() {
       const fallback = findFallback();
-      if (setting === undefined) await rules.remove(SETTING, BY_SERVER);
-      else await followSetting(setting, findSource(await rules.listSources(ALL_AGENTS), SETTING));
-      if (fallback === undefined) await rules.remove(FALLBACK, BY_SERVER);
+      if (setting === undefined) await rules.remove(SETTING_SOURCE, BY_SERVER);
+      else await followSetting(setting, findSource(await rules.listSources(ALL_AGENTS), SETTING_SOURCE));
+      if (fallback === undefined) await rules.remove(FALLBACK_SOURCE, BY_SERVER);
       else await rules.save(createSource(ALL_AGENTS, 'file', fallback), BY_SERVER);
     },
 

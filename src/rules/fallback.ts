@@ -4,7 +4,7 @@ import { ALL_AGENTS } from '../contract/rules.ts';
 import { readOptionalText } from '../files/read-file.ts';
 import { HOOK_FOLDER } from '../judge/hook/folder.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
-import { findSource } from '../policy/rule-source.ts';
+import { findSource, FALLBACK_SOURCE } from '../policy/rule-source.ts';
 import type { Store } from '../store/open.ts';
 import { createSource, readInto } from './source-file.ts';
 import { listAgentsWithKeys } from './view.ts';
@@ -26,7 +26,7 @@ export async function prepareFallback(
   { rules }: Pick<Store, 'rules'>,
 ): Promise<() => string | undefined> {
   const { rulesFile, dataFolder, startedIn } = start;
-  const announced = findSource(await rules.listSources(ALL_AGENTS), { owner: ALL_AGENTS, kind: 'file' });
+  const announced = findSource(await rules.listSources(ALL_AGENTS), FALLBACK_SOURCE);
   return () => {
     const files = [
       startedIn === undefined ? (announced?.file ?? undefined) : findRulesFile(startedIn),

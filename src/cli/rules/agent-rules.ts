@@ -7,7 +7,7 @@ import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { RulesView } from '../../contract/rules.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
-import { chooseSource, findSource } from '../../policy/rule-source.ts';
+import { chooseSource, findSource, FALLBACK_SOURCE } from '../../policy/rule-source.ts';
 import { createSource, readInto, readSourceFile } from '../../rules/source-file.ts';
 import { readRulesView } from '../../rules/view.ts';
 import type { SourceChange } from '../../store/agent/rules.ts';
@@ -31,7 +31,6 @@ export interface RulesInForce {
 const NO_AGENTS: RulesView = { agents: [], sources: [], texts: {} };
 // No agent has this name.
 const NEW_AGENT = '';
-const FALLBACK = { owner: ALL_AGENTS, kind: 'file' } as const;
 
 /** Reads the rules over the API or from the database. Without a running server, this shell's settings count. */
 export async function readRulesInForce(config: Config): Promise<RulesInForce> {
@@ -49,7 +48,7 @@ export async function readRulesInForce(config: Config): Promise<RulesInForce> {
 export function findSourceHere({ sources }: RulesInForce, agent: string): LoadedSource {
   const own = findRulesFile(process.cwd());
   if (own !== undefined) return loadFile(agent, 'file', own);
-  const fallback = findSource(sources, FALLBACK);
+  const fallback = findSource(sources, FALLBACK_SOURCE);
   const source = { ...createSource(agent, 'file', fallback?.file ?? null), folder: process.cwd() };
   return loadSource(readSourceFile(source) ?? source);
 }
