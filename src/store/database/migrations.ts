@@ -28,6 +28,11 @@ import { rules } from './migrations/0032-rules.ts';
 import { gaps } from './migrations/0035-gaps.ts';
 import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
+import { callContext } from './migrations/0038-call-context.ts';
+import { denials } from './migrations/0039-denials.ts';
+import { agentReviews } from './migrations/0040-agent-reviews.ts';
+import { requestLists } from './migrations/0041-request-lists.ts';
+import { invitations } from './migrations/0042-invitations.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -73,4 +78,9 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0035_gaps': gaps,
   '0036_ledger_contents': ledgerContents,
   '0037_budget_totals': budgetTotals,
+  '0038_call_context': callContext,
+  '0039_denials': denials,
+  '0040_agent_reviews': agentReviews,
+  '0041_request_lists': requestLists,
+  '0042_invitations': invitations,
 };

@@ -1,0 +1,5 @@
+import type { Migration } from 'kysely';
+
+export const agentReviews: Migration = {
+  async up() {},
+};
