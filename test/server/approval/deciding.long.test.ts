@@ -60,12 +60,12 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       const [x, y] = [box.x + box.width / 2, box.y + box.height / 2];
       // The moment after the page appears lasts until the test has tapped, however slow the machine is.
       await page.addInitScript(
-        "addEventListener('animationstart', () => document.getAnimations().forEach((each) => each.pause()))",
+        "document.adoptedStyleSheets = [new CSSStyleSheet()]; document.adoptedStyleSheets[0].replaceSync('* { animation-duration: 3600s !important }')",
       );
 
       await page.mouse.click(x, y);
       await page.getByRole('heading', { name: 'Second' }).waitFor();
-      await until('the pause', () => page.evaluate("document.getAnimations()[0]?.playState === 'paused'"));
+      await page.waitForLoadState();
       await page.mouse.click(x, y);
       const option = page.getByRole('checkbox', { name: /rest of this session/ });
       const ticks = [await option.isChecked()];
