@@ -40,7 +40,7 @@ async function findAction(
   const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);
   const equal = await store.toolCalls.listEqual(identity, callId, joinedId);
-  const seeker = { callId, repeatable: given.repeatable, joinedId };
+  const seeker = { callId, repeatable: given.repeatable !== false, joinedId };
   const grant = await findGrant(call, deps);
   // A session with a grant neither waits for the requests of others, nor uses up their approvals.
   const usable = grant === undefined ? equal : equal.filter(({ state }) => entrance.isGrant?.(state));

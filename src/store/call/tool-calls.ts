@@ -9,7 +9,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { fitsBudget } from './budgets.ts';
 import { CallWatch, readControls } from './call-watch.ts';
-import type { WatchedCall } from './call-watch.ts';
+import type { WaitingCall } from './call-watch.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;
@@ -116,7 +116,7 @@ export function createToolCalls(database: Database) {
       return row && (JSON.parse(row.result) as Json);
     },
 
-    waitForChange: (call: WatchedCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
+    waitForChange: (call: WaitingCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
   };
 }
 
