@@ -221,7 +221,9 @@ function denyGuardrail(
   const [line] = lines
     .filter(({ kind, text }) => kind === 'rule' && text === finding?.rule)
     .flatMap((each) => applyCondition(each, call, evaluate) ?? []);
-  return line === undefined || line.verdict === 'ask' ? undefined : createJudgement({ ...line, verdict: 'deny' }, finding);
+  return line === undefined || line.verdict === 'ask'
+    ? undefined
+    : createJudgement({ ...line, verdict: 'deny' }, finding);
 }
 
 function isGuardrail({ rule }: RuleMatch): boolean {

@@ -8,7 +8,11 @@ const bash = (command: string): ClientToolCall => ({ tool: 'Bash', input: { comm
 const EDIT = { tool: 'Write', input: { file_path: `${context.project}/mandate.rules.yaml` } };
 
 function judge(call: ClientToolCall, lines = ''): string {
-  const { verdict, rule } = judgeCall(call, context, parseCodingAgentRules('rules.yaml', `extends: built-in\n${lines}`));
+  const { verdict, rule } = judgeCall(
+    call,
+    context,
+    parseCodingAgentRules('rules.yaml', `extends: built-in\n${lines}`),
+  );
   return `${verdict} ${rule}`.trim();
 }
 
