@@ -210,11 +210,12 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     expect(task.pushed()).toBe('');
   });
 
-  it('fails with the last message of an agent that changed nothing', async () => {
+  it('completes with the accepted answer of an agent that changed nothing', async () => {
     const task = await create();
     await task.start([{ say: 'ALREADY-FIXED' }]);
+    await (await task.request('answer')).approve();
 
-    expect(await errorOf(task)).toMatch(/changed no file.*ALREADY-FIXED/);
+    expect([(await task.result()).status, task.pushed()]).toEqual(['completed', '']);
   });
 
   it('fails with the output of a program that prints no JSON', async () => {

@@ -4,6 +4,7 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { newId } from '../../lib/new-id.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import type { AgentDeps } from './agent-deps.ts';
+import type { FinishInput } from './coding/finish.ts';
 import { finishStage } from './finish.ts';
 import { getNextAgentStep, ensureAgent } from './agent-record.ts';
 import { runPreflight } from './preflight.ts';
@@ -17,8 +18,7 @@ import type { TurnInput } from './turn/turn.ts';
 export interface AgentActivities {
   prepareAgent(): Promise<PreparedAgent>;
   takeTurn(input: TurnInput): Promise<NextAgentStep>;
-  /** Workflows of earlier releases pass no input. */
-  finishAgent(input?: Pick<TurnInput, 'secret'>): Promise<NextAgentStep>;
+  finishAgent(input?: FinishInput): Promise<NextAgentStep>;
 }
 
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
@@ -38,6 +38,6 @@ export function createAgentActivities(deps: AgentDeps): AgentActivities {
       secret: newId(),
     }),
     takeTurn: (input) => runAgentStep((id, work) => takeTurn(id, input, deps, work)),
-    finishAgent: (input) => runAgentStep((id, work) => finishStage(id, input?.secret, deps, work)),
+    finishAgent: (input = {}) => runAgentStep((id, work) => finishStage(id, input, deps, work)),
   };
 }
