@@ -32,7 +32,6 @@ import { callContext } from './migrations/0038-call-context.ts';
 import { denials } from './migrations/0039-denials.ts';
 import { agentReviews } from './migrations/0040-agent-reviews.ts';
 import { requestLists } from './migrations/0041-request-lists.ts';
-import { invitations } from './migrations/0042-invitations.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -82,5 +81,4 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0039_denials': denials,
   '0040_agent_reviews': agentReviews,
   '0041_request_lists': requestLists,
-  '0042_invitations': invitations,
 };
