@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
@@ -7,21 +8,23 @@ import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { missingVotesText } from '../../policy/approval/request-text.ts';
 import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
 import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';
 import { requestSessionText } from '../run/sessions.ts';
-import { formatDuration, formatMoment } from '../times.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findStartingServerPid } from '../agent/start-in-background.ts';
 import { currentUser } from '../access/current-user.ts';
+import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
 import { resolveId } from '../ids.ts';
 
 const MAX_DIFF_ROWS = 2_000;
+const PIPE_WIDTH = 120;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -51,7 +54,7 @@ export function addInboxCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate inbox\n  mandate inbox --mine --priority P0\n  mandate inbox 3Vw9hX2bLkqTzYc0dE5fGa\n  mandate inbox --unknown',
+      '\nExamples:\n  mandate inbox\n  mandate inbox --mine --priority P0\n  mandate inbox 3Vw9hX2b\n  mandate inbox --unknown',
     )
     .action(async (requestId: string | undefined, options: InboxOptions) => {
       const { mine = false, for: whom, limit, unknown = false, json = false, ...filters } = options;
@@ -115,13 +118,7 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   const found = run === filters.run ? exact : await list({ run });
   const rows = found.slice(0, limit);
   printAnswer(json, rows, () =>
-    formatTable(
-      ['request', 'priority', 'title', 'run', 'needs', 'deadline'],
-      rows.map(inboxRowCells),
-      Object.keys(filters).length === 0
-        ? 'No open requests.'
-        : 'No open requests match these options. List all open requests with: mandate inbox',
-    ),
+    rows.length === 0 ? explainEmptyInbox(filters) : formatInbox(rows, process.stdout.columns || PIPE_WIDTH),
   );
   if (found.length > limit) {
     printToStderr(
@@ -130,16 +127,12 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   }
 }
 
-function inboxRowCells(row: InboxRow): string[] {
-  const { requestId, priority, title, repository = '', runId = repository, deadline, waitsUntil, overdue } = row;
-  if (waitsUntil !== undefined)
-    return [requestId, priority, title, runId, missingVotesText(row), `WAITING NOW, ${formatTimeLeft(waitsUntil)}`];
-  const due = deadline === '' ? '' : formatMoment(deadline);
-  return [requestId, priority, title, runId, missingVotesText(row), `${due}${overdue ? ' OVERDUE' : ''}`];
-}
-
-export function formatTimeLeft(waitsUntil: string): string {
-  return `${formatDuration(Math.max(0, Date.parse(waitsUntil) - Date.now()))} left`;
+function explainEmptyInbox(filters: InboxFilters): string {
+  if (findStartingServerPid(join(readConfig(process.env).dataFolder, HOOK_FOLDER)) !== undefined)
+    return 'Mandate is starting, so new requests are not listed yet. Run the command again in a few seconds.';
+  return Object.keys(filters).length === 0
+    ? 'No open requests.'
+    : 'No open requests match these options. List all open requests with: mandate inbox';
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
