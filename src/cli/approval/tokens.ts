@@ -102,7 +102,7 @@ export function parseTokenLabel(text: string): string {
   return text;
 }
 
-export export function parseTokenLifetimeMs(text: string): number {
+export function parseTokenLifetimeMs(text: string): number {
   const lifeMs = parsePositiveDurationToMs(text);
   if (lifeMs !== undefined && lifeMs <= MAX_TOKEN_LIFE_DAYS * 86_400_000) return lifeMs;
   throw usageError(

@@ -1,30 +1,29 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
-import { z } from 'zod';
 import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { saveKnownServer } from '../../config/mcp/files.ts';
-import { listWrappedFiles, removeWrappedFile, resolveServer, saveWrappedFile } from '../../config/mcp/wrapped.ts';
+import { listWrappedFiles, resolveServer, saveWrappedFile } from '../../config/mcp/wrapped.ts';
 import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
-import { summarizeIssues } from '../../contract/issues.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
 import { createRedactor } from '../../server/mcp/credentials.ts';
 import { isReadingTool } from '../../server/mcp/judgement.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
-import { EXIT, usageError } from '../errors.ts';
-import { abbreviateNameList, printToStderr } from '../output.ts';
+import { usageError } from '../errors.ts';
+import { abbreviateNameList } from '../output.ts';
 import { CLIENT_FORMATS, startsMandate, wrapEntry } from './clients.ts';
 import type { ClientFormat } from './clients.ts';
 import { PROGRAM } from './reach.ts';
+import { attempt, print, printFailure } from './report.ts';
 import { readEntries, writeEntry } from './settings-file.ts';
 import type { ServersPlace } from './settings-file.ts';
+import { unwrap, unwrapFiles } from './unwrap.ts';
 
 export interface WrapOptions {
   readonly yes?: boolean;
@@ -51,8 +50,7 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
   const { project, dataFolder } = folders;
   const wrapped = listWrappedFiles(dataFolder).filter((each) => each.project === project);
   if (undo) {
-    for (const each of wrapped)
-      attempt(`${relative(project, each.file)} was not restored`, () => restoreFile(each, folders));
+    unwrapFiles(wrapped, dataFolder, project);
     if (wrapped.length === 0) print('Nothing to undo: no MCP server is wrapped in this project.');
     return;
   }
@@ -135,7 +133,7 @@ function probeOnce(
       );
       return true;
     } catch (error) {
-      fail(`${server.name} was not wrapped. ${errorMessage(error)}`);
+      printFailure(`${server.name} was not wrapped. ${errorMessage(error)}`);
       return false;
     } finally {
       await upstream.close();
@@ -191,48 +189,4 @@ function createCommand(dataFolder: string): Omit<Wrapper, 'variables'> {
       ...Object.fromEntries(paths),
     },
   };
-}
-
-function restoreFile(wrapped: WrappedFile, { project, dataFolder }: Folders): void {
-  const { file, before } = wrapped;
-  // A deleted file comes back, because Mandate has the only copy of its credentials.
-  writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
-  removeWrappedFile(dataFolder, wrapped);
-  print(`${relative(project, file)} restored`);
-}
-
-/** Returns the original bytes. If the file was edited since, restores only the entries that still start Mandate. */
-function unwrap({ file, client, entries, before, after }: WrappedFile, current: Buffer): Buffer {
-  if (current.toString('base64') === after) return Buffer.from(before, 'base64');
-  const place = { file, field: CLIENT_FORMATS.find((format) => format.client === client)?.field ?? '' };
-  const text = current.toString();
-  const own = [...readEntries(place, text)].filter(
-    ([name, entry]) => Object.hasOwn(entries, name) && startsMandate(entry),
-  );
-  if (own.length === 0) return current;
-  return Buffer.from(
-    own.reduce(
-      (rest, [name]) => writeEntry(place, rest, name, (entries[name] ?? undefined) as McpEntry | undefined),
-      text,
-    ),
-  );
-}
-
-/** Reports a failure and continues, so that one file or server does not hold back the others. */
-function attempt<Result>(what: string, work: () => Result, input?: unknown): Result | undefined {
-  try {
-    return work();
-  } catch (error) {
-    fail(`${what}: ${error instanceof z.ZodError ? summarizeIssues(error, input) : errorMessage(error)}.`);
-    return undefined;
-  }
-}
-
-function fail(text: string): void {
-  printToStderr(escapeControls(text));
-  process.exitCode = EXIT.failed;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${escapeControls(line)}\n`);
 }

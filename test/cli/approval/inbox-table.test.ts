@@ -17,7 +17,7 @@ it('fits each request on a line of the terminal, with an id that commands accept
 
   expect(Math.max(...lines.map((line) => line.length))).toBeLessThanOrEqual(80);
   expect(lines.slice(1)).toEqual([
-    expect.stringMatching(/^Q-zCyvio +refund \\\S+\[2Jx+… +shop +1 h/),
-    expect.stringMatching(/^deploy-eu +Deploy +shop +1 h/),
+    expect.stringMatching(/^Q-zCyvio +refund \\\S+\[2Jx+… +shop +2 more +1 h/),
+    expect.stringMatching(/^deploy-eu +Deploy +shop +2 more +1 h/),
   ]);
 });
