@@ -88,7 +88,9 @@ export function statusText(status: ShownStatus): string {
 
 function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }: ShownStatus): readonly Row[] {
   const isStopped = server === 'stopped';
-  const running = runs.filter(({ isWaiting }) => isWaiting !== true).map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`);
+  const running = runs
+    .filter(({ isWaiting }) => isWaiting !== true)
+    .map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`);
   const working = [
     ...sessions.map(
       ({ sessionId, folder, lastCallAt }) =>

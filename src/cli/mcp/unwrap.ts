@@ -38,4 +38,3 @@ export function unwrap({ file, client, entries, before, after }: WrappedFile, cu
     ),
   );
 }
-

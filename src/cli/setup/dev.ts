@@ -189,5 +189,7 @@ async function printAddresses(
   if (error !== undefined) printToStderr(error);
   if (shared === undefined) return;
   if (!isSecureUrl(shared)) printToStderr(TLS_ADVICE);
-  printToStderr('Invite a colleague with "mandate people invite NAME". Stop serving others with: mandate dev --no-listen');
+  printToStderr(
+    'Invite a colleague with "mandate people invite NAME". Stop serving others with: mandate dev --no-listen',
+  );
 }

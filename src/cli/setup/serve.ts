@@ -124,15 +124,14 @@ export async function startApproverPage(
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const rules = await followRules(config, store);
     let invited = await readInvited(store);
-    const listInvited = (): readonly string[] => invited;
+    const defaultApprovers = { user, listInvited: (): readonly string[] => invited };
     const calls = createCalls({
       ...config,
       client,
       store,
       loadRules: rules.load,
       loadAppliedRules: rules.loadApplied,
-      user,
-      listInvited,
+      ...defaultApprovers,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
       checkRestore: () => guardAgainstLoss({ workflows: client.workflow, store }),
@@ -159,8 +158,7 @@ export async function startApproverPage(
       agentCalls: {
         hookSecret,
         dataFolder: config.dataFolder,
-        user,
-        listInvited,
+        ...defaultApprovers,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
         isBehindGateway: (call: HookCall) => isBehindGateway(hookFolder, call),
       },
@@ -218,7 +216,9 @@ async function followRules({ rulesFile, dataFolder }: Config, store: Store): Pro
 
 async function readInvited({ principals }: Store): Promise<string[]> {
   const people = await principals.list();
-  return people.flatMap(({ id, signedUpWith, disabledAt }) => (signedUpWith === INVITATION && disabledAt === null ? [id] : []));
+  return people.flatMap(({ id, signedUpWith, disabledAt }) =>
+    signedUpWith === INVITATION && disabledAt === null ? [id] : [],
+  );
 }
 
 /** Returns whether decisions count without proof. */

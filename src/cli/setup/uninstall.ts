@@ -26,7 +26,10 @@ export function addUninstallCommand(program: Command): void {
     .command('uninstall')
     .description('undo all hooks and wrapped settings, and stop Mandate')
     .option('--yes', 'do it without asking')
-    .addHelpText('after', '\nDeletes no data and no rules file, and names what remains.\n\nExample:\n  mandate uninstall')
+    .addHelpText(
+      'after',
+      '\nDeletes no data and no rules file, and names what remains.\n\nExample:\n  mandate uninstall',
+    )
     .action(uninstall);
 }
 

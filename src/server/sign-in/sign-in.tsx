@@ -50,7 +50,7 @@ export function SignInPage({ fault, next, provider, sendsLink = false }: SignInP
           </label>
           <p class="small" id="token-hint">
             On the machine that runs Mandate, use <code>mandate open</code>. Colleagues get their token through{' '}
-<code>mandate people invite</code>.
+            <code>mandate people invite</code>.
           </p>
           <button class={provider === undefined ? 'button button-primary' : 'button'}>Sign in</button>
         </form>

@@ -29,9 +29,6 @@ import { gaps } from './migrations/0035-gaps.ts';
 import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
 import { callContext } from './migrations/0038-call-context.ts';
-import { denials } from './migrations/0039-denials.ts';
-import { agentReviews } from './migrations/0040-agent-reviews.ts';
-import { requestLists } from './migrations/0041-request-lists.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -78,7 +75,4 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0036_ledger_contents': ledgerContents,
   '0037_budget_totals': budgetTotals,
   '0038_call_context': callContext,
-  '0039_denials': denials,
-  '0040_agent_reviews': agentReviews,
-  '0041_request_lists': requestLists,
 };

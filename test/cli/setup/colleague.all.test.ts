@@ -25,8 +25,13 @@ function follow(link: string): Promise<Response> {
 }
 
 const cookieOf = (response: Response): string => response.headers.get('set-cookie')?.split(';')[0] ?? '';
-const fieldOf = (html: string, name: string): string => new RegExp(`name="${name}" value="([^"]*)"`).exec(html)?.[1] ?? '';
-const isListening = (url: string): Promise<boolean> => fetch(`${url}/health`).then(({ ok }) => ok, () => false);
+const fieldOf = (html: string, name: string): string =>
+  new RegExp(`name="${name}" value="([^"]*)"`).exec(html)?.[1] ?? '';
+const isListening = (url: string): Promise<boolean> =>
+  fetch(`${url}/health`).then(
+    ({ ok }) => ok,
+    () => false,
+  );
 
 it('lets an invited colleague approve at the shared address, also after a restart', async () => {
   const home = new HookHome();
@@ -71,7 +76,8 @@ it('lets an invited colleague approve at the shared address, also after a restar
   const { authorization = '' } = findRunningHookServer(home.path('data/judge')) ?? {};
   const statusOf = async (origin: string, path: string): Promise<number> =>
     (await fetch(origin + path, { method: 'POST', headers: { authorization }, redirect: 'manual' })).status;
-  for (const path of ['/agent-calls', '/mcp', '/mcp/bank', '/%6dcp/bank']) expect(await statusOf(shared, path)).toBe(404);
+  for (const path of ['/agent-calls', '/mcp', '/mcp/bank', '/%6dcp/bank'])
+    expect(await statusOf(shared, path)).toBe(404);
   expect([await statusOf(page, '/agent-calls'), await statusOf(page, '/mcp/bank')]).not.toContain(404);
 
   const other = createServer().listen(0, '127.0.0.1');

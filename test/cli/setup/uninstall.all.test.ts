@@ -27,7 +27,8 @@ it('undoes the hooks and wrapped settings of all projects, stops Mandate, and ke
   for (const file of ['blog/.claude/settings.local.json', 'home/.copilot/hooks/mandate.json'])
     expect(home.read(file)).toBeUndefined();
   expect(findRunningHookServer(home.path('data/judge'))).toBeUndefined();
-  for (const kept of ['data', 'shop/mandate.rules.yaml']) expect(done.split('This remains')[1]).toContain(home.path(kept));
+  for (const kept of ['data', 'shop/mandate.rules.yaml'])
+    expect(done.split('This remains')[1]).toContain(home.path(kept));
   expect(existsSync(home.path('data/temporal.db'))).toBe(true);
   expect(await home.mandate(['uninstall'], { cwd: 'home' })).toContain('Nothing to undo');
 });

@@ -1,5 +1,0 @@
-import type { Migration } from 'kysely';
-
-export const denials: Migration = {
-  async up() {},
-};
