@@ -10,8 +10,6 @@ export interface GitOptions {
   readonly signal?: AbortSignal | undefined;
   /** Settings of git in addition to the user's global ones. */
   readonly config?: readonly Setting[] | undefined;
-  /** The remote whose access `config` already has. */
-  readonly accessTo?: string;
 }
 
 export type Setting = readonly [name: string, value: string];
@@ -151,6 +149,13 @@ function listSettings(env: GitOptions['env']): Setting[] {
     env[`GIT_CONFIG_KEY_${index}`] ?? '',
     env[`GIT_CONFIG_VALUE_${index}`] ?? '',
   ]);
+}
+
+/** Returns the values of a setting in the user's configuration, the one that applies last. */
+export async function listValues(name: string, checkout: GitCall, type?: 'path'): Promise<string[]> {
+  const args = ['config', '-z', ...(type === undefined ? [] : [`--type=${type}`]), '--get-all', name];
+  const values = splitEntries((await tryGit(args, checkout)).stdout.toString());
+  return NO_PROGRAMS.some(([own]) => own === name) ? values.slice(0, -1) : values;
 }
 
 /** Splits the output of a command with the option `-z`. */
