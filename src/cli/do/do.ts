@@ -38,6 +38,10 @@ export function addDoCommand(program: Command): void {
     .option('--no-sandbox', 'run the agent and the checks with all your access')
     .option('--save', "save these options in the repository's git configuration for later tasks")
     .option('--no-saved', 'ignore the saved options; with --save, replace them all')
+    // The opposites of options that may be saved.
+    .addOption(new Option('--plan').hideHelp())
+    .addOption(new Option('--hooks').hideHelp())
+    .addOption(new Option('--no-signoff').hideHelp())
     .option('--print-pipeline', 'print the pipeline for "mandate run", and start nothing')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--detach', 'print the id of the run, and do not follow it')
