@@ -23,7 +23,7 @@ export const Branch = z
 export const PullRequest = z.strictObject({
   repo: Line,
   /** The fork that has the branch. Default: `repo`. */
-  fork: Line.optional(),
+  fork: Line.exactOptional(),
   /** The branch to merge into. */
   base: Line.min(1),
   title: Title,

@@ -1,5 +1,5 @@
 import type { AgentRunInput, AgentStatus, Revocation, StoredArtifact } from '../../contract/agent/agent.ts';
-import type { Base } from '../../contract/agent/change.ts';
+import type { Base, Conventions } from '../../contract/agent/change.ts';
 import type { Plan } from '../../contract/agent/plan.ts';
 import type { Usage } from '../../contract/agent/usage.ts';
 import type { Artifact } from '../../contract/run/run.ts';
@@ -87,6 +87,8 @@ export interface Feedback {
 
 export interface CodingState {
   readonly base: Base;
+  /** Undefined in records of earlier releases. */
+  readonly conventions?: Conventions;
   /** The folder of the clone. */
   readonly tree: string;
   /** The digest of the clone's files after the set-up. */

@@ -2,6 +2,7 @@ import path from 'node:path';
 import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import type { Change } from '../../../contract/agent/change.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { keepLastBytes, truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { startRound } from '../../../policy/agent/rounds.ts';
 import { SigningError } from '../../git/author.ts';
@@ -16,13 +17,18 @@ import { readCommitMessage } from './commit-message.ts';
 import { MESSAGE_HOOK, runMessageHook, runsMessageHook } from './message-hook.ts';
 import type { CodingTurn } from './run-client.ts';
 
+const MAX_TEXT = 10_000;
+
 class RefusedMessage extends GitError {}
 
 /**
  * Makes the commit of a turn and stores it as the stage's outputs. Returns false if no file has changed. A change that
  * cannot be committed starts a round, and a locked key a request.
  */
-export async function storeChange(lastMessage: string, turn: CodingTurn): Promise<boolean> {
+export async function storeChange(text: string, turn: CodingTurn): Promise<boolean> {
+  // The commit's message is at the end.
+  const half = MAX_TEXT / 2;
+  const lastMessage = text.length > MAX_TEXT ? `${truncate(text, half)}\n\n[...]\n\n${keepLastBytes(text, half - 100)}` : text;
   const { program, agent, coding, events, deps } = turn;
   const made = await makeChange(lastMessage, turn).catch((error: unknown) => {
     if (error instanceof GitError && !program.signal.aborted) return error;

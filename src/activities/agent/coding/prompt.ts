@@ -1,17 +1,14 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { AgentPacket } from '../../../contract/agent/protocol.ts';
-import { truncate } from '../../../contract/text.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../../policy/run/template.ts';
-
-// The length that git's own tools show without a cut.
-const SUBJECT_LENGTH = 72;
+import { askForCommitMessage, describeSubfolder } from './commit-message.ts';
 
 /** Returns the prompt of a turn. It repeats task and plan, so that it also works if the session was lost. */
 export function createPrompt({ phase, objective, feedback, artifacts }: AgentPacket, agent: AgentRecord): string {
   const files = artifacts.map(({ name, path }) => `- ${name}: ${path}`).join('\n');
-  const task = [`# Task\n\n${objective}`, files && `Files from earlier stages:\n${files}`];
+  const task = [`# Task\n\n${objective}`, describeSubfolder(agent.coding?.conventions), files && `Files from earlier stages:\n${files}`];
   if (phase === 'PLAN') {
     return join([
       ...task,
@@ -25,7 +22,7 @@ export function createPrompt({ phase, objective, feedback, artifacts }: AgentPac
     ...task,
     typeof plan?.['text'] === 'string' && `# Approved plan\n\nThis text replaces any earlier plan.\n\n${plan['text']}`,
     feedback?.cause === 'check' &&
-      `# The check "${feedback.check}" failed on a clean checkout of your work\n\n${feedback.message}`,
+      `# The check "${feedback.check}" failed${feedback.check?.startsWith('commit') ? '' : ' on a clean checkout of your work'}\n\n${feedback.message}`,
     answer !== undefined && `# Your last message\n\n${answer}`,
     feedback?.cause === 'review' &&
       `# ${answer === undefined ? 'The reviewer requests changes' : 'The person replies'}\n\n${feedback.message}`,
@@ -36,7 +33,7 @@ export function createPrompt({ phase, objective, feedback, artifacts }: AgentPac
     checks && `The checks are:\n${checks}`,
     failsOnBase ? `These checks already fail before your change: ${failsOnBase}` : false,
     'If the task is a question, or you cannot start without an answer from the person, change no file. The person then reads your last message, and can reply.',
-    `Your last message becomes the commit message for the whole change: a subject of at most ${SUBJECT_LENGTH} characters on the first line, then what you changed and why.`,
+    askForCommitMessage(coding?.conventions),
   ]);
 }
 
@@ -53,18 +50,6 @@ function listChecks(spec: AgentRunInput): string {
     return `- ${name}: ${isScript ? script : words.map(quoteForShell).join(' ')}`;
   });
   return lines.join('\n');
-}
-
-/** Returns the subject and the whole message of a commit. The task replaces a first line that is no subject. */
-export function createCommitMessage(
-  summary: string,
-  task: string,
-): { readonly title: string; readonly message: string } {
-  const [first = '', ...rest] = summary.trim().split('\n');
-  const subject = first.replaceAll(/^[#*`\s]+|[*`\s]+$/g, '');
-  const isSubject = subject !== '' && subject.length <= SUBJECT_LENGTH;
-  const title = isSubject ? subject : truncate(task.trim().split('\n')[0] ?? '', SUBJECT_LENGTH);
-  return { title, message: join([title, (isSubject ? rest.join('\n') : summary).trim()]) };
 }
 
 function join(parts: readonly (string | false)[]): string {

@@ -1,29 +1,23 @@
-import path from 'node:path';
 import type { Problem } from '../../../adapters/shared/task.ts';
-import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
-import type { Change } from '../../../contract/agent/change.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
 import { nextAttemptMs } from '../../../policy/agent/provider-wait.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
-import { startRound } from '../../../policy/agent/rounds.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
-import { commitTree } from '../../git/commit.ts';
 import { GitError } from '../../git/git.ts';
 import { treeDigest } from '../../git/tree.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
-import { isSandboxed } from '../sandbox.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
+import { storeChange } from './change.ts';
 import { TASK_CLIENTS } from './clients.ts';
 import type { Client } from './clients.ts';
 import { foldersOf } from './clone.ts';
-import { createCommitMessage } from './prompt.ts';
 import { runClient } from './run-client.ts';
 import type { CodingTurn } from './run-client.ts';
 
@@ -46,10 +40,12 @@ export async function runCodingTurn(
   events: TurnEvents,
   deps: AgentDeps,
 ): Promise<AgentTurnOutcome> {
-  const { coding, spec, phase } = agent;
+  const { coding, spec } = agent;
   const { adapter } = spec.stage.agent;
   if (coding === undefined || adapter === 'command') throw new Error(`Agent ${program.id} has no clone.`);
   const turn = { adapter, program, agent, coding, events, deps };
+  // Only the signature is missing, so the client does not start again.
+  if (coding.unsigned !== undefined) return keepResult(coding.unsigned, { status: 'done' }, turn);
   const client = TASK_CLIENTS[adapter];
   const { outcome, transcript } = await runClient(turn);
   const exitCause =
@@ -76,7 +72,12 @@ export async function runCodingTurn(
   if (outcome.status !== 'done') return outcome;
   for (const id of listCallWorkflows(after.coding)) await cancelWorkflow(id);
   if (!isAgentWorking(after)) return CANCELLED;
-  const text = redactSecrets(transcript.lastMessage);
+  return keepResult(redactSecrets(transcript.lastMessage), outcome, turn);
+}
+
+async function keepResult(text: string, outcome: AgentTurnOutcome, turn: CodingTurn): Promise<AgentTurnOutcome> {
+  const { program, events } = turn;
+  const { phase } = turn.agent;
   const fault = await (phase === 'PLAN' ? submitPlan(truncate(text, MAX_TEXT), turn) : storeResult(text, turn)).catch(
     (error: unknown) => {
       if (error instanceof GitError) return error.message;
@@ -137,7 +138,7 @@ async function storeResult(text: string, turn: CodingTurn): Promise<string | und
       changing.agent = rest;
     });
   }
-  if (await storeChange(truncate(text, MAX_TEXT), turn)) return undefined;
+  if (await storeChange(text, turn)) return undefined;
   if (text === '')
     return `agent ${program.agent.id} changed no file and gave no answer. Describe the task in more detail, and start again.`;
   const answer = text.length > MAX_ANSWER ? `${truncate(text, MAX_ANSWER)}\n\n(The rest was too long.)` : text;
@@ -147,36 +148,4 @@ async function storeResult(text: string, turn: CodingTurn): Promise<string | und
     changing.ask({ about: 'answer' });
   });
   return undefined;
-}
-
-/** Makes the commit and stores it as the stage's outputs. Returns false if no file has changed. */
-async function storeChange(summary: string, { program, agent, coding, events, deps }: CodingTurn): Promise<boolean> {
-  const { base, startDigest: setUp } = coding;
-  const { agent: its } = agent.spec.stage;
-  const { checkout: folder, workspace, tree, gitFolder } = foldersOf(agent.spec, deps);
-  const { title, message } = createCommitMessage(summary, its.objective);
-  const work = { base, tree, gitFolder, setUp, message, folder, into: path.join(workspace, 'outputs') };
-  const made = await commitTree(work, { env: deps.hostEnv, signal: program.signal }).catch((error: unknown) => {
-    if (error instanceof GitError && !program.signal.aborted) return error;
-    throw error;
-  });
-  if (made instanceof GitError) {
-    // The agent can ignore generated files, or remove a nested repository.
-    await events.updateAgent((changing) =>
-      startRound(changing, { cause: 'check', check: 'commit', message: made.message }),
-    );
-    return true;
-  }
-  if (made === undefined) return false;
-  const { bundleFile, diffFile, ...facts } = made;
-  const change: Change = { base, ...facts, title, summary, isSandboxed: isSandboxed(its) };
-  await events.handleEvent({ type: 'output', name: CHANGE_OUTPUTS.bundle, path: path.relative(workspace, bundleFile) });
-  await events.handleEvent({
-    type: 'output',
-    name: CHANGE_OUTPUTS.diff,
-    path: path.relative(workspace, diffFile),
-    mediaType: 'text/x-diff',
-  });
-  await events.handleEvent({ type: 'output', name: CHANGE_OUTPUTS.change, content: change });
-  return true;
 }

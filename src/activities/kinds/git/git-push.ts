@@ -4,6 +4,7 @@ import type { Draft } from '../../../contract/dispatch/draft.ts';
 import { BUILT_IN_UNDO } from '../../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../../contract/json.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { toFetchCommand } from '../../../policy/agent/fetch-command.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { findForge, findFormUrl } from '../../git/forge.ts';
 import { explainConflict, hasCommit, pushCommit } from '../../git/push.ts';
@@ -115,8 +116,9 @@ function explainLeftOut({ target, payload, settings }: PushContext): string | un
   return payload.pullRequest && explainNoPullRequest(target.remote, payload.pullRequest, settings.github);
 }
 
-function describeRescue({ target: { remote, branch }, payload }: PushContext, { base }: Change): string {
-  const fetch = `git fetch ${quoteForShell(base.remote)} ${base.commit} && mandate artifact ${payload.bundle} > change.bundle && git fetch change.bundle change && git switch --detach FETCH_HEAD`;
+function describeRescue({ target: { remote, branch }, payload }: PushContext, { base, commit }: Change): string {
+  // The base's branch may be gone, or no longer have it.
+  const fetch = toFetchCommand({ base: { ...base, branch: base.commit }, commit }, payload.bundle);
   const from = quoteForShell(remote);
   return payload.isFollowUp
     ? `To add the commit yourself: ${fetch} && git pull --rebase ${from} ${branch} && git push ${from} HEAD:refs/heads/${branch}`
