@@ -18,7 +18,9 @@ export class SigningError extends GitError {
   readonly command: string;
 
   constructor(said: string, command: string) {
-    super(`The commit cannot be signed; the key may be locked. Git said: ${said.replace(/\.?$/, '.')} Unlock it with: ${command}`);
+    super(
+      `The commit cannot be signed; the key may be locked. Git said: ${said.replace(/\.?$/, '.')} Unlock it with: ${command}`,
+    );
     this.command = command;
   }
 }
@@ -75,21 +77,33 @@ export function signOff(message: string, { name, email }: Author, own: GitCall):
 
 /** Stores a commit, and returns its id. Throws a `SigningError` if the author signs, and that fails. */
 export async function writeCommit(
-  { tree, parents, message, author }: { readonly tree: string; readonly parents: readonly string[]; readonly message: string; readonly author: Author },
+  {
+    tree,
+    parents,
+    message,
+    author,
+  }: { readonly tree: string; readonly parents: readonly string[]; readonly message: string; readonly author: Author },
   own: GitCall,
 ): Promise<string> {
   const { name, email, signing } = author;
-  const identity = { GIT_AUTHOR_NAME: name, GIT_AUTHOR_EMAIL: email, GIT_COMMITTER_NAME: name, GIT_COMMITTER_EMAIL: email };
+  const identity = {
+    GIT_AUTHOR_NAME: name,
+    GIT_AUTHOR_EMAIL: email,
+    GIT_COMMITTER_NAME: name,
+    GIT_COMMITTER_EMAIL: email,
+  };
   const args = ['commit-tree', ...parents.flatMap((parent) => ['-p', parent]), tree];
   const call = { ...own, variables: { ...own.variables, ...identity }, input: `${message}\n` };
   if (signing === undefined) return git(args, call);
 
   const timeout = AbortSignal.timeout(SIGN_SECONDS * 1_000);
   const signal = own.signal === undefined ? timeout : AbortSignal.any([own.signal, timeout]);
-  const { ok, stdout, said } = await tryGit([...args, '--gpg-sign'], { ...call, signal, config: signing }).catch((error: unknown) => {
-    if (!timeout.aborted) throw error;
-    return { ok: false, stdout: '', said: `no signature in ${SIGN_SECONDS} seconds` };
-  });
+  const { ok, stdout, said } = await tryGit([...args, '--gpg-sign'], { ...call, signal, config: signing }).catch(
+    (error: unknown) => {
+      if (!timeout.aborted) throw error;
+      return { ok: false, stdout: '', said: `no signature in ${SIGN_SECONDS} seconds` };
+    },
+  );
   if (ok) return stdout.toString().trim();
   throw new SigningError(said, describeUnlocking(author));
 }
@@ -98,7 +112,8 @@ function describeUnlocking({ email, signing }: Author): string {
   const settings = new Map(signing);
   const key = settings.get('user.signingkey');
   const format = settings.get('gpg.format');
-  if (format !== 'ssh') return `echo | ${format === 'x509' ? 'gpgsm' : 'gpg'} --sign --local-user ${quoteForShell(key ?? email)} > /dev/null`;
+  if (format !== 'ssh')
+    return `echo | ${format === 'x509' ? 'gpgsm' : 'gpg'} --sign --local-user ${quoteForShell(key ?? email)} > /dev/null`;
   if (key === undefined || /^(?:key::|ssh-)/.test(key)) return 'ssh-add';
   const [, home = '', file = ''] = /^(~\/)?(.*?)(?:\.pub)?$/s.exec(key) ?? [];
   return `ssh-add ${home}${quoteForShell(file)}`;

@@ -47,7 +47,9 @@ export async function findBase(wanted: Wanted, options: GitOptions): Promise<Fou
   const names = (await git(['remote'], checkout)).split('\n').filter(Boolean);
   const first = await openRemote(await chooseRemote(wanted.remote, current, names, checkout), checkout, options);
   const mayBeFork = wanted.remote === undefined && first.name !== UPSTREAM && names.includes(UPSTREAM);
-  const upstream = mayBeFork ? await findUpstream(first, chooseTip(first, wanted.base, current), checkout, options) : undefined;
+  const upstream = mayBeFork
+    ? await findUpstream(first, chooseTip(first, wanted.base, current), checkout, options)
+    : undefined;
   const source = upstream ?? first;
   const tip = chooseTip(source, wanted.base, current);
 
@@ -108,7 +110,12 @@ function chooseTip({ name, url, commits, defaultBranch }: Remote, base?: string,
 }
 
 /** Returns the upstream of a fork. A mirror on another server is no fork, nor is a copy with commits of its own. */
-async function findUpstream(fork: Remote, tip: Base, checkout: GitCall, options: GitOptions): Promise<Remote | undefined> {
+async function findUpstream(
+  fork: Remote,
+  tip: Base,
+  checkout: GitCall,
+  options: GitOptions,
+): Promise<Remote | undefined> {
   const [own, other] = [fork.url, await readRemoteUrl(UPSTREAM, checkout)].map((url) => findForge(url)?.host);
   if (own !== other) return undefined;
   const isBehind = ['merge-base', '--is-ancestor', tip.commit, `refs/remotes/${UPSTREAM}/${tip.branch}`];
@@ -129,7 +136,9 @@ async function choosePushRemote(
   checkout: GitCall,
 ): Promise<string | undefined> {
   const ofBranches = [branch, current].flatMap((each) => (each === undefined ? [] : [`branch.${each}.pushRemote`]));
-  const values = await Promise.all([...ofBranches, 'remote.pushDefault'].map((each) => askGit(['config', each], checkout)));
+  const values = await Promise.all(
+    [...ofBranches, 'remote.pushDefault'].map((each) => askGit(['config', each], checkout)),
+  );
   const name = pushRemote ?? values.find(Boolean);
   if (name === undefined || names.includes(name)) return name;
   throw new GitError(
@@ -176,11 +185,7 @@ async function chooseRemote(
 }
 
 /** Returns what the checkout has and an agent that starts from this base will not see. */
-export async function listWarnings(
-  folder: string,
-  found: FoundBase,
-  options: GitOptions,
-): Promise<string[]> {
+export async function listWarnings(folder: string, found: FoundBase, options: GitOptions): Promise<string[]> {
   const { branch, commit, mergesInto } = found;
   const checkout = { ...options, cwd: folder, asUser: true };
   const count = async (...excluded: string[]): Promise<number> =>

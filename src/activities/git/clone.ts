@@ -126,7 +126,9 @@ async function copyBase(folder: string, base: Clone['base'], gitFolder: string, 
   }
   const remotes = [...new Set(['origin', base.remoteName ?? 'origin'])];
   const named = branches.filter(({ branch }) => branch !== '');
-  const tips = remotes.flatMap((name) => named.map(({ branch, commit }): Ref => [commit, `refs/remotes/${name}/${branch}`]));
+  const tips = remotes.flatMap((name) =>
+    named.map(({ branch, commit }): Ref => [commit, `refs/remotes/${name}/${branch}`]),
+  );
   await writeRefs([...tags, ...tips], gitFolder);
   await git(['update-ref', 'HEAD', base.commit], own);
   await writeFile(path.join(gitFolder, 'info', 'exclude'), await readExcludes(checkout));
@@ -134,7 +136,12 @@ async function copyBase(folder: string, base: Clone['base'], gitFolder: string, 
 }
 
 /** Stores the submodules that the checkout has filled, at the commits that the base names. */
-async function copySubmodules(checkout: GitCall, commit: string, gitFolder: string, options: GitOptions): Promise<void> {
+async function copySubmodules(
+  checkout: GitCall,
+  commit: string,
+  gitFolder: string,
+  options: GitOptions,
+): Promise<void> {
   const submodules = await listSubmodules(commit, inGitFolder(gitFolder, options));
   if (submodules.length === 0 || !existsSync(checkout.cwd)) return;
   const root = (await askGit(['rev-parse', '--show-toplevel'], checkout)) ?? checkout.cwd;
@@ -209,7 +216,8 @@ async function createRepository(
   await git(['config', 'submodule.active', '.'], call);
   for (const { name, id } of await listSubmodules(commit, call)) {
     const stored = path.join(gitFolder, 'modules', id);
-    if (existsSync(stored)) await createRepository(stored, path.join(folder, name), { branch: 'main', commit: id }, options);
+    if (existsSync(stored))
+      await createRepository(stored, path.join(folder, name), { branch: 'main', commit: id }, options);
   }
 }
 

@@ -22,7 +22,11 @@ interface Work extends Workspace {
   readonly into: string;
   readonly isSignedOff?: boolean | undefined;
   /** Sees the change before it is committed. Returns the final message, or throws. */
-  readonly accept?: (change: { readonly message: string; readonly files: readonly Entry[]; readonly diff: Buffer }) => Promise<string>;
+  readonly accept?: (change: {
+    readonly message: string;
+    readonly files: readonly Entry[];
+    readonly diff: Buffer;
+  }) => Promise<string>;
 }
 
 interface Committed {

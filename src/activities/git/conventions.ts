@@ -15,9 +15,15 @@ const TEMPLATE_FOLDERS = ['.github/', '', 'docs/'];
 export async function readConventions(folder: string, gitFolder: string, options: GitOptions): Promise<Conventions> {
   const [prefix = '', log] = await Promise.all([
     existsSync(folder) ? askGit(['rev-parse', '--show-prefix'], { ...options, cwd: folder, asUser: true }) : '',
-    git(['log', '-z', '--no-merges', `--max-count=${SUBJECTS}`, '--format=%s', 'HEAD', '--'], inGitFolder(gitFolder, options)),
+    git(
+      ['log', '-z', '--no-merges', `--max-count=${SUBJECTS}`, '--format=%s', 'HEAD', '--'],
+      inGitFolder(gitFolder, options),
+    ),
   ]);
-  return { subfolder: prefix.replace(/\/$/, ''), subjects: splitEntries(log).map((each) => truncate(each, MAX_SUBJECT)) };
+  return {
+    subfolder: prefix.replace(/\/$/, ''),
+    subjects: splitEntries(log).map((each) => truncate(each, MAX_SUBJECT)),
+  };
 }
 
 /** Returns the template for pull requests that a commit has, or undefined. */
@@ -26,7 +32,8 @@ export async function readTemplate(commit: string, own: GitCall): Promise<string
   for (const folder of TEMPLATE_FOLDERS) {
     const pattern = new RegExp(String.raw`^100\d+ blob (\w+)\t${folder}pull_request_template(?:\.md|\.txt)?$`, 'i');
     const id = entries.map((entry) => pattern.exec(entry)?.[1]).find(Boolean);
-    if (id !== undefined) return truncate((await git(['cat-file', 'blob', id], own)).replaceAll(/[\r\0]/g, '').trim(), MAX_TEMPLATE);
+    if (id !== undefined)
+      return truncate((await git(['cat-file', 'blob', id], own)).replaceAll(/[\r\0]/g, '').trim(), MAX_TEMPLATE);
   }
   return undefined;
 }

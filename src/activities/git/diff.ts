@@ -36,7 +36,9 @@ const FORMAT = [
 
 /** Lists the files and submodules of a commit. */
 export async function listFiles(commit: string, call: GitCall): Promise<Entry[]> {
-  const entries = (await git(['ls-tree', '-r', '-z', '--full-tree', commit], call)).matchAll(/(\d+) \w+ (\w+)\t([^\0]+)\0/g);
+  const entries = (await git(['ls-tree', '-r', '-z', '--full-tree', commit], call)).matchAll(
+    /(\d+) \w+ (\w+)\t([^\0]+)\0/g,
+  );
   return [...entries].map(([, mode = '', id = '', name = '']) => ({ name, mode, id }));
 }
 

@@ -14,14 +14,20 @@ interface LfsFile extends Entry {
   readonly isEmpty: boolean;
 }
 
-const POINTER = /^version https:\/\/git-lfs\.github\.com\/spec\/v1\n(?:ext-.*\n)*oid sha256:((\w\w)(\w\w)\w{60})\nsize (\d+)\n$/;
+const POINTER =
+  /^version https:\/\/git-lfs\.github\.com\/spec\/v1\n(?:ext-.*\n)*oid sha256:((\w\w)(\w\w)\w{60})\nsize (\d+)\n$/;
 const MAX_POINTER = 1_024;
 // Each turn reads the clone's files again.
 const MAX_COPIED_MB = 500;
 
 /** Returns a changed file that the attributes of its tree send to LFS, but that has its content in git. */
-export async function findPlainLfsFile(tree: string, changes: readonly Entry[], own: GitCall): Promise<string | undefined> {
-  return (await listLfsFiles(tree, changes, own)).find(({ content, isEmpty }) => content === undefined && !isEmpty)?.name;
+export async function findPlainLfsFile(
+  tree: string,
+  changes: readonly Entry[],
+  own: GitCall,
+): Promise<string | undefined> {
+  return (await listLfsFiles(tree, changes, own)).find(({ content, isEmpty }) => content === undefined && !isEmpty)
+    ?.name;
 }
 
 /** Copies the LFS contents of a commit from a checkout to Mandate's git folder. Returns the files that stay pointers. */
@@ -73,7 +79,9 @@ async function listLfsFiles(tree: string, entries: readonly Entry[], call: GitCa
   });
   const inLfs = files.filter((_, index) => answers[3 * index + 2] === 'lfs');
   const toInput = (some: readonly Entry[]): string => some.map(({ id }) => `${id}\n`).join('');
-  const sizes = (await git(['cat-file', '--batch-check=%(objectsize)'], { ...call, input: toInput(inLfs) })).split('\n').map(Number);
+  const sizes = (await git(['cat-file', '--batch-check=%(objectsize)'], { ...call, input: toInput(inLfs) }))
+    .split('\n')
+    .map(Number);
   const isSmall = (index: number): boolean => (sizes[index] ?? 0) <= MAX_POINTER;
   const input = toInput(inLfs.filter((_, index) => isSmall(index)));
   // With an empty format, each content has a line break before and after it.
@@ -83,7 +91,8 @@ async function listLfsFiles(tree: string, entries: readonly Entry[], call: GitCa
     const size = sizes[index] ?? 0;
     const text = isSmall(index) ? texts.slice(end + 1, (end += size + 2) - 1) : '';
     const [, id, first = '', second = '', bytes] = POINTER.exec(text) ?? [];
-    const content = id === undefined ? undefined : { place: path.join('objects', first, second, id), bytes: Number(bytes) };
+    const content =
+      id === undefined ? undefined : { place: path.join('objects', first, second, id), bytes: Number(bytes) };
     return { ...file, content, isEmpty: size === 0 };
   });
 }

@@ -36,13 +36,19 @@ export async function requirePushable({ folder, base, branch }: Destination, opt
 }
 
 /** Returns why a push does not fit the branches that its remote has, or undefined. */
-export function explainConflict(push: Pick<Push, 'remote' | 'branch' | 'base' | 'isFollowUp'>, branches: Branches): string | undefined {
+export function explainConflict(
+  push: Pick<Push, 'remote' | 'branch' | 'base' | 'isFollowUp'>,
+  branches: Branches,
+): string | undefined {
   const { branch, base, isFollowUp } = push;
   const { commits } = branches;
   const refusal = refuseDefaultBranch(push, branches);
   if (refusal !== undefined) return refusal;
-  if (isFollowUp) return commits.get(branch) === base ? undefined : explainMoved(push, commits.has(branch) ? 'moved' : 'deleted');
-  const other = [...commits.keys()].find((name) => `${name}/`.startsWith(`${branch}/`) || branch.startsWith(`${name}/`));
+  if (isFollowUp)
+    return commits.get(branch) === base ? undefined : explainMoved(push, commits.has(branch) ? 'moved' : 'deleted');
+  const other = [...commits.keys()].find(
+    (name) => `${name}/`.startsWith(`${branch}/`) || branch.startsWith(`${name}/`),
+  );
   return other && explainTaken(push, other);
 }
 
@@ -100,7 +106,8 @@ export async function hasCommit(remote: string, tip: string, commit: string, opt
 async function loadCommit({ remote, base, commit, diff, bundleFile, upstream }: Push, own: GitCall): Promise<void> {
   if (upstream === undefined) await fetchCommit({ remote, commit: base }, 'none', own);
   // A fork may be any number of commits behind, and then needs them too.
-  else await fetchCommit({ remote: upstream.remote, commit: base }, 'whole', { ...own, config: upstream.options.config });
+  else
+    await fetchCommit({ remote: upstream.remote, commit: base }, 'whole', { ...own, config: upstream.options.config });
   await unbundle(bundleFile, own);
   if ((await askGit(['rev-list', '--parents', '--max-count=1', commit, '--'], own)) !== `${commit} ${base}`) {
     throw new GitError(`The bundle does not have ${commit} as the only commit on the base ${base}. Start a new run.`);

@@ -33,7 +33,11 @@ export async function createGitFolder(gitFolder: string, commit: string, options
 }
 
 /** Calls `use` in an empty git folder, which is removed afterwards. */
-export async function withGitFolder<T>(commit: string, options: GitOptions, use: (own: GitCall) => Promise<T>): Promise<T> {
+export async function withGitFolder<T>(
+  commit: string,
+  options: GitOptions,
+  use: (own: GitCall) => Promise<T>,
+): Promise<T> {
   const folder = await mkdtemp(path.join(tmpdir(), 'mandate-git-'));
   try {
     // The signal is left to `use`, which knows what its end means.

@@ -45,7 +45,9 @@ export async function listRewritten(
   const own = inGitFolder(checkout.gitFolder, options);
   const now = await treeDigest({ ...checkout, setUp: undefined }, options);
   const bySetUp = new Set((await listChanges('HEAD', checkout.setUp, own)).map(({ name }) => name));
-  const changed = (await listChanges(now, commit, own)).filter(({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name));
+  const changed = (await listChanges(now, commit, own)).filter(
+    ({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name),
+  );
   if (changed.length === 0) return [];
   const found = new Map((await listChanges(commit, now, own)).map((entry) => [entry.name, entry]));
   const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(checkout.tree) };
@@ -54,7 +56,8 @@ export async function listRewritten(
     const { mode, id } = found.get(entry.name) ?? {};
     // After the first such file, the verdict is certain.
     const mayBeIntact = rewritten.length === 0 && mode === entry.mode && entry.mode.startsWith('100');
-    if (!mayBeIntact || id !== (await normalize(entry, { ...own, cwd: checkout.tree, variables }))) rewritten.push(entry.name);
+    if (!mayBeIntact || id !== (await normalize(entry, { ...own, cwd: checkout.tree, variables })))
+      rewritten.push(entry.name);
   }
   return rewritten;
 }

@@ -33,7 +33,9 @@ export function addDoCommand(program: Command): void {
     )
     .option('--no-plan', 'start working without a plan for you to approve')
     .addOption(createRepeatableOption('--allow-host <host>', 'let the sandbox reach this host, or localhost:PORT'))
-    .addOption(createRepeatableOption('--copy <file>', 'copy this ignored file, such as .env, for the agent and the checks'))
+    .addOption(
+      createRepeatableOption('--copy <file>', 'copy this ignored file, such as .env, for the agent and the checks'),
+    )
     .addOption(createRepeatableOption('--env <name>', 'pass this variable to the agent and the checks'))
     .option('--no-sandbox', 'run the agent and the checks with all your access')
     .option('--save', "save these options in the repository's git configuration for later tasks")

@@ -32,6 +32,7 @@ const TEST_SCRIPT = /"test"\s*:\s*"(?!echo \\"Error: no test)/;
 export function proposeCommands(root: string): Commands | undefined {
   const hasScript = TEST_SCRIPT.test(readOptionalText(path.join(root, 'package.json')));
   const [, setup, check] =
-    TOOLS.find(([file, , command]) => existsSync(path.join(root, file)) && (hasScript || !NODE_TOOL.test(command))) ?? [];
+    TOOLS.find(([file, , command]) => existsSync(path.join(root, file)) && (hasScript || !NODE_TOOL.test(command))) ??
+    [];
   return check === undefined ? undefined : { ...(setup !== undefined && { setup }), check: [check] };
 }

@@ -50,7 +50,8 @@ export async function applySettings(given: DoOptions, isGiven: IsGiven): Promise
   const saved = await Saved.open(process.cwd());
   if (saved === undefined) return { options: given, save: () => Promise.resolve() };
   const isOtherAgent = isGiven('agent') && given.agent !== saved.values['agent']?.at(-1);
-  const isWanted = (name: Name): boolean => given.saved && !isGiven(name) && !(isOtherAgent && OF_THE_AGENT.includes(name));
+  const isWanted = (name: Name): boolean =>
+    given.saved && !isGiven(name) && !(isOtherAgent && OF_THE_AGENT.includes(name));
   const taken = selectValues(NAMES.filter(isWanted), (name) => {
     const values = (saved.values[name.toLowerCase()] ?? []).filter((value) => isSavable(name, value));
     return SETTINGS[name] === 'list' ? values : values.slice(-1);
@@ -65,14 +66,20 @@ export async function applySettings(given: DoOptions, isGiven: IsGiven): Promise
     // A model belongs to the client that was chosen.
     const chosen = { ...options, agent: task.agent.adapter, copy: task.copies };
     const names = NAMES.filter((name) => isGiven(name) || (name === 'agent' && isGiven('model')));
-    const all = selectValues(names, (name) => [chosen[name] ?? []].flat().map((value) => toSavedValue(name, String(value))));
+    const all = selectValues(names, (name) =>
+      [chosen[name] ?? []].flat().map((value) => toSavedValue(name, String(value))),
+    );
     const kept = selectValues(names, (name) => all[name]?.filter((value) => isSavable(name, value)) ?? []);
     const replaced = NAMES.filter((name) => !isWanted(name) && (isGiven(name) || name.toLowerCase() in saved.values));
     await saved.write({ ...Object.fromEntries(replaced.map((name) => [name, []])), ...kept });
     const leftOut = [
       !given.sandbox && '--no-sandbox',
       given.branch !== undefined && '--branch',
-      ...names.flatMap((name) => (all[name] ?? []).filter((value) => !isSavable(name, value)).map((value) => formatOption(name, value.replace(/=.*/s, '=...')))),
+      ...names.flatMap((name) =>
+        (all[name] ?? [])
+          .filter((value) => !isSavable(name, value))
+          .map((value) => formatOption(name, value.replace(/=.*/s, '=...'))),
+      ),
     ].filter(Boolean);
     const never = leftOut.length === 0 ? '' : `\nNever saved: ${leftOut.join(' ')}`;
     printToStderr(`Saved for this repository: ${formatOptions(kept) || 'no options'}${never}`);
@@ -98,7 +105,9 @@ function toSavedValue(name: Name, value: string): string {
 }
 
 async function requireConfirmed(taken: Values, saved: Saved, given: DoOptions): Promise<void> {
-  const foreign = selectValues(NAMES, (name) => (taken[name]?.every((value) => saved.isConfirmed(name, value)) === false ? taken[name] : []));
+  const foreign = selectValues(NAMES, (name) =>
+    taken[name]?.every((value) => saved.isConfirmed(name, value)) === false ? taken[name] : [],
+  );
   const [first] = Object.keys(foreign);
   if (first === undefined) return;
   const message = `Git's configuration has options that --save did not write: ${formatOptions(foreign)}`;
@@ -113,10 +122,13 @@ async function requireConfirmed(taken: Values, saved: Saved, given: DoOptions): 
 
 function toOptions(taken: Values, root: string): Partial<DoOptions> {
   const entries = NAMES.flatMap((name) => {
-    const values = taken[name]?.map((value) => (name === 'copy' && !value.startsWith('~') ? path.resolve(root, value) : value));
+    const values = taken[name]?.map((value) =>
+      name === 'copy' && !value.startsWith('~') ? path.resolve(root, value) : value,
+    );
     if (values === undefined) return [];
     const [value = ''] = values;
-    if (name === 'agent' && !CodingAdapter.safeParse(value).success) throw refuseValue(name, value, CodingAdapter.options);
+    if (name === 'agent' && !CodingAdapter.safeParse(value).success)
+      throw refuseValue(name, value, CodingAdapter.options);
     return [[name, SETTINGS[name] === 'list' ? values : SETTINGS[name] === 'text' ? value : parseFlag(name, value)]];
   });
   return Object.fromEntries(entries) as Partial<DoOptions>;

@@ -19,7 +19,16 @@ import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { ensureServer } from './background.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
-import { chooseAgent, formatBudget, isInteractive, nameAgent, parseBudget, parseCheckSeconds, requireText, requireValid } from './options.ts';
+import {
+  chooseAgent,
+  formatBudget,
+  isInteractive,
+  nameAgent,
+  parseBudget,
+  parseCheckSeconds,
+  requireText,
+  requireValid,
+} from './options.ts';
 import type { DoOptions } from './options.ts';
 import { applySettings } from './settings.ts';
 import type { IsGiven } from './settings.ts';
@@ -68,7 +77,10 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
   await (detach ? startRunWithoutFollowing : attachToRun)(config, order);
 }
 
-async function readTask(text: string, options: DoOptions): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
+async function readTask(
+  text: string,
+  options: DoOptions,
+): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
   const objective = requireText(text, 'task');
   const checks = options.check.map((check) => requireText(check, 'check'));
   const setup = options.setup === undefined ? undefined : requireText(options.setup, 'setup');
@@ -118,7 +130,9 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
 function describeTask({ agent, model, pushRemote, approvers, budget, isSandboxed }: Task, base: FoundBase): string {
   const facts = [
     nameAgent(agent) + (model === undefined ? '' : ` (${model})`),
-    base.mergesInto === undefined ? `from ${nameStart(base)}${pushRemote === undefined ? '' : ` to ${pushRemote}`}` : `adds a commit to ${nameStart(base)}`,
+    base.mergesInto === undefined
+      ? `from ${nameStart(base)}${pushRemote === undefined ? '' : ` to ${pushRemote}`}`
+      : `adds a commit to ${nameStart(base)}`,
     approvers.length > 0 && `reviewed by ${approvers.join(' or ')}`,
     `at most ${formatBudget(budget)}`,
     isSandboxed ? 'sandboxed' : 'not sandboxed',

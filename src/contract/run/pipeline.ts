@@ -113,7 +113,10 @@ export const AgentSpec = z.strictObject({
   /** The agent's program. For a coding agent, it replaces the client on the PATH. */
   command: Words.default([]),
   /** The model of a coding agent, as its client names it. Default: that of the client. */
-  model: z.string().regex(/^[^\s-]\S{0,299}$/, 'the model must be a name without blanks, such as sonnet').optional(),
+  model: z
+    .string()
+    .regex(/^[^\s-]\S{0,299}$/, 'the model must be a name without blanks, such as sonnet')
+    .optional(),
   /** Confines the agent, its set-up and its checks. `hosts` are reachable besides models and package registries. */
   sandbox: z.union([z.boolean(), z.strictObject({ hosts: z.array(z.string().min(1).max(300)).max(100) })]).optional(),
   objective: z.string().min(1).max(10_000),

@@ -28,7 +28,8 @@ class RefusedMessage extends GitError {}
 export async function storeChange(text: string, turn: CodingTurn): Promise<boolean> {
   // The commit's message is at the end.
   const half = MAX_TEXT / 2;
-  const lastMessage = text.length > MAX_TEXT ? `${truncate(text, half)}\n\n[...]\n\n${keepLastBytes(text, half - 100)}` : text;
+  const lastMessage =
+    text.length > MAX_TEXT ? `${truncate(text, half)}\n\n[...]\n\n${keepLastBytes(text, half - 100)}` : text;
   const { program, agent, coding, events, deps } = turn;
   const made = await makeChange(lastMessage, turn).catch((error: unknown) => {
     if (error instanceof GitError && !program.signal.aborted) return error;
@@ -38,9 +39,15 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
     await events.updateAgent((changing) => {
       setUnsigned(changing, made instanceof SigningError ? lastMessage : undefined);
       const { message } = made;
-      if (made instanceof SigningError) changing.ask({ about: 'login', isKey: true, error: message, command: made.command });
+      if (made instanceof SigningError)
+        changing.ask({ about: 'login', isKey: true, error: message, command: made.command });
       // The agent can ignore generated files, remove a nested repository, or write another message.
-      else startRound(changing, { cause: 'check', check: made instanceof RefusedMessage ? MESSAGE_HOOK : 'commit', message });
+      else
+        startRound(changing, {
+          cause: 'check',
+          check: made instanceof RefusedMessage ? MESSAGE_HOOK : 'commit',
+          message,
+        });
     });
     return true;
   }

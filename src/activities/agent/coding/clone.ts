@@ -73,7 +73,11 @@ export async function prepareClone(spec: AgentRunInput, deps: AgentDeps, signal:
     const startDigest = await treeDigest({ tree, gitFolder }, options);
     const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
     const warning = [mistakes, lacking].filter(Boolean).join('\n') || undefined;
-    return { results, coding: { base, conventions, tree, startDigest, rules: JSON.stringify({ ...rules, version }) }, warning };
+    return {
+      results,
+      coding: { base, conventions, tree, startDigest, rules: JSON.stringify({ ...rules, version }) },
+      warning,
+    };
   } catch (error) {
     if (error instanceof GitError && !signal.aborted) return { fault: error.message };
     throw error;

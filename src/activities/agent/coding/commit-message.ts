@@ -17,7 +17,10 @@ export function askForCommitMessage({ subjects = [] }: Partial<Conventions> = {}
 
 /** Returns the part of a prompt that names the folder in which the task was given, if that is not the root. */
 export function describeSubfolder({ subfolder = '' }: Partial<Conventions> = {}): string | false {
-  return subfolder !== '' && `The task was given in the folder ${subfolder} of the repository, so its paths may be relative to that folder.`;
+  return (
+    subfolder !== '' &&
+    `The task was given in the folder ${subfolder} of the repository, so its paths may be relative to that folder.`
+  );
 }
 
 /**
@@ -26,7 +29,10 @@ export function describeSubfolder({ subfolder = '' }: Partial<Conventions> = {})
  */
 export function readCommitMessage(text: string, task: string): { readonly message: string; readonly summary: string } {
   const marked = [...text.matchAll(MARKED)].at(-1)?.[1]?.trim().replace(FENCED, '$1').trim() ?? '';
-  const summary = text.replaceAll(MARKED, '').replaceAll(/^```\w*\n\s*```$/gm, '').trim();
+  const summary = text
+    .replaceAll(MARKED, '')
+    .replaceAll(/^```\w*\n\s*```$/gm, '')
+    .trim();
   const [first = '', ...rest] = (marked || summary).split('\n');
   const body = rest.join('\n').trim();
   if (marked !== '') return { message: `${first.trim()}\n\n${body}`.trim(), summary: summary || body };

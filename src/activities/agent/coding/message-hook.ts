@@ -60,7 +60,11 @@ async function readEdited(file: string): Promise<string> {
 }
 
 /** Returns a warning if `commit-msg` refuses the latest message of the base, because it may not run here at all. */
-export async function tryMessageHook(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<string | undefined> {
+export async function tryMessageHook(
+  spec: AgentRunInput,
+  deps: AgentDeps,
+  signal: AbortSignal,
+): Promise<string | undefined> {
   const { checkout, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   const hooks = await findHooks(checkout, options);

@@ -8,7 +8,11 @@ import { askForCommitMessage, describeSubfolder } from './commit-message.ts';
 /** Returns the prompt of a turn. It repeats task and plan, so that it also works if the session was lost. */
 export function createPrompt({ phase, objective, feedback, artifacts }: AgentPacket, agent: AgentRecord): string {
   const files = artifacts.map(({ name, path }) => `- ${name}: ${path}`).join('\n');
-  const task = [`# Task\n\n${objective}`, describeSubfolder(agent.coding?.conventions), files && `Files from earlier stages:\n${files}`];
+  const task = [
+    `# Task\n\n${objective}`,
+    describeSubfolder(agent.coding?.conventions),
+    files && `Files from earlier stages:\n${files}`,
+  ];
   if (phase === 'PLAN') {
     return join([
       ...task,

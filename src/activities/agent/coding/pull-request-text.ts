@@ -38,7 +38,11 @@ function createBody(spec: AgentRunInput, change: Change): string {
 }
 
 function createEarlierBody(spec: AgentRunInput, change: Change): string {
-  const facts = describeFacts(spec, change, spec.stage.verify.map(({ name }) => name));
+  const facts = describeFacts(
+    spec,
+    change,
+    spec.stage.verify.map(({ name }) => name),
+  );
   return truncate(`${facts}\n\n${redactSecrets(change.summary)}`.trim(), MAX_DESCRIPTION);
 }
 

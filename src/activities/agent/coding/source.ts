@@ -19,14 +19,19 @@ interface Source {
 /** Makes a fresh clone for a stage. Throws a `GitError` if its work could not be committed or pushed. */
 export async function cloneSource(
   spec: AgentRunInput,
-  { checkout: folder, tree, gitFolder }: { readonly checkout: string; readonly tree: string; readonly gitFolder: string },
+  {
+    checkout: folder,
+    tree,
+    gitFolder,
+  }: { readonly checkout: string; readonly tree: string; readonly gitFolder: string },
   options: GitOptions,
 ): Promise<Source> {
   const { repository = {}, actions } = spec.stage;
   const { remote, pushRemote, branch, signoff = false } = repository;
   const found = await findBase({ folder, remote, pushRemote, branch, base: repository.base }, options);
   const base = Base.parse(found);
-  if (actions.some(({ kind }) => kind === 'git_push')) await requirePushable({ folder, base, branch: branchOf(spec) }, options);
+  if (actions.some(({ kind }) => kind === 'git_push'))
+    await requirePushable({ folder, base, branch: branchOf(spec) }, options);
   await requireAuthor(folder, signoff, options);
   // An interrupted attempt may have left half a set-up. The agent has not worked yet.
   await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));

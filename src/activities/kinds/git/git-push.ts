@@ -32,7 +32,8 @@ export const gitPush: BuiltInDefinition<PushTarget, PushPayload> = {
   payload: PushPayload,
   summarize({ remote, branch }, { commit, pullRequest, isFollowUp }) {
     const place = `${branch} of ${findForge(remote)?.repo ?? remote}`;
-    const pull = pullRequest && ` and open a pull request${pullRequest.fork === undefined ? '' : ` in ${pullRequest.repo}`}`;
+    const pull =
+      pullRequest && ` and open a pull request${pullRequest.fork === undefined ? '' : ` in ${pullRequest.repo}`}`;
     return isFollowUp
       ? `Add a commit to ${place}${pull === undefined ? '' : `,${pull} if it has none`}`
       : `Push ${commit.slice(0, 8)} to the new branch ${place}${pull ?? ''}`;

@@ -51,7 +51,10 @@ async function judgePush({ draft, target, payload, store, artifacts }: PushConte
 }
 
 /** Returns the git credentials of the executor's user, with those of the stage's checkout if it is on this machine. */
-export async function findAccess({ draft, target, store, signal }: PushContext, remote = target.remote): Promise<GitOptions> {
+export async function findAccess(
+  { draft, target, store, signal }: PushContext,
+  remote = target.remote,
+): Promise<GitOptions> {
   const options = { env: process.env, signal };
   const { spec } = (await store.agents.findProposingAgent(draft.id)) ?? {};
   if (spec === undefined) return options;

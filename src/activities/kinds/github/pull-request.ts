@@ -17,14 +17,19 @@ import { explainNoPullRequest, NO_TOKEN, openGitHub } from './access.ts';
 import { Repo } from './settings.ts';
 import { createMarker, GITHUB, prependMarker } from './witness.ts';
 
-const Target = z.strictObject({ repo: Repo, fork: Repo.optional(), head: Branch, base: PullRequest.shape.base });
+const Target = z.strictObject({ repo: Repo, fork: Repo.exactOptional(), head: Branch, base: PullRequest.shape.base });
 type Target = z.infer<typeof Target>;
 const Payload = PullRequest.pick({ title: true, body: true });
 type Payload = z.infer<typeof Payload>;
 type Context = EffectContext<Target, Payload>;
 
 const Push = z.object({ kind: z.literal('git_push'), target: PushTarget, payload: PushPayload });
-const Opened = z.object({ number: z.int(), html_url: z.unknown(), state: z.string().optional(), body: z.string().nullish() });
+const Opened = z.object({
+  number: z.int(),
+  html_url: z.unknown(),
+  state: z.string().optional(),
+  body: z.string().nullish(),
+});
 type Opened = z.infer<typeof Opened>;
 
 /**
@@ -131,11 +136,7 @@ function isOpen({ state }: Opened): boolean {
   return state === 'open';
 }
 
-function createReceipt(
-  target: Target,
-  { number, html_url }: Opened,
-  { token }: ProviderApi,
-): JsonObject {
+function createReceipt(target: Target, { number, html_url }: Opened, { token }: ProviderApi): JsonObject {
   const url = parseSafeUrl(html_url, token);
   return omitUndefined({ ...target, number, url });
 }
