@@ -104,8 +104,6 @@ export const CallAnswer = z.discriminatedUnion('status', [
     message: z.string(),
     /** Set if the call waits for an equal one that is being executed, and not for people. */
     isRunning: z.literal(true).exactOptional(),
-    /** The page of the request, while it waits for people. For the program's log, not for the model. */
-    url: z.string().exactOptional(),
     /** With `unknown`: the error of the execution. `message` quotes it. */
     error: z.string().exactOptional(),
   }),

@@ -109,9 +109,13 @@ export function createPruning(database: Database) {
       return deleteRows('notices', 'id', due, options);
     },
 
-    /** Erases the contents of ledger entries that no request or run takes with it. */
-    async pruneEntries(period: RetentionPeriod, { isDryRun, signal }: PruneOptions): Promise<number> {
-      let count = 0;
+    /** Erases the contents of ledger entries that no request or run takes with it, and denied and watched calls. */
+    async pruneEntries(period: RetentionPeriod, options: PruneOptions): Promise<number> {
+      const { isDryRun, signal } = options;
+      const due = sql`time >= ${period.from} and time < ${period.before}`;
+      await deleteRows('call_log', 'id', sql`${due} and request_id is null`, options);
+      // A denied call counts by its entry in the ledger.
+      let count = await deleteRows('watched_calls', 'id', due, options);
       for await (const page of readPages<ContentPlace>((last) =>
         database.read((db) => listDueContents(db, period, last)),
       )) {
