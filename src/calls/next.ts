@@ -1,9 +1,11 @@
 import { explainStop } from '../activities/agent/calls/explain.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { JsonObject } from '../contract/json.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import { isFreeEdit } from '../judge/tool-rules.ts';
-import { describeCall, describeConflict } from '../policy/call/answer.ts';
-import { getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
+import { describeConflict, NO_CONTEXT } from '../policy/call/answer.ts';
+import { deriveCallId, digestAsRequested, findEdits, getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { findObstacle } from '../policy/dispatch/obstacle.ts';

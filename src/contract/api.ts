@@ -7,7 +7,7 @@ import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
 import { ApprovalStatus } from './approval/terms.ts';
-import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_REPORT_BYTES, OutcomeAnswer, ToolCall } from './call/call.ts';
+import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_CONTEXT_BYTES, MAX_REPORT_BYTES, OutcomeAnswer, ToolCall, WatchAnswer, WatchedCall } from './call/call.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
@@ -233,7 +233,13 @@ export const OPERATIONS = {
     what: 'ask whether a tool may run, and claim the call once it may; can be repeated',
     input: ToolCall,
     answer: CallAnswer,
-    agents: { maxBytes: MAX_CALL_BYTES },
+    agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
+  }),
+  watchCall: definePost('/calls/watched', {
+    what: 'record a call that ran without permission, and what the rules would have done; can be repeated',
+    input: WatchedCall,
+    answer: WatchAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
   }),
   reportCall: definePost('/calls/{actionId}/outcome', {
     what: 'report the outcome of a claimed call; can be repeated',

@@ -13,6 +13,7 @@ import { getTool } from '../../policy/call/call-request.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { chooseSource } from '../../policy/rule-source.ts';
 import { askAboutGap } from './gap-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';

@@ -1,3 +1,4 @@
+import { sql } from 'kysely';
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -5,6 +6,7 @@ import { getTool } from '../../policy/call/call-request.ts';
 import { adviseOnUnknown, groupUnknowns } from '../../policy/call/unknown-groups.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { toDispatchOutcome } from '../../policy/dispatch/draft-state.ts';
+import { HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
 import type { Database } from '../database/database.ts';
 
 /** An unknown outcome that has kept an equal call from running. */
@@ -23,18 +25,18 @@ const MAX_UNKNOWNS = 200;
 
 /** The actions whose outcome is unknown. */
 export function createUnknownCalls(database: Database) {
-  /** Lists those that block an agent, then the oldest. */
+  /** Lists those that block an agent, then the newest. */
   async function list(): Promise<DispatchOutcome[]> {
     const rows = await database.read((db) =>
       db
         .selectFrom('requests')
         .leftJoin('tool_calls', 'tool_calls.id', 'requests.id')
         .select(['state', 'blockedAt'])
-        .where('status', '=', 'needs_reconciliation')
-        .where('requests.ended', '=', (eb) => eb.lit(0))
+        .where(sql<boolean>`requests.ended = 0`)
+        .where(HAS_UNKNOWN_OUTCOME)
         .orderBy((eb) => eb('blockedAt', 'is', null))
-        .orderBy('createdAt')
-        .orderBy('requests.id')
+        .orderBy('createdAt', 'desc')
+        .orderBy('requests.id', 'desc')
         .limit(MAX_UNKNOWNS)
         .execute(),
     );
@@ -74,7 +76,7 @@ function toUnknown({ draft, question }: RequestState, blockedAt: string | null):
     ...omitUndefined({
       startedAt: begunAtMs === undefined ? undefined : new Date(begunAtMs).toISOString(),
       blockedAt: blockedAt ?? undefined,
-      advice: adviseOnUnknown(error, call.folder !== ''),
+      advice: begunAtMs === undefined ? undefined : adviseOnUnknown(error, call.folder !== ''),
     }),
   };
 }

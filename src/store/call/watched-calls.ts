@@ -1,9 +1,12 @@
 import { sql } from 'kysely';
+import type { Kysely } from 'kysely';
+import type { Watching } from '../../contract/agent/roster.ts';
 import type { WatchAnswer, WatchedCall } from '../../contract/call/call.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
+import type { Tables } from '../database/tables.ts';
 import { saveCallRecord } from './call-log.ts';
 
 type Would = WatchAnswer['would'];
@@ -19,12 +22,6 @@ export interface WatchRecord {
   readonly outcome: WatchedCall['outcome'];
   /** What the call would have taken from a budget. */
   readonly budget?: BudgetUse | undefined;
-}
-
-/** The watched calls of an agent in a period. */
-export interface Watching {
-  readonly lastAt: string;
-  readonly would: Readonly<Record<Would, number>>;
 }
 
 /** The calls that agents have executed without permission, and only reported. */
@@ -65,21 +62,15 @@ export function createWatchedCalls(database: Database) {
       );
       return Number(rows[0]?.spent);
     },
-
-    /** Returns those of the agents that have watched calls since a time. */
-    async count(agents: readonly string[], from: string): Promise<Map<string, Watching>> {
-      const counted = new Map<string, Watching>();
-      if (agents.length === 0) return counted;
-      const { rows } = await database.read((db) =>
-        sql<{ agent: string; would: Would; calls: number | string; last: string }>`
-          select agent, would, count(*) as calls, max(time) as last from watched_calls
-          where agent in (${sql.join(agents)}) and time >= ${from} group by agent, would order by 4`.execute(db),
-      );
-      for (const { agent, would, calls, last } of rows) {
-        const before = counted.get(agent)?.would ?? { allow: 0, ask: 0, deny: 0, repeat: 0, fail: 0 };
-        counted.set(agent, { lastAt: last, would: { ...before, [would]: Number(calls) } });
-      }
-      return counted;
-    },
   };
+}
+
+/** Counts the watched calls of an agent since a time. Returns undefined if it has none. */
+export async function countWatched(db: Kysely<Tables>, agent: string, from: string): Promise<Watching | undefined> {
+  const { rows } = await sql<{ would: Would; calls: number | string; last: string }>`
+    select would, count(*) as calls, max(time) as last from watched_calls
+    where agent = ${agent} and time >= ${from} group by would order by 3 desc`.execute(db);
+  const would = { allow: 0, ask: 0, deny: 0, repeat: 0, fail: 0 };
+  for (const row of rows) would[row.would] = Number(row.calls);
+  return rows[0] && { lastAt: rows[0].last, would };
 }

@@ -40,7 +40,7 @@ function call(session: string, name: string, input: JsonObject, options: Options
   const { concern, key = randomUUID(), ...more } = options;
   const tool = `bank/${name}`;
   const rules = { folder: world.mandate.folder, loadRules: async () => RULES };
-  const entrance = createServerToolEntrance(rules, { name: tool, isReadOnly: false }, input, concern);
+  const entrance = createServerToolEntrance(rules, { server: 'bank', name, isReading: false, folder: rules.folder }, input, concern);
   const given = ToolCall.parse({ session, tool, input, key, callId: key, attempt: randomUUID(), ...more });
   return world.calls.govern('support', given, {}, entrance);
 }
