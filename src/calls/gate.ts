@@ -1,5 +1,12 @@
 import { validateActionSize } from '../activities/dispatch/admission.ts';
-import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall, WatchAnswer, WatchedCall } from '../contract/call/call.ts';
+import type {
+  CallAnswer,
+  CallOutcome,
+  OutcomeAnswer,
+  ToolCall,
+  WatchAnswer,
+  WatchedCall,
+} from '../contract/call/call.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
@@ -66,7 +73,13 @@ export function createCalls(deps: CallDeps): Calls {
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
 
-    watch: (agent, call) => watchCall(agent, call, createFrameworkEntrance(call, () => loadRules(agent)), deps),
+    watch: (agent, call) =>
+      watchCall(
+        agent,
+        call,
+        createFrameworkEntrance(call, () => loadRules(agent)),
+        deps,
+      ),
 
     withdraw: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
 

@@ -5,7 +5,14 @@ import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { isFreeEdit } from '../judge/tool-rules.ts';
 import { describeConflict, NO_CONTEXT } from '../policy/call/answer.ts';
-import { deriveCallId, digestAsRequested, findEdits, getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
+import {
+  deriveCallId,
+  digestAsRequested,
+  findEdits,
+  getDueMs,
+  isAllowedByLine,
+  isUnclaimed,
+} from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { findObstacle } from '../policy/dispatch/obstacle.ts';
@@ -70,7 +77,12 @@ export type CallStep =
       readonly edits: JsonObject | undefined;
       readonly isSavedLater: boolean;
     }
-  | { readonly do: 'withdraw'; readonly action: StoredCall; readonly terms: string; readonly edits?: JsonObject | undefined }
+  | {
+      readonly do: 'withdraw';
+      readonly action: StoredCall;
+      readonly terms: string;
+      readonly edits?: JsonObject | undefined;
+    }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
   | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
   | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }

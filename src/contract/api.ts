@@ -7,7 +7,17 @@ import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
 import { ApprovalStatus } from './approval/terms.ts';
-import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_CONTEXT_BYTES, MAX_REPORT_BYTES, OutcomeAnswer, ToolCall, WatchAnswer, WatchedCall } from './call/call.ts';
+import {
+  CallAnswer,
+  CallOutcome,
+  MAX_CALL_BYTES,
+  MAX_CONTEXT_BYTES,
+  MAX_REPORT_BYTES,
+  OutcomeAnswer,
+  ToolCall,
+  WatchAnswer,
+  WatchedCall,
+} from './call/call.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';

@@ -39,7 +39,13 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   const { data: request, error } = ApprovalRequest.safeParse(given);
   if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
   const project = draft.call.folder === '' ? await findProject(agent, deps) : undefined;
-  const context = { ...omitUndefined({ project }), ...request.context, rule, because, ...omitUndefined({ line, rulesVersion, concern }) };
+  const context = {
+    ...omitUndefined({ project }),
+    ...request.context,
+    rule,
+    because,
+    ...omitUndefined({ line, rulesVersion, concern }),
+  };
   const asked = await prepareQuestion({ ...request, context }, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
 }

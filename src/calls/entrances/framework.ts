@@ -5,7 +5,10 @@ import type { Entrance } from '../call.ts';
 import { toRuling } from '../ruling.ts';
 
 /** Returns the entrance of `POST /api/calls`, where the `tool` lines of the agent's rules decide. */
-export function createFrameworkEntrance({ tool, context }: Pick<ToolCall, 'tool' | 'context'>, loadRules: () => Promise<LoadedRules>): Entrance {
+export function createFrameworkEntrance(
+  { tool, context }: Pick<ToolCall, 'tool' | 'context'>,
+  loadRules: () => Promise<LoadedRules>,
+): Entrance {
   return {
     async judge(input) {
       const loaded = await loadRules();

@@ -152,7 +152,11 @@ async function printKeys({ json = false }: Options): Promise<void> {
   });
   const { agents } = await readRulesInForce(readConfig(process.env));
   const rules = new Map(agents.map(({ agent, source }) => [agent, describeSource(source)]));
-  const keys = listed.map((key) => ({ ...key, rules: rules.get(key.agent) ?? null, ...(watched.has(key.agent) && { isWatched: true }) }));
+  const keys = listed.map((key) => ({
+    ...key,
+    rules: rules.get(key.agent) ?? null,
+    ...(watched.has(key.agent) && { isWatched: true }),
+  }));
   const sources = [...rules].map(([agent, text]) => `\n${escapeControls(`Rules of ${agent}: ${text}`)}`);
   printAnswer(
     json,
@@ -167,7 +171,7 @@ async function printKeys({ json = false }: Options): Promise<void> {
             label,
             formatLocalTime(createdAt),
             expiresAt ? formatLocalTime(expiresAt) : 'never',
-            state === 'active' && watched.has(agent) ? `${state}; ${WATCHED}` : state,
+            state === 'valid' && watched.has(agent) ? `${state}; ${WATCHED}` : state,
           ];
         }),
         'No agent keys found. Create a key with: mandate keys create NAME',

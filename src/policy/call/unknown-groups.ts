@@ -46,5 +46,7 @@ export function groupUnknowns(rows: readonly DispatchOutcome[]): UnknownGroup[] 
 
 /** Keeps what may be the status of an HTTP answer, because 400 and 504 need different settlements. */
 function maskValues(error: string): string {
-  return error.replaceAll(/[\w#]+(?:[-.:/]\w+)*/g, (word) => (/\d/.test(word) && !/^[45]\d\d$/.test(word) ? '…' : word));
+  return error.replaceAll(/[\w#]+(?:[-.:/]\w+)*/g, (word) =>
+    /\d/.test(word) && !/^[45]\d\d$/.test(word) ? '…' : word,
+  );
 }

@@ -47,8 +47,9 @@ export function createUnknownCalls(database: Database) {
     list,
 
     async listBlocking(): Promise<BlockingCall[]> {
-      return (await list()).flatMap(({ draftId: id, agent, tool = '', title = '', error = '', startedAt, blockedAt }) =>
-        blockedAt === undefined ? [] : [{ id, agent, tool, title, error, since: startedAt ?? blockedAt, blockedAt }],
+      return (await list()).flatMap(
+        ({ draftId: id, agent, tool = '', title = '', error = '', startedAt, blockedAt }) =>
+          blockedAt === undefined ? [] : [{ id, agent, tool, title, error, since: startedAt ?? blockedAt, blockedAt }],
       );
     },
 

@@ -204,7 +204,9 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
 
     expect(answers.map(({ status }) => status)).toEqual(['run', 'run', 'denied', 'waiting']);
     expect(history).toContain(call.session);
-    expect(JSON.stringify([answers, history, await readCopy(client, await getCopyId(id, store))])).not.toContain(secret);
+    expect(JSON.stringify([answers, history, await readCopy(client, await getCopyId(id, store))])).not.toContain(
+      secret,
+    );
     expect(await findColumns(world.mandate, secret)).toEqual(['call_facts.content', 'call_log.content']);
     expect(await findColumns(world.mandate, 'contextDigest":"sha256')).toContain('ledger_contents.content');
     await pruneContent(world.mandate);

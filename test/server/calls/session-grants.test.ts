@@ -40,7 +40,12 @@ function call(session: string, name: string, input: JsonObject, options: Options
   const { concern, key = randomUUID(), ...more } = options;
   const tool = `bank/${name}`;
   const rules = { folder: world.mandate.folder, loadRules: async () => RULES };
-  const entrance = createServerToolEntrance(rules, { server: 'bank', name, isReading: false, folder: rules.folder }, input, concern);
+  const entrance = createServerToolEntrance(
+    rules,
+    { server: 'bank', name, isReading: false, folder: rules.folder },
+    input,
+    concern,
+  );
   const given = ToolCall.parse({ session, tool, input, key, callId: key, attempt: randomUUID(), ...more });
   return world.calls.govern('support', given, {}, entrance);
 }
@@ -51,7 +56,7 @@ async function findOffer({ id = '' }: CallAnswer): Promise<Readonly<Record<strin
 
 async function grant(session: string, key = randomUUID()): Promise<void> {
   const asked = await call(session, 'pay', { amount: 1 }, { key });
-  await world.client.decide(asked.id ?? '', { by: 'ana', verdict: 'approve', edits: await findOffer(asked) });
+  await world.client.decide(asked.id ?? '', { by: 'ana', verdict: 'approve', edits: { ...(await findOffer(asked)) } });
 }
 
 it('allows a tool with any arguments for the rest of the session, under the same rule', async () => {

@@ -56,7 +56,10 @@ describeOnSharedDatabases('watched calls', (useDatabase) => {
     const cancel = { tool: 'cancel', context: { shipped: false } };
 
     expect(await watch({ ...cancel, outcome: 'failed' }, cancel, cancel)).toEqual(['allow', 'allow', 'repeat']);
-    expect(await watch({ ...cancel, outcome: 'unknown' }, { ...cancel, repeatable: true })).toEqual(['allow', 'repeat']);
+    expect(await watch({ ...cancel, outcome: 'unknown' }, { ...cancel, repeatable: true })).toEqual([
+      'allow',
+      'repeat',
+    ]);
     expect(await watch(cancel, { ...cancel, repeatable: 'ask' })).toEqual(['allow', 'ask']);
     expect(await watch({ tool: 'note', outcome: 'unknown' }, { tool: 'note' })).toEqual(['allow', 'allow']);
   });
