@@ -207,7 +207,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         ...WORKFLOW_STEP,
         activities: {
           ...createRunActivities(deps),
-          ...createEndAgentActivities(deps),
+          ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config) }),
           ...createOrderActivities(deps),
           ...createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' }),
           ...createNotificationActivities(deps),
@@ -299,6 +299,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
+              ownHosts: [...listTemporalHosts(client), ...listDatabaseHosts(config.databaseUrl)],
               loadRules: (project) => loadHookRules(project, config.dataFolder),
               calls: createCalls({ ...shared, client }),
               // The agents' user cannot use the home folder of this user.
@@ -330,6 +331,10 @@ function loadExtendedBundle({ options, traces }: Extensions): Promise<WorkflowBu
 
 function createWarningLogger(message: string): (trouble: unknown) => void {
   return (trouble) => Runtime.instance().logger.warn(message, { error: trouble });
+}
+
+function listTemporalHosts({ connection }: Client): string[] {
+  return connection instanceof Connection ? [connection.options.address] : [];
 }
 
 function getWorkspacesFolder({ dataFolder }: Config): string {
