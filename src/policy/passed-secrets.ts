@@ -19,7 +19,7 @@ export function listPassedSecrets(
   files: readonly (readonly [name: string, text: string])[],
 ): PassedSecret[] {
   const ofVariables = Object.entries(variables).flatMap(([name, value]) =>
-    [value, ...value.split(/\r?\n/).filter((line) => !line.startsWith('-----'))]
+    [...new Set([value, ...value.split(/\r?\n/).filter((line) => !line.startsWith('-----'))])]
       .filter((each) => SECRET_NAME.test(name) || !COMMON.test(each))
       .map((each) => ({ name, value: each })),
   );
@@ -37,7 +37,7 @@ function listCredentials(line: string): string[] {
   const value = /^(["'])(.*?)\1/.exec(rest)?.[2] ?? rest.replace(/\s+#.*/, '').trim();
   const tagged = /<(?:password|passphrase|token)>([^<]+)</i.exec(line)?.[1];
   const isSecret = SECRET_NAME.test(key) || RANDOM.test(value) || redactSecrets(value) !== value;
-  return [...(isSecret ? [value] : []), ...(tagged === undefined ? [] : [tagged]), ...(RANDOM.test(line) ? [line] : [])];
+  return [...(isSecret ? [value] : []), ...(tagged === undefined ? [] : [tagged]), ...(RANDOM.test(line) && !/=[^=]/.test(line) ? [line] : [])];
 }
 
 /** Replaces passed secrets in all texts of some data, also where they are written as in JSON or a URL. */

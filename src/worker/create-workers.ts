@@ -8,6 +8,7 @@ import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
 import { validateAgentUser } from '../activities/agent/agent-user.ts';
+import { listDatabaseHosts } from '../activities/agent/sandbox-ports.ts';
 import { createArtifactStore } from '../activities/artifact-store.ts';
 import { getDraftKeyPath, createKeyFileReader } from '../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
@@ -67,6 +68,8 @@ type WorkingRole = Exclude<WorkerRole, 'mail'>;
 export interface WorkersOptions {
   readonly connection: NativeConnection;
   readonly namespace: string;
+  /** The address of Temporal, which the sandbox keeps closed. That of an embedded server is in the data folder. */
+  readonly address?: string | undefined;
   readonly config: Config;
   readonly store: Store;
   readonly roles: readonly WorkerRole[];
@@ -299,7 +302,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
-              ownHosts: [...listTemporalHosts(client), ...listDatabaseHosts(config.databaseUrl)],
+              ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl)],
               loadRules: (project) => loadHookRules(project, config.dataFolder),
               calls: createCalls({ ...shared, client }),
               // The agents' user cannot use the home folder of this user.
@@ -331,10 +334,6 @@ function loadExtendedBundle({ options, traces }: Extensions): Promise<WorkflowBu
 
 function createWarningLogger(message: string): (trouble: unknown) => void {
   return (trouble) => Runtime.instance().logger.warn(message, { error: trouble });
-}
-
-function listTemporalHosts({ connection }: Client): string[] {
-  return connection instanceof Connection ? [connection.options.address] : [];
 }
 
 function getWorkspacesFolder({ dataFolder }: Config): string {

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { readdir, readFile, readlink } from 'node:fs/promises';
+import { readdir, readlink } from 'node:fs/promises';
 import { connect, createServer } from 'node:net';
 import type { Socket } from 'node:net';
 import path from 'node:path';
@@ -10,12 +10,13 @@ import { LOCAL_NAMES, parseHost } from '../../policy/sandbox-access.ts';
 /** Where Mandate, its Temporal server and its database listen. */
 export interface OwnAddresses {
   readonly dataFolder: string;
-  /** Each with a port. */
+  /** Each with a port, or else Temporal's usual one applies. */
   readonly ownHosts?: readonly string[];
 }
 
 // The proxy listens on these inside the sandbox.
 const PROXY_PORTS = [3128, 1080];
+const TEMPORAL_PORT = 7233;
 const CONNECT_MS = 5_000;
 
 /** Returns `host:port` of a PostgreSQL address. */
@@ -32,8 +33,8 @@ export function listOwnHosts({ dataFolder, ownHosts = [] }: OwnAddresses): strin
   const page = /^url = "\w+:\/\/([^/"]+)/m.exec(readOptionalText(path.join(dataFolder, HOOK_FOLDER, 'server.conf')));
   const hosts = [...ownHosts, ...reserved.map((port) => `localhost:${port}`), ...(page?.slice(1) ?? [])];
   return hosts.flatMap((host) => {
-    const { name, port, isLocal } = parseHost(host);
-    return port === undefined ? [] : (isLocal ? LOCAL_NAMES : [name]).map((each) => `${each}:${port}`);
+    const { name, port = TEMPORAL_PORT, isLocal } = parseHost(host);
+    return name === '' ? [] : (isLocal ? LOCAL_NAMES : [name]).map((each) => `${each}:${port}`);
   });
 }
 
@@ -69,8 +70,7 @@ function connectTo(name: string, port: number): Socket {
 
 /** Returns all ports of a local Temporal server that listens on one of these hosts. It chooses most of them itself. */
 async function listTemporalPorts(hosts: readonly string[]): Promise<number[]> {
-  const read = (file: string): Promise<string> => readFile(file, 'utf8').catch(() => '');
-  const table = (await read('/proc/net/tcp')) + (await read('/proc/net/tcp6'));
+  const table = readOptionalText('/proc/net/tcp') + readOptionalText('/proc/net/tcp6');
   const rows = table.split('\n').map((line) => line.trim().split(/\s+/));
   const listening = new Map(
     rows
@@ -78,7 +78,7 @@ async function listTemporalPorts(hosts: readonly string[]): Promise<number[]> {
       .map((row) => [`socket:[${row[9]}]`, Number.parseInt(row[1]?.split(':')[1] ?? '', 16)]),
   );
   for (const pid of await readdir('/proc').catch(() => [])) {
-    if (!/^\d+$/.test(pid) || !(await read(`/proc/${pid}/comm`)).startsWith('temporal')) continue;
+    if (!/^\d+$/.test(pid) || !readOptionalText(`/proc/${pid}/comm`).startsWith('temporal')) continue;
     const names = await readdir(`/proc/${pid}/fd`).catch(() => []);
     const links = await Promise.all(names.map((name) => readlink(`/proc/${pid}/fd/${name}`).catch(() => '')));
     const ports = links.flatMap((link) => listening.get(link) ?? []);

@@ -42,8 +42,9 @@ export function createSettings(confinement: Confinement, home: string, used: rea
   const tmp = realpathSync('/tmp');
   const shared = listUsedFolders(tmp, [home, ...used]).filter((each) => !isInside(each, [...secret, ...allowWrite]));
   const sockets = listSockets().filter((each) => !isInside(each, [tmp]) || isInside(each, shared));
-  // The runtime mounts a shared folder over the writable ones in it, unless they are named here.
-  const covered = allowWrite.filter((each) => isInside(each, shared) && statSync(each).isDirectory());
+  const readOnly = [...shared, ...allowRead.filter((each) => !allowWrite.includes(each))];
+  // The runtime mounts a readable folder over the writable ones in it, unless they are named here.
+  const covered = allowWrite.filter((each) => isInside(path.dirname(each), readOnly) && statSync(each).isDirectory());
   return {
     // Hooks and many tools need Unix sockets, so those of the machine are hidden instead.
     network: { ...network, allowAllUnixSockets: true },
