@@ -12,7 +12,7 @@ import { runPhaseChecks } from './checks.ts';
 import { ensureAgent } from './agent-record.ts';
 import { checkClient } from './coding/check-client.ts';
 import { TASK_CLIENTS } from './coding/clients.ts';
-import { recordBaseFailures } from './coding/base-checks.ts';
+import { describeFailure, recordBaseFailures } from './coding/base-checks.ts';
 import { prepareClone } from './coding/prepare.ts';
 import type { Prepared } from './coding/prepare.ts';
 import { findProgram } from '../../lib/find-program.ts';
@@ -40,6 +40,10 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
     if (prepared.warning !== undefined)
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message: prepared.warning });
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
+    if (failed !== undefined && prepared.coding !== undefined) {
+      const message = `${failed.name} failed:\n${describeFailure(failed, spec.runId)}`;
+      changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
+    }
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
     if (isAgentWorking(changing.agent)) changing.beginWork(baseline);
     recordBaseFailures(changing, prepared.onBase ?? []);

@@ -3,6 +3,7 @@ import { createInterface } from 'node:readline';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { expandHome } from '../../files/home.ts';
 import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
 import { isInteractive } from './options.ts';
@@ -94,10 +95,6 @@ function selectValues(names: readonly Name[], read: (name: Name) => readonly str
 /** Neither what lifts the sandbox nor the value of a variable is saved. */
 function isSavable(name: Name, value: string): boolean {
   return name === 'allowHost' ? !opensAllPorts(value) : name !== 'env' || !value.includes('=');
-}
-
-function opensAllPorts(host: string): boolean {
-  return /^(?:localhost|127\.0\.0\.1|\[?::1\]?)$/i.test(host);
 }
 
 function toSavedValue(name: Name, value: string): string {

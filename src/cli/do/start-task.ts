@@ -17,6 +17,7 @@ import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { checkHosts, describeAccess, passShell, resolveCopies, takeVariables } from './access.ts';
 import { ensureServer } from './background.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
 import {
@@ -42,8 +43,10 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
   const { detach = false, json = false } = given;
   requireText(text, 'task');
   const { options, save } = await applySettings(given, isGiven);
+  const variables = takeVariables(options.env);
   const config = readConfig(process.env);
-  const { task: wanted, base, warnings } = await readTask(text, options);
+  const copy = await resolveCopies(options.copy, process.cwd(), config);
+  const { task: wanted, base, warnings } = await readTask(text, { ...options, copy, env: Object.keys(variables) });
   for (const warning of warnings) printToStderr(escapeControls(warning));
   const prefix = `mandate/${toSlug(wanted.objective, 'task')}-`;
   if (options.printPipeline === true) {
@@ -60,6 +63,7 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
   const branch = options.branch ?? prefix + runId.slice(0, SUFFIX_LENGTH);
   const [sandboxFault] = await Promise.all([
     isLocal ? checkMachine(wanted) : undefined,
+    isLocal && checkHosts(wanted, config),
     isLocal && requirePushable({ folder: wanted.folder, base, branch }, { env: process.env }),
     isLocal && requireAuthor(wanted.folder, wanted.isSignedOff, { env: process.env }),
   ]);
@@ -72,6 +76,7 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
     isLocal && ensureServer(config, task.agent, pushRemoteOf(base)),
   ]);
   await save(task);
+  if (isLocal) await passShell(config, runId, variables);
   const decider = createDecider(config.token, () => who);
   const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base) };
   await (detach ? startRunWithoutFollowing : attachToRun)(config, order);
@@ -127,7 +132,8 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
   });
 }
 
-function describeTask({ agent, model, pushRemote, approvers, budget, isSandboxed }: Task, base: FoundBase): string {
+function describeTask(task: Task, base: FoundBase): string {
+  const { agent, model, pushRemote, approvers, budget, isSandboxed } = task;
   const facts = [
     nameAgent(agent) + (model === undefined ? '' : ` (${model})`),
     base.mergesInto === undefined
@@ -137,5 +143,5 @@ function describeTask({ agent, model, pushRemote, approvers, budget, isSandboxed
     `at most ${formatBudget(budget)}`,
     isSandboxed ? 'sandboxed' : 'not sandboxed',
   ];
-  return escapeControls(`${facts.filter(Boolean).join(', ')}. You can leave.`);
+  return escapeControls(`${facts.filter(Boolean).join(', ')}.${describeAccess(task)} You can leave.`);
 }

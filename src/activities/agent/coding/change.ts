@@ -14,6 +14,7 @@ import { inGitFolder } from '../../git/repository.ts';
 import { isSandboxed } from '../sandbox.ts';
 import { foldersOf } from './clone.ts';
 import { readCommitMessage } from './commit-message.ts';
+import { findLeak } from './leaks.ts';
 import { MESSAGE_HOOK, runMessageHook, runsMessageHook } from './message-hook.ts';
 import type { CodingTurn } from './run-client.ts';
 
@@ -82,7 +83,9 @@ async function makeChange(
       into: path.join(workspace, 'outputs'),
       message: proposed,
       isSignedOff: repository?.signoff,
-      async accept({ message }) {
+      async accept({ message, files }) {
+        const leak = await findLeak(files, spec, deps);
+        if (leak !== undefined) throw new GitError(leak);
         if (!runsMessageHook(hooks, spec)) return message;
         const { result, message: edited } = await runMessageHook(message, hooks, spec, deps, signal);
         if (result.passed) return edited;

@@ -7,7 +7,7 @@ import { foldersOf } from './clone.ts';
 
 /** Returns why changed files may not be committed: one is a copied file, or has a secret that the base has not. */
 export async function findLeak(
-  { files }: { readonly files: readonly { readonly name: string; readonly id: string }[] },
+  files: readonly { readonly name: string; readonly id: string }[],
   spec: AgentRunInput,
   deps: AgentDeps,
 ): Promise<string | undefined> {
