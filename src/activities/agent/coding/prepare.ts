@@ -50,11 +50,9 @@ export async function prepareClone(id: string, spec: AgentRunInput, given: Agent
     saveCopies(spec, given, copies);
     const deps = await withShell(given, spec);
     const place = await placeOf(tree, spec, deps);
-    const { startDigest, ...checked } = await withProgress(id, deps, (onStarted) =>
+    const { startDigest, ofHook, ...checked } = await withProgress(id, deps, (onStarted) =>
       checkClone({ ...place, onStarted }, spec, deps, signal),
     );
-    const isSetUp = checked.results.every(({ passed }) => passed);
-    const ofHook = isSetUp ? await tryMessageHook(spec, deps, signal) : undefined;
     const mistakes = faults && `The rules file has mistakes, so ${nameFallback({ isKept })} to this task: ${faults}`;
     const warning = [mistakes, lacking, ofHook].filter(Boolean).join('\n') || undefined;
     const coding = { base, conventions, tree, startDigest, rules: JSON.stringify({ ...rules, version }) };
@@ -70,19 +68,20 @@ async function checkClone(
   spec: AgentRunInput,
   deps: AgentDeps,
   signal: AbortSignal,
-): Promise<Checked & { readonly startDigest: string }> {
+): Promise<Checked & { readonly startDigest: string; readonly ofHook: string | undefined }> {
   const { tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
   const isBaseChecked = spec.stage.repository?.onBaseFailure !== undefined;
   const failed = await setUp(place, spec, deps, signal);
   const results = failed === undefined || isBaseChecked ? await runPhaseChecks(spec, 'PREFLIGHT', deps, signal, place) : [failed];
-  const startDigest = await treeDigest({ tree, gitFolder }, options);
-  if (!isBaseChecked || results.some(({ passed }) => !passed)) return { results, startDigest };
-  if (failed !== undefined) return { results, startDigest, onBase: [failed] };
-  if (spec.stage.verify.length === 0) return { results, startDigest };
+  const ofHook = failed === undefined ? await tryMessageHook(spec, deps, signal) : undefined;
+  const started = { results, ofHook, startDigest: await treeDigest({ tree, gitFolder }, options) };
+  if (!isBaseChecked || results.some(({ passed }) => !passed)) return started;
+  if (failed !== undefined) return { ...started, onBase: [failed] };
+  if (spec.stage.verify.length === 0) return started;
   const onBase = await checkBase(place, spec, deps, signal);
   // What the checks have written must not become part of the agent's change.
   const from = await treeDigest({ tree, gitFolder }, options);
-  await restoreFiles({ tree, gitFolder, from, to: startDigest }, options);
-  return { results, startDigest, onBase };
+  await restoreFiles({ tree, gitFolder, from, to: started.startDigest }, options);
+  return { ...started, onBase };
 }
