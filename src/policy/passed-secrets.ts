@@ -27,7 +27,9 @@ export function listPassedSecrets(
     text.split(/\r?\n/).flatMap((line) => listCredentials(line).map((value) => ({ name, value }))),
   );
   return [...ofVariables, ...ofFiles]
-    .flatMap(({ name, value }) => [value, /:\/\/[^\s/:@]*:([^\s/]+)@/.exec(value)?.[1] ?? ''].map((each) => ({ name, value: each })))
+    .flatMap(({ name, value }) =>
+      [value, /:\/\/[^\s/:@]*:([^\s/]+)@/.exec(value)?.[1] ?? ''].map((each) => ({ name, value: each })),
+    )
     .filter(({ value }) => value.trim().length >= MIN_LENGTH)
     .toSorted((one, other) => other.value.length - one.value.length);
 }
@@ -37,14 +39,22 @@ function listCredentials(line: string): string[] {
   const value = /^(["'])(.*?)\1/.exec(rest)?.[2] ?? rest.replace(/\s+#.*/, '').trim();
   const tagged = /<(?:password|passphrase|token)>([^<]+)</i.exec(line)?.[1];
   const isSecret = SECRET_NAME.test(key) || RANDOM.test(value) || redactSecrets(value) !== value;
-  return [...(isSecret ? [value] : []), ...(tagged === undefined ? [] : [tagged]), ...(RANDOM.test(line) && !/=[^=]/.test(line) ? [line] : [])];
+  return [
+    ...(isSecret ? [value] : []),
+    ...(tagged === undefined ? [] : [tagged]),
+    ...(RANDOM.test(line) && !/=[^=]/.test(line) ? [line] : []),
+  ];
 }
 
 /** Replaces passed secrets in all texts of some data, also where they are written as in JSON or a URL. */
 export function maskSecrets<T>(data: T, secrets: readonly PassedSecret[] = []): T {
   if (secrets.length === 0) return data;
   if (typeof data === 'string') {
-    const spellings = secrets.flatMap(({ value }) => [value, JSON.stringify(value).slice(1, -1), encodeURIComponent(value)]);
+    const spellings = secrets.flatMap(({ value }) => [
+      value,
+      JSON.stringify(value).slice(1, -1),
+      encodeURIComponent(value),
+    ]);
     return [...new Set(spellings)].reduce<string>((text, each) => text.replaceAll(each, '[removed]'), data) as T;
   }
   if (Array.isArray(data)) return data.map((each: unknown) => maskSecrets(each, secrets)) as T;

@@ -26,7 +26,9 @@ it.each([
 it('masks a secret in nested data, also as it is written in JSON and in a URL', () => {
   const secrets = listPassedSecrets({ TOKEN: 'open "se/same"' }, []);
 
-  expect(maskSecrets({ lines: ['open "se/same"', '"open \\"se/same\\""', '?t=open%20%22se%2Fsame%22', 1] }, secrets)).toEqual({
+  expect(
+    maskSecrets({ lines: ['open "se/same"', '"open \\"se/same\\""', '?t=open%20%22se%2Fsame%22', 1] }, secrets),
+  ).toEqual({
     lines: ['[removed]', '"[removed]"', '?t=[removed]', 1],
   });
 });

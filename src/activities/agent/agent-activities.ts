@@ -25,13 +25,17 @@ export interface AgentActivities {
 
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
   const { store } = deps;
-  const runAgentStep = (step: (id: string, deps: AgentDeps, work: AgentWork) => Promise<AgentRecord>): Promise<NextAgentStep> =>
+  const runAgentStep = (
+    step: (id: string, deps: AgentDeps, work: AgentWork) => Promise<AgentRecord>,
+  ): Promise<NextAgentStep> =>
     runAgentActivity(async (work) => {
       const { workflowId: id } = requireCallFromWorkflow();
       const retrying = <T>(step: () => Promise<T>): Promise<T> =>
         retryWhileUnavailable(() => !work.signal.aborted, step);
       const agent = await retrying(() => ensureAgent(id, store));
-      const after = await withTaskLock(id, agent, deps, work, async (its) => step(id, await withShell(deps, agent.spec), its));
+      const after = await withTaskLock(id, agent, deps, work, async (its) =>
+        step(id, await withShell(deps, agent.spec), its),
+      );
       if (hasAgentEnded(after)) await forgetShell(after.spec, deps.workspaces);
       return retrying(() => getNextAgentStep(id, after, store));
     });

@@ -98,7 +98,11 @@ export function runCheck(
     const refused = maskSecrets(listRefused(), passed?.secrets);
     const advice = explainRefusals(output.readTail(), refused, listDeclaredHosts(stage.agent));
     if (advice.length === 0) return result;
-    return { ...result, detail: `${result.detail}. ${advice.join('. ')}`, output: [result.output, ...advice].join('\n') };
+    return {
+      ...result,
+      detail: `${result.detail}. ${advice.join('. ')}`,
+      output: [result.output, ...advice].join('\n'),
+    };
   });
 }
 

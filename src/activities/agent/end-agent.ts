@@ -26,7 +26,13 @@ export const NOT_REPEATABLE =
 // How long to wait until the agent's drafts are withdrawn. Effects that have started are not stopped.
 const WITHDRAWAL_MS = 30_000;
 
-export function createEndAgentActivities({ store, workspaces }: { readonly store: Store; readonly workspaces?: string }): EndAgentActivities {
+export function createEndAgentActivities({
+  store,
+  workspaces,
+}: {
+  readonly store: Store;
+  readonly workspaces?: string;
+}): EndAgentActivities {
   return {
     async endAgent(why) {
       const { workflowId: id } = requireCallFromWorkflow();

@@ -115,10 +115,7 @@ async function checkAgent(
   return toCheckedPrerequisite('client', `${command.length > 0 ? program : name} ${checked.version}`);
 }
 
-async function checkSandbox(
-  { stage }: AgentRunInput,
-  deps: AgentDeps,
-): Promise<CheckedPrerequisite[]> {
+async function checkSandbox({ stage }: AgentRunInput, deps: AgentDeps): Promise<CheckedPrerequisite[]> {
   const { hostEnv, user, dataFolder } = deps;
   if (!isSandboxed(stage.agent)) return [];
   const fault =

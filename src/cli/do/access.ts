@@ -27,7 +27,8 @@ export function takeVariables(given: readonly string[]): Record<string, string> 
     const [, name = '', written] = /^([^=]*)(?:=(.*))?$/s.exec(text) ?? [];
     const refuse = (why: string): Error => usageError(`--env ${quoteInvalidValue(name)} ${why}.`, { field: 'env' });
     const value = written ?? process.env[name];
-    if (!/^[A-Za-z_]\w*$/.test(name)) throw refuse('is not the name of a variable. Use letters, digits and underscores');
+    if (!/^[A-Za-z_]\w*$/.test(name))
+      throw refuse('is not the name of a variable. Use letters, digits and underscores');
     if (isOwnSetting(name)) throw refuse('is refused, because it is a setting of Mandate. Use another name');
     if (SET_BY_SANDBOX.includes(name)) throw refuse('is not needed, because every task has it. Leave it out');
     if (value === undefined) throw refuse(`is not set in this shell. Export it, or use --env ${name}=VALUE`);
@@ -60,19 +61,29 @@ export async function checkHosts({ hosts, isSandboxed }: Task, { dataFolder, dat
   const refuse = (message: string): Error => usageError(message, { field: 'allow-host' });
   const invalid = hosts.find((host) => !HOST.test(host) || (parseHost(host).port ?? 0) > 65_535);
   if (invalid !== undefined)
-    throw refuse(`--allow-host ${quoteInvalidValue(invalid)} is invalid: use example.com, *.example.com or localhost:5432.`);
+    throw refuse(
+      `--allow-host ${quoteInvalidValue(invalid)} is invalid: use example.com, *.example.com or localhost:5432.`,
+    );
   const opensAll = hosts.some(opensAllPorts);
   if (opensAll && process.platform === 'linux')
-    throw refuse('--allow-host needs the port of a local server, such as localhost:5432. Tests need none for servers that they start.');
+    throw refuse(
+      '--allow-host needs the port of a local server, such as localhost:5432. Tests need none for servers that they start.',
+    );
   const fault = await findPortFault(hosts, { dataFolder, ownHosts: listDatabaseHosts(databaseUrl) });
   if (fault !== undefined) throw refuse(fault);
   if (opensAll) printToStderr(ALL_PORTS_RISK);
   else if (process.platform === 'darwin' && hosts.some((host) => parseHost(host).isLocal))
-    printToStderr('On macOS, only HTTP reaches a single local port. For a database, open all with --allow-host localhost.');
+    printToStderr(
+      'On macOS, only HTTP reaches a single local port. For a database, open all with --allow-host localhost.',
+    );
 }
 
 /** Hands this shell's PATH and the passed values to the run, without Temporal or the database. */
-export async function passShell({ dataFolder }: Config, runId: string, variables: Record<string, string>): Promise<void> {
+export async function passShell(
+  { dataFolder }: Config,
+  runId: string,
+  variables: Record<string, string>,
+): Promise<void> {
   await saveShell(path.join(dataFolder, 'workspaces'), runId, { searchPath: process.env['PATH'], variables });
 }
 

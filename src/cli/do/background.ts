@@ -23,7 +23,11 @@ const DELIVERY_SETTING = /^MANDATE_GITHUB_(?:TOKEN|URL|REPOS)/;
 export async function ensureServer(config: Config, agent: Task['agent'], remoteUrl: string): Promise<void> {
   if ((await findRunningPageServer(config.dataFolder)) === undefined) {
     // Later tasks may use another client.
-    const names = [...Object.values(TASK_CLIENTS).flatMap((client) => listClientVariables(client, process.env)), ...GIT_VARIABLES, ...SIGNING];
+    const names = [
+      ...Object.values(TASK_CLIENTS).flatMap((client) => listClientVariables(client, process.env)),
+      ...GIT_VARIABLES,
+      ...SIGNING,
+    ];
     await startDetached(config, selectVariables(process.env, names));
   }
   const server = await findDevServer(config);
@@ -41,7 +45,9 @@ function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: string): 
     parseRemoteAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];
   const common = selectVariables(process.env, []);
   const needed = [
-    ...Object.keys(selectVariables(process.env, [...variables, ...access, ...SIGNING])).filter((name) => !(name in common)),
+    ...Object.keys(selectVariables(process.env, [...variables, ...access, ...SIGNING])).filter(
+      (name) => !(name in common),
+    ),
     ...Object.keys(process.env)
       .filter((name) => DELIVERY_SETTING.test(name))
       .map((name) => name.replace(/_FILE$/, '')),

@@ -210,7 +210,11 @@ function validateAdapter({ agent, repository }: AgentStage, path: Path): Fault[]
   ];
 }
 
-function findReservedEnvironmentNames({ environment }: Pick<AgentSpec, 'environment'>, path: Path, isReserved = isReservedVariableName): Fault[] {
+function findReservedEnvironmentNames(
+  { environment }: Pick<AgentSpec, 'environment'>,
+  path: Path,
+  isReserved = isReservedVariableName,
+): Fault[] {
   return environment.flatMap((name, index) =>
     isReserved(name)
       ? [createFault([...path, 'environment', index], `${name} is refused: ${RESERVED_NAMES_MESSAGE}`)]

@@ -20,7 +20,12 @@ function createFolder(): string {
 
 /** Starts a server that answers with a word. */
 async function listen(word: string) {
-  const server = createServer((socket) => socket.on('error', () => undefined).end(`${word}\n`).resume());
+  const server = createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .end(`${word}\n`)
+      .resume(),
+  );
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => void server.close());
   return { server, port: (server.address() as AddressInfo).port };
@@ -51,14 +56,20 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
   }
 
   /** Runs a script in a data folder that is a link and has a space in its name. */
-  function run(script: string, { home = createFolder(), hosts = [], ownHosts = [], homeFiles, meanwhile }: Options = {}) {
+  function run(
+    script: string,
+    { home = createFolder(), hosts = [], ownHosts = [], homeFiles, meanwhile }: Options = {},
+  ) {
     const dataFolder = path.join(home, 'link');
     mkdirSync(path.join(home, 'my data', 'work'), { recursive: true });
     mkdirSync(path.join(home, 'my data', 'keys'));
     symlinkSync(path.join(home, 'my data'), dataFolder);
     const cwd = path.join(dataFolder, 'work');
     const launch = { command: ['sh', '-c', script], cwd, env: { PATH: process.env['PATH'] ?? '', HOME: home } };
-    const confinement = { ...confineTo(cwd, [], { dataFolder, hostEnv: {}, ownHosts }), ...(homeFiles && { homeFiles }) };
+    const confinement = {
+      ...confineTo(cwd, [], { dataFolder, hostEnv: {}, ownHosts }),
+      ...(homeFiles && { homeFiles }),
+    };
     return withSandbox({ sandbox: { hosts } }, launch, confinement, async (boxed, listRefused) => {
       const program = await startProgram({ ...boxed, killGraceMs: 500 });
       if ('failure' in program) throw new Error(program.message);

@@ -95,7 +95,9 @@ describe.runIf(hasSandbox)('a task in the sandbox', () => {
     onTestFinished(() => void server.close());
     const { port } = server.address() as AddressInfo;
     await mandate(['dev', '--detach']);
-    const own = Object.values(JSON.parse(readFileSync(join(root, 'data/ports.json'), 'utf8')) as Record<string, number>);
+    const own = Object.values(
+      JSON.parse(readFileSync(join(root, 'data/ports.json'), 'utf8')) as Record<string, number>,
+    );
     writeFiles(root, {
       'bin/tool': `#!/bin/sh -e
 cat api/.env ~/.npmrc; echo "$DATABASE_URL"; date > made-by-check.txt
@@ -105,11 +107,18 @@ if grep -s HIDDEN '${shop.checkout}/api/deep/.env.production'; then exit 1; fi
 test -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     });
     chmodSync(join(root, 'bin/tool'), 0o755);
-    const env = { PATH: join(root, 'bin') + delimiter + process.env['PATH'], DATABASE_URL: `postgres://app:${IN_VARIABLE}@localhost/shop` };
+    const env = {
+      PATH: join(root, 'bin') + delimiter + process.env['PATH'],
+      DATABASE_URL: `postgres://app:${IN_VARIABLE}@localhost/shop`,
+    };
     const options = ['--check', 'tool', '--copy', 'api/.env', '--copy', '~/.npmrc', '--env', 'DATABASE_URL'];
 
     const refused = await startTask([...options, '--allow-host', `localhost:${own[0]}`], env);
-    const { exitCode, stderr, stdout } = await startTask([...options, '--allow-host', `localhost:${port}`], env, 'approve\n');
+    const { exitCode, stderr, stdout } = await startTask(
+      [...options, '--allow-host', `localhost:${port}`],
+      env,
+      'approve\n',
+    );
 
     expect(refused.stderr).toContain('belongs to Mandate');
     expect(stderr).toMatch(/can read api\/\.env, ~\/\.npmrc, DATABASE_URL\..*tool already fails on main.*tool passed/s);
@@ -117,12 +126,18 @@ test -e '${shop.checkout}/notes.txt' && test -e done.txt\n`,
     const branch = gitIn(shop.remote, 'for-each-ref', '--format=%(refname)', 'refs/heads/mandate');
     expect(gitIn(shop.remote, 'diff', '--name-only', 'main', branch)).toBe('done.txt');
     await mandate(['dev', '--stop']);
-    const files = readdirSync(join(root, 'data'), { recursive: true, withFileTypes: true }).filter((each) => each.isFile());
+    const files = readdirSync(join(root, 'data'), { recursive: true, withFileTypes: true }).filter((each) =>
+      each.isFile(),
+    );
     const texts = files.map((each) => [each.name, readFileSync(join(each.parentPath, each.name), 'latin1')]);
     const all = [...texts, ['terminal', stderr + stdout], ['commit', gitIn(shop.remote, 'show', branch)]];
     const has = (text: string) => all.filter(([, content]) => content?.includes(text)).map(([name]) => name);
     expect([IN_FILE, IN_HOME, IN_VARIABLE].flatMap(has)).toEqual([]);
-    for (const text of ['is the private file api/.env', 'has a secret of DATABASE_URL', 'echo [removed] [removed] [removed]'])
+    for (const text of [
+      'is the private file api/.env',
+      'has a secret of DATABASE_URL',
+      'echo [removed] [removed] [removed]',
+    ])
       expect(has(text)).not.toEqual([]);
   });
 });

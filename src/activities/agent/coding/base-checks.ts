@@ -30,7 +30,13 @@ export async function checkBase(
   for (const check of spec.stage.verify) {
     // It reads a result of the agent.
     if (check.command.some((word) => validateTemplate(word, names) !== undefined)) continue;
-    const result = await runCheck({ ...check, command: renderCommand(check.command, names) }, place, spec, deps, signal);
+    const result = await runCheck(
+      { ...check, command: renderCommand(check.command, names) },
+      place,
+      spec,
+      deps,
+      signal,
+    );
     if (!result.passed) failed.push({ ...result, name: check.title ?? check.name });
   }
   return failed;
@@ -103,16 +109,21 @@ export function withProgress<T>(
     clearTimeout(timer);
     timer = setTimeout(() => report(Math.min(pauseMs * 1.2, LONGEST_PAUSE_MS)), pauseMs);
   };
-  return withStoredLog(id, store, (step) => step(), async (onLog) => {
-    onLog(() => started.map(({ title, readOutput }) => `$ ${title}\n${readOutput()}`).join('\n'));
-    try {
-      return await run(({ title, name }: Check, readOutput) => {
-        started.push({ title: title ?? name, readOutput });
-        report(FIRST_REPORT_MS);
-      });
-    } finally {
-      clearTimeout(timer);
-      await reporting;
-    }
-  });
+  return withStoredLog(
+    id,
+    store,
+    (step) => step(),
+    async (onLog) => {
+      onLog(() => started.map(({ title, readOutput }) => `$ ${title}\n${readOutput()}`).join('\n'));
+      try {
+        return await run(({ title, name }: Check, readOutput) => {
+          started.push({ title: title ?? name, readOutput });
+          report(FIRST_REPORT_MS);
+        });
+      } finally {
+        clearTimeout(timer);
+        await reporting;
+      }
+    },
+  );
 }

@@ -5,6 +5,7 @@ import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { keepLastBytes, truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { startRound } from '../../../policy/agent/rounds.ts';
+import { maskSecrets } from '../../../policy/passed-secrets.ts';
 import { SigningError } from '../../git/author.ts';
 import { commitTree } from '../../git/commit.ts';
 import { readTemplate } from '../../git/conventions.ts';
@@ -88,7 +89,7 @@ async function makeChange(
         if (leak !== undefined) throw new GitError(leak);
         if (!runsMessageHook(hooks, spec)) return message;
         const { result, message: edited } = await runMessageHook(message, hooks, spec, deps, signal);
-        if (result.passed) return edited;
+        if (result.passed) return maskSecrets(edited, deps.passed?.secrets);
         throw new RefusedMessage(
           `The hook ${MESSAGE_HOOK} refuses the message "${message.split('\n')[0]}". Write another, and keep the files.\n${result.output ?? result.detail}`,
         );

@@ -65,11 +65,21 @@ export async function setUp(
 ): Promise<CheckResult | undefined> {
   const blocked = await writeCopies(place.cwd, deps.passed?.copies);
   if (blocked !== undefined)
-    return { name: 'setup', passed: false, detail: `${blocked} cannot be copied, because its folder is a link or a file` };
+    return {
+      name: 'setup',
+      passed: false,
+      detail: `${blocked} cannot be copied, because its folder is a link or a file`,
+    };
   const { setup: command } = spec.stage.repository ?? {};
   if (command === undefined) return undefined;
   const title = toValidTitle((command[1] === '-c' ? command.slice(2) : command).join(' '));
-  const result = await runCheck({ name: 'setup', title, command, timeoutSeconds: SETUP_SECONDS }, place, spec, deps, signal);
+  const result = await runCheck(
+    { name: 'setup', title, command, timeoutSeconds: SETUP_SECONDS },
+    place,
+    spec,
+    deps,
+    signal,
+  );
   return result.passed ? undefined : result;
 }
 

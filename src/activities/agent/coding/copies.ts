@@ -41,7 +41,9 @@ export async function readCopies(
     if (await git(['ls-files', '--', `:(literal)${name}`], call))
       return refuse('git tracks it, so the clone has the pushed version. Leave it out, and push your changes to it');
     if ((await askGit(['check-ignore', '--', `./${name}`], call)) === undefined)
-      return refuse(`git does not ignore it. Commit and push it, or run: echo ${quoteForShell(`/${name}`)} >> .gitignore`);
+      return refuse(
+        `git does not ignore it. Commit and push it, or run: echo ${quoteForShell(`/${name}`)} >> .gitignore`,
+      );
   }
   return copies;
 }
@@ -52,7 +54,9 @@ export function findRoot(folder: string, options: GitOptions): Promise<string> {
 
 /** Returns the copies for the home folder, by their paths in it. */
 export function selectHomeCopies(copies: Copies = new Map()): Copies {
-  return new Map([...copies].flatMap(([name, bytes]) => (name.startsWith(HOME) ? [[name.slice(HOME.length), bytes]] : [])));
+  return new Map(
+    [...copies].flatMap(([name, bytes]) => (name.startsWith(HOME) ? [[name.slice(HOME.length), bytes]] : [])),
+  );
 }
 
 /** Writes the copies of the repository into a clone. Returns the first one whose folder is a link or a file there. */

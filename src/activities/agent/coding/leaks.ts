@@ -27,11 +27,14 @@ export async function findLeak(
     const [copied] = [...copies].find(([its, bytes]) => its === name || (size > 0 && bytes.equals(content))) ?? [];
     if (copied !== undefined)
       return `${shown} is the private file ${copied}, which must not be pushed. Remove it from the change, or let git ignore it.`;
-    for (const { name: source, value } of secrets.filter((each) => content.includes(each.value) || name.includes(each.value))) {
+    for (const { name: source, value } of secrets.filter(
+      (each) => content.includes(each.value) || name.includes(each.value),
+    )) {
       // Git reads each line as a pattern, and the lines of such a value are secrets of their own.
       if (value.includes('\n')) continue;
       const known = await tryGit(['grep', '--quiet', '--fixed-strings', '-f', '-', 'HEAD'], { ...own, input: value });
-      if (!known.ok) return `${shown} has a secret of ${source}, which must not be pushed. Remove the value from the file.`;
+      if (!known.ok)
+        return `${shown} has a secret of ${source}, which must not be pushed. Remove the value from the file.`;
     }
   }
   return undefined;

@@ -25,11 +25,15 @@ interface Checked {
 }
 
 export type Prepared =
-  | (Checked & { readonly coding?: CodingState; readonly warning?: string | undefined })
-  | { readonly fault: string };
+  (Checked & { readonly coding?: CodingState; readonly warning?: string | undefined }) | { readonly fault: string };
 
 /** Clones the repository of a coding agent's stage, and runs its set-up and the first checks there. */
-export async function prepareClone(id: string, spec: AgentRunInput, given: AgentDeps, signal: AbortSignal): Promise<Prepared> {
+export async function prepareClone(
+  id: string,
+  spec: AgentRunInput,
+  given: AgentDeps,
+  signal: AbortSignal,
+): Promise<Prepared> {
   const { agent, repository } = spec.stage;
   await ensureWorkspace(spec, given);
   const folders = foldersOf(spec, given);
@@ -73,7 +77,8 @@ async function checkClone(
   const options = { env: deps.hostEnv, signal };
   const isBaseChecked = spec.stage.repository?.onBaseFailure !== undefined;
   const failed = await setUp(place, spec, deps, signal);
-  const results = failed === undefined || isBaseChecked ? await runPhaseChecks(spec, 'PREFLIGHT', deps, signal, place) : [failed];
+  const results =
+    failed === undefined || isBaseChecked ? await runPhaseChecks(spec, 'PREFLIGHT', deps, signal, place) : [failed];
   const ofHook = failed === undefined ? await tryMessageHook(spec, deps, signal) : undefined;
   const started = { results, ofHook, startDigest: await treeDigest({ tree, gitFolder }, options) };
   if (!isBaseChecked || results.some(({ passed }) => !passed)) return started;

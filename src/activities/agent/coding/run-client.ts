@@ -130,7 +130,11 @@ async function prepareLaunch(
       ...confinement,
       write: isPlan ? start.write : [tree, ...start.write],
       read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? []), ...cloud.read],
-      hosts: [...client.hosts, ...cloud.hosts, ...listModelHosts(client, selectVariables(deps.hostEnv, client.variables))],
+      hosts: [
+        ...client.hosts,
+        ...cloud.hosts,
+        ...listModelHosts(client, selectVariables(deps.hostEnv, client.variables)),
+      ],
     },
   };
 }

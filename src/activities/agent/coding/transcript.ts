@@ -31,7 +31,12 @@ export class Transcript {
   private readonly calls: Pick<TurnCalls, 'allowed'>;
   private readonly secrets: readonly PassedSecret[];
 
-  constructor(client: Client, events: Transcript['events'], calls: Transcript['calls'], secrets: readonly PassedSecret[] = []) {
+  constructor(
+    client: Client,
+    events: Transcript['events'],
+    calls: Transcript['calls'],
+    secrets: readonly PassedSecret[] = [],
+  ) {
     this.secrets = secrets;
     this.client = client;
     this.events = events;

@@ -54,7 +54,11 @@ export interface LogTail {
 }
 
 /** Reads output as it arrives and keeps the last `maxBytes`. */
-export function keepLogTail(streams: readonly Readable[], maxBytes: number, secrets?: readonly PassedSecret[]): LogTail {
+export function keepLogTail(
+  streams: readonly Readable[],
+  maxBytes: number,
+  secrets?: readonly PassedSecret[],
+): LogTail {
   let chunks: Buffer[] = [];
   let length = 0;
   let isCut = false;
