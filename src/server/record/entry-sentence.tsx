@@ -56,6 +56,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'approval.ended': ['The request {what} {ended}'],
   'approval.allowed_again': ['{by} let the agent ask again'],
   'approval.vote_removed': ['The vote of {by} was removed'],
+  'approval.taken_back': ['{by} took back the approval of {what}', 'rejected'],
   'approval.undelivered': ['Approvers were not notified of {what}', 'failed'],
   'draft.created': ['The action {what} was recorded'],
   'draft.edited': ['{by} edited {what}'],
