@@ -7,6 +7,7 @@ import { Diff } from './diff.tsx';
 import { ValueWithOptionalEditField } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
+import { Markdown } from './markdown.tsx';
 import { Pairs, Values } from './values.tsx';
 import type { Pair } from './values.tsx';
 
@@ -23,7 +24,11 @@ const TEXTS = new Map([
   ['github_comment', ['body', 'wants to post']],
   ['social_post', ['text', 'wants to post']],
   ['plan', ['plan', 'asks you to approve this plan']],
+  ['answer', ['answer', 'answers']],
 ]);
+
+// These texts are only read. Others are sent as they are, so they are shown literally.
+const MARKDOWN_KINDS = ['plan', 'answer'];
 
 /** Shows a comment as text, a command as a command, and other actions as names and values. */
 export function ActionView({ action, who, isEdited = false, edits }: ActionProps): Html {
@@ -35,9 +40,13 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
     return (
       <Quote who={createCaption(wish)}>
         <ValueWithOptionalEditField name={textName} value={text} edits={edits}>
-          <CollapsibleText text={text}>
-            <Paragraphs text={text} />
-          </CollapsibleText>
+          {MARKDOWN_KINDS.includes(kind) ? (
+            <Markdown text={text} />
+          ) : (
+            <CollapsibleText text={text}>
+              <Paragraphs text={text} />
+            </CollapsibleText>
+          )}
         </ValueWithOptionalEditField>
         <RemainingMembers target={target} payload={omitMember(payload, textName)} edits={edits} />
       </Quote>
@@ -62,7 +71,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       <Quote who={createCaption('wants to change')}>
         <RemainingMembers target={target} payload={omitMember(payload, 'diff')} edits={edits} />
         <ValueWithOptionalEditField name="diff" value={diff} edits={edits}>
-          <Diff files={parseDiff(diff)} />
+          <Diff files={parseDiff(diff)} name={findFileName(action)} />
         </ValueWithOptionalEditField>
       </Quote>
     );
@@ -72,6 +81,11 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       <ActionMembers target={target} payload={payload} edits={edits} />
     </Quote>
   );
+}
+
+function findFileName({ target, payload }: Action): string | undefined {
+  const { file, path, file_path: snake, filePath: camel } = { ...target, ...payload };
+  return [file, path, snake, camel].find((each) => typeof each === 'string');
 }
 
 type Where = Pick<Action, 'target' | 'payload'> & { readonly edits?: EditableFields | undefined };

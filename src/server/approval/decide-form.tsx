@@ -1,6 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
@@ -65,25 +65,31 @@ export function DecideForm(props: DecideProps): Html {
             <span class="for-run">. Allows the same up to {REPEAT_LIMITS.uses} more times in this run</span>
           )}
         </p>
+        {item.review?.mayRequestChanges === true && (
+          <p class="unsent-comments small" hidden>
+            Only “Request changes” sends your comments on lines.
+          </p>
+        )}
         <p class="buttons">
-          <button class="button" type="button" popovertarget="reject" data-key="r">
+          <button class="button button-reject" type="button" popovertarget="reject" data-key="r">
             Reject… <kbd aria-hidden="true">r</kbd>
           </button>
           {item.review?.mayRequestChanges === true && (
             <button class="button request-changes" type="button" popovertarget="changes">
-              Request changes…
+              {item.kind === 'answer' ? 'Reply' : 'Request changes'}
+              <span data-comment-count></span>…
             </button>
           )}
           {!isUnreadable && (
             <button
-              class={isIrreversible ? 'button' : 'button button-primary'}
+              class="button button-primary"
               name="verdict"
               value="approve"
               formaction={isIrreversible ? `${path}/confirm` : undefined}
               data-key="a"
               data-busy={isIrreversible ? undefined : 'Approving…'}
             >
-              {isIrreversible ? 'Approve…' : 'Approve'} <kbd aria-hidden="true">a</kbd>
+              {isIrreversible ? 'Approve…' : item.kind === 'answer' ? 'Accept' : 'Approve'} <kbd aria-hidden="true">a</kbd>
             </button>
           )}
         </p>
@@ -107,7 +113,7 @@ function ApproveButtonEffect({
   return (
     <>
       <span class="for-once">Allows this call once</span>
-      <span class="for-session">Allows this call until the session ends</span>
+      <span class="for-session">Allows this {readCodingAgentCall(item)?.isFromHook === true ? 'call' : 'tool'} until the session ends</span>
       {isIrreversible && ', after you confirm'}
     </>
   );
@@ -119,6 +125,8 @@ function approveButtonEffectText(item: InboxItem, isIrreversible: boolean, pause
   const approvals = item.votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = approvals + countMissingApprovals(item.needs);
   if (total > 1) return `${approves}: ${approvals + 1} of ${total} approvals`;
+  if (item.kind === 'answer') return 'Accepts the answer, and ends the task';
+  if (readCodingAgentCall(item) !== undefined && paused === undefined) return 'Allows this call once, as shown';
   if (!doesMandateExecuteAction(item)) return approves;
   return paused === undefined
     ? `${approves}. The action is executed at once`
@@ -195,7 +203,7 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
         <button class="button" type="button" popovertarget="reject">
           Back
         </button>
-        <button class="button button-primary" data-busy="Rejecting…">
+        <button class="button button-danger" data-busy="Rejecting…">
           Reject
         </button>
       </p>
@@ -205,6 +213,7 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
 
 /** Asks for the text with which the work returns to the agent. */
 export function ChangesSheet({ item, viewer }: FormProps): Html {
+  const isAnswer = item.kind === 'answer';
   return (
     <form
       class="sheet"
@@ -217,9 +226,11 @@ export function ChangesSheet({ item, viewer }: FormProps): Html {
     >
       <HiddenDecisionFields item={item} viewer={viewer} />
       <input type="hidden" name="verdict" value="reject" />
-      <h2 id="changes-title">Request changes</h2>
+      <input type="hidden" name="comments" />
+      <h2 id="changes-title">{isAnswer ? 'Reply' : 'Request changes'}</h2>
+      <ul class="comment-list small"></ul>
       <label class="field">
-        What should the agent change? <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
+        {isAnswer ? 'What should the agent do next?' : 'What should the agent change?'}{' '}<textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
       </label>
       <p class="small">The work returns to the agent with your text. You decide again about its next version.</p>
       <p class="buttons">
@@ -230,6 +241,17 @@ export function ChangesSheet({ item, viewer }: FormProps): Html {
           Send to the agent
         </button>
       </p>
+    </form>
+  );
+}
+
+export function TakeBackForm({ item, viewer }: FormProps): Html {
+  return (
+    <form class="take-back" method="post" action={`${requestPath(item.requestId)}/take-back`}>
+      <input type="hidden" name="form" value={viewer.formToken} />
+      <button class="button button-reject" data-busy="Taking back…">
+        Take back the approval
+      </button>
     </form>
   );
 }

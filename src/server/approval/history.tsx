@@ -7,7 +7,7 @@ import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest } from './request-summary.ts';
+import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
 import { Result } from './result.tsx';
 
 interface HistoryProps {
@@ -25,7 +25,7 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
       <h2>History</h2>
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
-        <dd>{escapeNonAscii(findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
+        <dd>{escapeNonAscii(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
         {accepted.map(({ decision, atMs }) => {
           const { by, edits } = decision;
           const { verb, reason } = describeVote(decision);

@@ -64,11 +64,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const found = await findApprovalRequest(store, id);
     const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
     const file = parseDiff(patch?.text ?? '')[Number(index)];
-    if (file === undefined) {
+    if (found === undefined || file === undefined) {
       return context.html(<MessagePage title="Not found" text={patch?.problem ?? 'The diff has no such file.'} />, 404);
     }
     const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
-    return context.html(<DiffFilePage viewer={context.get('viewer')} requestId={id} file={file} from={from} />);
+    const viewer = context.get('viewer');
+    const takesComments = mayDecide(found.item, viewer) && (await readReview(found.item, store))?.mayRequestChanges === true;
+    return context.html(<DiffFilePage {...{ viewer, file, from, takesComments }} requestId={id} />);
   });
 
   app.get('/requests/:id/confirm', async (context) => {
@@ -128,6 +130,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const id = context.req.param('id');
     const orders = ordersOf(context.get('session'), options);
     const { notice, status } = await runOrderWithNotice(() => orders.askAgain({ requestId: id }));
+    return showRequest(context, id, notice, status);
+  });
+
+  app.post('/requests/:id/take-back', async (context) => {
+    const id = context.req.param('id');
+    const orders = ordersOf(context.get('session'), options);
+    const { notice, status } = await runOrderWithNotice(() => orders.takeBack({ requestId: id }));
     return showRequest(context, id, notice, status);
   });
 

@@ -1,0 +1,54 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { truncate } from '../../contract/text.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { redactSecretsIn } from '../../policy/secrets.ts';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { summarizeRequest } from './request-summary.ts';
+
+/** Shows what is at stake: a title, a command, or a tool with its arguments on one line. */
+export function RequestTitle({ item }: { item: InboxItem }): Html {
+  const { sentence } = summarizeRequest(item);
+  const call = readCodingAgentCall(item);
+  if (call === undefined || item.context['isTitled'] === true)
+    return <span class="title-text">{escapeMisleadingCharacters(sentence)}</span>;
+  const { tool, input, command } = call;
+  if (command !== undefined) return <code class="title-text">{escapeNonAscii(sentence)}</code>;
+  if (sentence !== tool && !sentence.startsWith(`${tool}(`))
+    return <span class="title-text">{escapeNonAscii(sentence)}</span>;
+  return <CallLine tool={tool} input={input} />;
+}
+
+const MAX_ARGUMENTS = 6;
+const MAX_VALUE = 60;
+
+export function CallLine({ tool, input }: { tool: string; input: JsonObject }): Html {
+  const values = Object.entries(redactSecretsIn(input)).toSorted(([, a], [, b]) => rankValue(a) - rankValue(b));
+  return (
+    <span class="title-call">
+      <b>{escapeNonAscii(tool.replace(/^mcp__(.+?)__/, '$1/'))}</b>{' '}
+      <span class="arguments">
+        {values.slice(0, MAX_ARGUMENTS).map(([name, value]) => (
+          <>
+            <span>
+              {escapeMisleadingCharacters(shortenValue(name))} <b>{escapeMisleadingCharacters(shortenValue(value))}</b>
+            </span>{' '}
+          </>
+        ))}
+        {values.length > MAX_ARGUMENTS && '…'}
+      </span>
+    </span>
+  );
+}
+
+/** A narrow screen cuts the line off, so amounts come first and long texts last. */
+function rankValue(value: Json): number {
+  if (typeof value === 'number') return 0;
+  return JSON.stringify(value).length <= MAX_VALUE / 2 ? 1 : 2;
+}
+
+function shortenValue(value: Json): string {
+  const text = typeof value === 'string' && value.trim() !== '' ? value.replaceAll(/\r?\n/g, ' ↵ ') : JSON.stringify(value);
+  return text.length > MAX_VALUE ? `${truncate(text, MAX_VALUE - 1)}…` : text;
+}
