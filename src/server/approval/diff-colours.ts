@@ -1,12 +1,27 @@
 import { setImmediate } from 'node:timers/promises';
 import { diffWordsWithSpace } from 'diff';
-import type { createLowlight } from 'lowlight';
 import { ownValue } from '../../contract/own-value.ts';
 import type { DiffLine } from '../../policy/review/diff.ts';
 import { isPlainAscii } from '../../policy/review/file-flags.ts';
 
-type Highlighter = ReturnType<typeof createLowlight>;
-type SyntaxNode = ReturnType<Highlighter['highlight']>['children'][number];
+// The types of lowlight would add those of browsers to the whole project, so these describe the part that is used.
+interface Lowlight {
+  readonly common: object;
+  createLowlight(grammars: object): Highlighter;
+}
+
+interface Highlighter {
+  registered(language: string): boolean;
+  highlight(language: string, source: string): { readonly children: readonly SyntaxNode[] };
+}
+
+type SyntaxNode =
+  | { readonly type: 'text'; readonly value: string }
+  | {
+      readonly type: 'element';
+      readonly properties: { readonly className: readonly string[] };
+      readonly children: readonly SyntaxNode[];
+    };
 
 /** A part of a line with one look. */
 export interface LinePiece {
@@ -36,7 +51,7 @@ const COLOURS: Readonly<Record<string, string>> = Object.fromEntries(
 let highlighter: Promise<Highlighter> | undefined;
 
 async function loadHighlighter(): Promise<Highlighter> {
-  const lowlight = await import('lowlight');
+  const lowlight = (await import('lowlight' satisfies string)) as Lowlight;
   return lowlight.createLowlight(lowlight.common);
 }
 
@@ -84,10 +99,10 @@ function listChunks(lines: readonly DiffLine[]): DiffLine[][] {
 function toLines(nodes: readonly SyntaxNode[], colour?: string, lines: LinePiece[][] = [[]]): LinePiece[][] {
   for (const node of nodes) {
     if (node.type === 'element') {
-      const [scope] = [node.properties['className']].flat();
-      toLines(node.children, ownValue(COLOURS, String(scope)) ?? colour, lines);
+      const [scope = ''] = node.properties.className;
+      toLines(node.children, ownValue(COLOURS, scope) ?? colour, lines);
+      continue;
     }
-    if (node.type !== 'text') continue;
     for (const [index, text] of node.value.split('\n').entries()) {
       if (index > 0) lines.push([]);
       if (text !== '') lines.at(-1)?.push({ text, colour });

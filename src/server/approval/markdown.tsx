@@ -30,11 +30,13 @@ function renderUntilClose(tokens: Iterator<Token, undefined>): Html[] {
   return parts;
 }
 
-function renderElement({ type, tag: Tag, hidden, info }: Token, children: readonly Html[]): Html {
+function renderElement({ type, tag, hidden, info }: Token, children: readonly Html[]): Html {
   if (hidden) return <>{children}</>;
   // The headings of an agent must not look like sections of the page.
   if (type === 'heading_open') return <p class="markdown-heading">{children}</p>;
   if (type === 'list_item_open') return <li value={info === '' ? undefined : info}>{children}</li>;
+  // The parser takes the names of elements from its rules, never from the text.
+  const Tag = tag as 'p';
   return <Tag>{children}</Tag>;
 }
 

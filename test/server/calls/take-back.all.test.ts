@@ -68,9 +68,10 @@ describeOnSharedDatabases('taking an approval back', (useDatabase) => {
     const { call, requestId } = await approvedCall();
     const { store } = world.mandate;
     const isRejected = async (): Promise<boolean> => (await store.requests.get(requestId))?.state.draft?.status === 'rejected';
-    const absent = {
+    const absent: OrderSender = {
+      operate: () => Promise.reject(new Error('No run takes part.')),
       send: (name) => until('the rejection', isRejected).then(() => unappliedAnswer(name, 'Recorded', 'No worker.')),
-    } as OrderSender;
+    };
     const sender = createDirectSender(
       { connect: (work) => work(absent), tellRun: async () => undefined },
       { store, trustNamespace: true, operators: undefined },
