@@ -2,13 +2,11 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen } from '../../policy/approval/request-state.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
-import { Result } from './result.tsx';
 
 interface HistoryProps {
   readonly item: InboxItem;
@@ -16,7 +14,7 @@ interface HistoryProps {
   readonly viewer: Viewer;
 }
 
-/** Lists who asked, who decided with which comment, and the result. */
+/** Lists who asked, and who decided with which comment. */
 export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps): Html {
   const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
@@ -42,14 +40,6 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
             </>
           );
         })}
-        {!isOpen(item) && (
-          <>
-            <dt>Result</dt>
-            <dd>
-              <Result state={state} />
-            </dd>
-          </>
-        )}
       </dl>
     </section>
   );

@@ -17,7 +17,7 @@ import type { InboxFilter } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, extractInboxItems, ROWS_PER_PAGE } from './requests.tsx';
+import { findApprovalRequest, loadItems, ROWS_PER_PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { batchDecisionKey } from './similar-requests.ts';
 
@@ -112,15 +112,13 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
           { ...texts, who, priority: only === 'critical' ? 'P0' : undefined, overdue: only === 'overdue' },
           after,
         );
-    const ids = rows.map(({ requestId }) => requestId);
-    const items = extractInboxItems(await store.requests.listStates({ ids, limit: ROWS_PER_PAGE }));
     const unfiltered = await (tab === 'decided'
       ? store.requestPages.listClosedRows(ROWS_FOR_FILTERS)
       : store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
     return context.html(
       <InboxPage
         {...{ viewer, selection, rows, decided, unfiltered }}
-        items={new Map(items.map((item) => [item.requestId, item]))}
+        items={await loadItems(store.requests, rows)}
         hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
         alarms={await loadAlarmsExceptGlobalStop(store)}
         pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}

@@ -6,7 +6,6 @@ import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findProject } from '../../contract/approval/inbox-row.ts';
-import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
@@ -115,7 +114,6 @@ export function RequestPage(props: RequestProps): Html {
         <div class="request-body">
           {item.review !== undefined && <EvidenceSections review={item.review} title={summary.sentence} isBrief={patches.length > 0} />}
           <PatchSections patches={patches} requestId={item.requestId} />
-          {item.review?.command !== undefined && <TryCommand command={item.review.command} />}
           {call === undefined ? (
             <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
@@ -152,7 +150,8 @@ export function RequestPage(props: RequestProps): Html {
             <CannotDecideNotice item={item} state={state} viewer={viewer} next={place.upNext[0]} />
           )}
           {mayAskAgain && <AllowAskingAgainForm item={item} viewer={viewer} />}
-          <UpNext rows={place.upNext} clock={clock} />
+          {item.review?.command !== undefined && <TryCommand command={item.review.command} />}
+          <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
       {isMine && <RejectSheet item={item} viewer={viewer} />}
@@ -196,7 +195,7 @@ function CannotDecideNotice({
   state,
   viewer,
   next,
-}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: InboxRow | undefined }): Html {
+}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: InboxItem | undefined }): Html {
   const { endedAtMs } = state.question?.approval ?? {};
   const decidedAt = endedAtMs === undefined ? undefined : new Date(endedAtMs).toISOString();
   return (
@@ -217,17 +216,17 @@ function CannotDecideNotice({
   );
 }
 
-function UpNext({ rows, clock }: { rows: readonly InboxRow[]; clock: Clock }): Html {
-  if (rows.length === 0) return <></>;
+function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock }): Html {
+  if (items.length === 0) return <></>;
   return (
     <aside class="up-next small">
       <h2>Up next</h2>
       <ul>
-        {rows.map((row) => (
+        {items.map((item) => (
           <li>
-            <a href={requestPath(row.requestId)}>
-              <span>{escapeMisleadingCharacters(row.summary ?? row.title)}</span>{' '}
-              <Deadline deadline={row.deadline} clock={clock} />
+            <a href={requestPath(item.requestId)}>
+              <RequestTitle item={item} />{' '}
+              <Deadline deadline={item.deadline} clock={clock} />
             </a>
           </li>
         ))}

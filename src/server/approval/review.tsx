@@ -76,17 +76,17 @@ function EvidenceBadges({ evidence: { checks, deniedCount, isSandboxed } }: { ev
 /** Shows the command that fetches the commit of a review. */
 export function TryCommand({ command }: { command: string }): Html {
   return (
-    <section>
-      <h2>Try the change</h2>
-      <div class="copyable">
-        <pre>
-          <code>{escapeNonAscii(command)}</code>
-        </pre>
-        <button class="button" type="button" data-copy={command} hidden>
-          Copy
-        </button>
-      </div>
-    </section>
+    <details class="strip try-command">
+      <summary>
+        <Icon name="right" tone="arrow" /> Try the change on your machine
+      </summary>
+      <pre>
+        <code>{escapeNonAscii(command)}</code>
+      </pre>
+      <button class="button" type="button" data-copy={command} hidden>
+        Copy
+      </button>
+    </details>
   );
 }
 

@@ -81,7 +81,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     const id = ana.slice(4, 20);
     expect(ended).toMatchObject({ exitCode: 0, stderr: '' });
     expect(ended.stdout).toBe(
-      `Decision "approve" by ana, the owner of token ${id}: accepted. Request ${requestId} is approved\nDigest of the action: ${digest}`,
+      `Approved: ${(await itemOf(requestId)).title}\nDecision "approve" by ana, the owner of token ${id}: accepted. Request ${requestId} is approved\nDigest of the action: ${digest}`,
     );
     expect(JSON.parse(again.stdout)).toMatchObject({ requestId, digest, outcome: 'AlreadyDecided' });
     expect(again.exitCode).toBe(3);
