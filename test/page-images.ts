@@ -147,7 +147,12 @@ async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
     .listInbox({ who: 'ana', limit: 100 })
     .then((rows) => rows.filter(({ kind }) => kind === TOOL_CALL));
   const session = '/sessions/claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10';
-  return { call: `/requests/${request?.requestId ?? ''}`, mcp: `/requests/${mcp?.requestId ?? ''}`, sessions: '/sessions', session };
+  return {
+    call: `/requests/${request?.requestId ?? ''}`,
+    mcp: `/requests/${mcp?.requestId ?? ''}`,
+    sessions: '/sessions',
+    session,
+  };
 }
 
 /** Asks for the review of a recorded change, and returns the path of its request. */

@@ -27,7 +27,9 @@ export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 
     }
     const message = `Took back the approval of ${question.subject.title}. The call does not run, and the agent reads a rejection.`;
     const isRepeated = question.approval.rejections.some(({ decisionId }) => decisionId === orderId);
-    const answer: Answer | undefined = isRepeated ? { outcome: 'accepted', message } : refuseTakeBack(current.state, by);
+    const answer: Answer | undefined = isRepeated
+      ? { outcome: 'accepted', message }
+      : refuseTakeBack(current.state, by);
     if (answer !== undefined) return { createCallerAnswer: () => answer };
 
     const changes = createEmptyChanges();

@@ -115,7 +115,9 @@ async function runDecision(
       by === undefined ? escapeControls(decider.name) : `${escapeControls(by)}, ${escapeControls(decider.name)}`;
     const why = message === undefined ? '' : `. ${escapeControls(localizeTimes(message))}`;
     return [
-      ...(shown !== undefined && decided.outcome === 'accepted' ? [describeDecided(shown, verdict, decided.status, changes)] : []),
+      ...(shown !== undefined && decided.outcome === 'accepted'
+        ? [describeDecided(shown, verdict, decided.status, changes)]
+        : []),
       changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
         ? `Changes requested by ${who}. The work returns to the agent.`
         : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${requestStatusText(decided)}${why}`,
@@ -135,7 +137,12 @@ async function runDecision(
 }
 
 /** Returns, for example, `Approved: refund(order: "A-17", amount: 90)`. */
-function describeDecided(item: InboxItem, verdict: DecisionRequest['verdict'], status: string, changes?: string): string {
+function describeDecided(
+  item: InboxItem,
+  verdict: DecisionRequest['verdict'],
+  status: string,
+  changes?: string,
+): string {
   const { summary, title } = toInboxRow(item);
   const ended = verdict === 'approve' ? 'Approved' : changes === undefined ? 'Rejected' : 'Returned';
   return `${status === 'approved' || status === 'rejected' ? ended : `Voted to ${verdict}`}: ${escapeControls(summary ?? title)}`;
@@ -170,10 +177,13 @@ function requireRounds(item: InboxItem): void {
 function requireSessionApprovalEdit(item: InboxItem): JsonObject {
   const edit = createAllowForSessionEdit(item);
   if (edit !== undefined) return edit;
-  throw usageError(`--session is only for calls of coding agents and MCP tools. Remove --session for request ${item.requestId}`, {
-    field: 'session',
-    hint: `Approve the request without --session: mandate approve ${item.requestId}`,
-  });
+  throw usageError(
+    `--session is only for calls of coding agents. That includes their MCP tools. Remove --session for request ${item.requestId}`,
+    {
+      field: 'session',
+      hint: `Approve the request without --session: mandate approve ${item.requestId}`,
+    },
+  );
 }
 
 function isDecisionStored({ outcome }: DecisionOutcome): boolean {

@@ -53,7 +53,10 @@ export function toInboxRow(item: InboxItem): InboxRow {
 
 export function findProject({ context, action: { target } }: InboxItem): string | undefined {
   const named = [context['project'], context['repository'], target['repository'], target['repo'], target['remote']];
-  const name = named.find((each) => typeof each === 'string')?.split(/[/:]/).findLast((part) => part !== '');
+  const name = named
+    .find((each) => typeof each === 'string')
+    ?.split(/[/:]/)
+    .findLast((part) => part !== '');
   return name && truncate(name.replace(/\.git$/, ''), MAX_NAME);
 }
 

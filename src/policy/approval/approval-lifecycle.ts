@@ -152,7 +152,10 @@ export class ApprovalLifecycle {
   }
 
   /** Turns an approval into a rejection by one of the people who gave it. */
-  takeBack({ by, decisionId, reason }: { by: string; decisionId: string; reason?: string | undefined }, atMs: number): void {
+  takeBack(
+    { by, decisionId, reason }: { by: string; decisionId: string; reason?: string | undefined },
+    atMs: number,
+  ): void {
     const { approval } = this;
     const vote = { by, decisionId, reason: reason === undefined ? TAKEN_BACK : `${TAKEN_BACK}: ${reason}` };
     this.addFact('approval.taken_back', { by, digest: approval.digest, ...omitUndefined({ reason }) });

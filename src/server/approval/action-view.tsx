@@ -16,6 +16,8 @@ interface ActionProps {
   readonly who: string;
   /** Whether this is the version of an approver. */
   readonly isEdited?: boolean;
+  /** Whether its text is only read. A text that is sent must be shown literally. */
+  readonly isMarkdown?: boolean;
   readonly edits?: EditableFields | undefined;
 }
 
@@ -27,11 +29,8 @@ const TEXTS = new Map([
   ['answer', ['answer', 'answers']],
 ]);
 
-// These texts are only read. Others are sent as they are, so they are shown literally.
-const MARKDOWN_KINDS = ['plan', 'answer'];
-
 /** Shows a comment as text, a command as a command, and other actions as names and values. */
-export function ActionView({ action, who, isEdited = false, edits }: ActionProps): Html {
+export function ActionView({ action, who, isEdited = false, isMarkdown = false, edits }: ActionProps): Html {
   const { kind, payload, target } = action;
   const createCaption = (words: string): string => (isEdited ? `Version of ${who}` : `${who} ${words}`);
   const [textName = '', wish = ''] = TEXTS.get(kind) ?? [];
@@ -40,7 +39,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
     return (
       <Quote who={createCaption(wish)}>
         <ValueWithOptionalEditField name={textName} value={text} edits={edits}>
-          {MARKDOWN_KINDS.includes(kind) ? (
+          {isMarkdown ? (
             <Markdown text={text} />
           ) : (
             <CollapsibleText text={text}>

@@ -7,7 +7,7 @@ import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
 import { DECIDE_FORM } from './editable.tsx';
-import { doesMandateExecuteAction, countMissingApprovals, requestPath } from './request-summary.ts';
+import { doesMandateExecuteAction, countMissingApprovals, isAnswer, requestPath } from './request-summary.ts';
 import type { RequestSummary } from './request-summary.ts';
 
 export interface FormProps {
@@ -76,7 +76,7 @@ export function DecideForm(props: DecideProps): Html {
           </button>
           {item.review?.mayRequestChanges === true && (
             <button class="button request-changes" type="button" popovertarget="changes">
-              {item.kind === 'answer' ? 'Reply' : 'Request changes'}
+              {isAnswer(item) ? 'Reply' : 'Request changes'}
               <span data-comment-count></span>…
             </button>
           )}
@@ -89,7 +89,7 @@ export function DecideForm(props: DecideProps): Html {
               data-key="a"
               data-busy={isIrreversible ? undefined : 'Approving…'}
             >
-              {isIrreversible ? 'Approve…' : item.kind === 'answer' ? 'Accept' : 'Approve'} <kbd aria-hidden="true">a</kbd>
+              {isIrreversible ? 'Approve…' : isAnswer(item) ? 'Accept' : 'Approve'} <kbd aria-hidden="true">a</kbd>
             </button>
           )}
         </p>
@@ -113,7 +113,9 @@ function ApproveButtonEffect({
   return (
     <>
       <span class="for-once">Allows this call once</span>
-      <span class="for-session">Allows this {readCodingAgentCall(item)?.isFromHook === true ? 'call' : 'tool'} until the session ends</span>
+      <span class="for-session">
+        Allows this {readCodingAgentCall(item)?.isFromHook === true ? 'call' : 'tool'} until the session ends
+      </span>
       {isIrreversible && ', after you confirm'}
     </>
   );
@@ -125,7 +127,7 @@ function approveButtonEffectText(item: InboxItem, isIrreversible: boolean, pause
   const approvals = item.votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = approvals + countMissingApprovals(item.needs);
   if (total > 1) return `${approves}: ${approvals + 1} of ${total} approvals`;
-  if (item.kind === 'answer') return 'Accepts the answer, and ends the task';
+  if (isAnswer(item)) return 'Accepts the answer, and ends the task';
   if (readCodingAgentCall(item) !== undefined && paused === undefined) return 'Allows this call once, as shown';
   if (!doesMandateExecuteAction(item)) return approves;
   return paused === undefined
@@ -213,7 +215,6 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
 
 /** Asks for the text with which the work returns to the agent. */
 export function ChangesSheet({ item, viewer }: FormProps): Html {
-  const isAnswer = item.kind === 'answer';
   return (
     <form
       class="sheet"
@@ -227,10 +228,11 @@ export function ChangesSheet({ item, viewer }: FormProps): Html {
       <HiddenDecisionFields item={item} viewer={viewer} />
       <input type="hidden" name="verdict" value="reject" />
       <input type="hidden" name="comments" />
-      <h2 id="changes-title">{isAnswer ? 'Reply' : 'Request changes'}</h2>
+      <h2 id="changes-title">{isAnswer(item) ? 'Reply' : 'Request changes'}</h2>
       <ul class="comment-list small"></ul>
       <label class="field">
-        {isAnswer ? 'What should the agent do next?' : 'What should the agent change?'}{' '}<textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
+        {isAnswer(item) ? 'What should the agent do next?' : 'What should the agent change?'}{' '}
+        <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
       </label>
       <p class="small">The work returns to the agent with your text. You decide again about its next version.</p>
       <p class="buttons">

@@ -60,7 +60,9 @@ async function loadHighlighter(): Promise<Highlighter> {
  * outside ASCII, which must be escaped as a whole.
  */
 export async function splitLines(path: string, lines: readonly DiffLine[]): Promise<Map<DiffLine, LinePiece[]>> {
-  const pieces = new Map(lines.filter(isSplittable).map((line): [DiffLine, LinePiece[]] => [line, [{ text: line.text }]]));
+  const pieces = new Map(
+    lines.filter(isSplittable).map((line): [DiffLine, LinePiece[]] => [line, [{ text: line.text }]]),
+  );
   const grammars = await (highlighter ??= loadHighlighter());
   const language = path.slice(path.search(/[^./]*$/)).toLowerCase();
   for (const chunk of listChunks(lines)) {

@@ -21,7 +21,13 @@ export interface InboxSelection {
   readonly agent?: string | undefined;
 }
 
-export function readSelection({ tab: wanted, q, only, project, agent }: Readonly<Record<string, string>>): InboxSelection {
+export function readSelection({
+  tab: wanted,
+  q,
+  only,
+  project,
+  agent,
+}: Readonly<Record<string, string>>): InboxSelection {
   const tab = wanted === 'all' || wanted === 'decided' ? wanted : 'mine';
   return {
     tab,
@@ -84,7 +90,10 @@ export function InboxFilters({ selection, rows }: { selection: InboxSelection; r
               </summary>
               <p>
                 {[undefined, ...values].map((value) => (
-                  <a href={inboxPath({ ...selection, [field]: value })} aria-current={value === chosen ? 'true' : undefined}>
+                  <a
+                    href={inboxPath({ ...selection, [field]: value })}
+                    aria-current={value === chosen ? 'true' : undefined}
+                  >
                     {value === undefined ? all : escapeMisleadingCharacters(show(value))}
                   </a>
                 ))}

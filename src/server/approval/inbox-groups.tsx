@@ -51,16 +51,17 @@ export function InboxGroups({ rows, pipelines, items, mayDecide, viewer, isCompl
               {name} {isComplete && <span class="count">{members.length}</span>}
             </h2>
             <ul class="rows">
-              {listEntries(members, (similar) => mayDecide && name !== 'Waiting now' && similar.every(mayJoinBatch)).map(
-                ([row, ...others]) => {
-                  const item = items.get(row?.requestId ?? '');
-                  if (row === undefined || item === undefined) return <></>;
-                  const pipeline = pipelines.get(row.runId ?? '');
-                  if (others.length === 0) return <RequestRow {...{ row, item, pipeline, clock }} />;
-                  const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
-                  return <BatchDecisionForm pipeline={pipeline} first={item} items={batch} viewer={viewer} />;
-                },
-              )}
+              {listEntries(
+                members,
+                (similar) => mayDecide && name !== 'Waiting now' && similar.every(mayJoinBatch),
+              ).map(([row, ...others]) => {
+                const item = items.get(row?.requestId ?? '');
+                if (row === undefined || item === undefined) return <></>;
+                const pipeline = pipelines.get(row.runId ?? '');
+                if (others.length === 0) return <RequestRow {...{ row, item, pipeline, clock }} />;
+                const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
+                return <BatchDecisionForm pipeline={pipeline} first={item} items={batch} viewer={viewer} />;
+              })}
             </ul>
           </section>
         ))}

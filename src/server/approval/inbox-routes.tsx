@@ -107,7 +107,11 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
       decided = [],
       end,
     } = tab === 'decided'
-      ? await listClosedRequests({ ...texts, statuses: only && STATUSES[only], after: splitCursor(after, DECIDED_ORDER) })
+      ? await listClosedRequests({
+          ...texts,
+          statuses: only && STATUSES[only],
+          after: splitCursor(after, DECIDED_ORDER),
+        })
       : await listOpenRequests(
           { ...texts, who, priority: only === 'critical' ? 'P0' : undefined, overdue: only === 'overdue' },
           after,

@@ -53,14 +53,7 @@ export function InboxPage(props: InboxProps): Html {
             {listSelected({ ...selection, q: undefined }).map(([name, value]) => (
               <input type="hidden" name={name} value={value} />
             ))}
-            <input
-              type="search"
-              name="q"
-              value={q}
-              aria-label="Search requests"
-              placeholder="Search"
-              data-key="/"
-            />
+            <input type="search" name="q" value={q} aria-label="Search requests" placeholder="Search" data-key="/" />
           </form>
         </>
       }
@@ -123,7 +116,10 @@ interface TabProps {
 
 function Tab({ tab, now, count, children }: TabProps): Html {
   return (
-    <a href={inboxPath({ tab, project: now.project, agent: now.agent })} aria-current={tab === now.tab ? 'page' : undefined}>
+    <a
+      href={inboxPath({ tab, project: now.project, agent: now.agent })}
+      aria-current={tab === now.tab ? 'page' : undefined}
+    >
       {children} {count !== undefined && <span class="count">{count.toLocaleString('en')}</span>}
     </a>
   );
@@ -144,7 +140,8 @@ function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): 
         icon="filter"
         title={
           <>
-            {what} {(project ?? agent) !== undefined && search === '' && 'match these filters'}{search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
+            {what} {(project ?? agent) !== undefined && search === '' && 'match these filters'}
+            {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
           </>
         }
       >

@@ -42,7 +42,10 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const repetitions = countAllowedRepetitions(standingApproval, first);
   const missing = countMissingApprovals(item.needs);
   return (
-    <Notice liveUpdateName="decided" action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}>
+    <Notice
+      liveUpdateName="decided"
+      action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
+    >
       <>
         You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}

@@ -17,7 +17,12 @@ interface Props {
 }
 
 /** Folds a long text behind "Show all". The whole text is part of the page, so that the browser's search finds it. */
-export function CollapsibleText({ text, show = escapeMisleadingCharacters, isBrief = false, children = show(text) }: Props): Html {
+export function CollapsibleText({
+  text,
+  show = escapeMisleadingCharacters,
+  isBrief = false,
+  children = show(text),
+}: Props): Html {
   const lines = text.split('\n');
   const height = lines.reduce((sum, line) => sum + Math.max(1, Math.ceil(line.length / CHARACTERS_PER_LINE)), 0);
   if (height <= (isBrief ? BRIEF_LINES : MAX_LINES) && text.length <= MAX_CHARACTERS) return <>{children}</>;

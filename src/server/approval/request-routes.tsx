@@ -69,7 +69,8 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     }
     const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
     const viewer = context.get('viewer');
-    const takesComments = mayDecide(found.item, viewer) && (await readReview(found.item, store))?.mayRequestChanges === true;
+    const takesComments =
+      mayDecide(found.item, viewer) && (await readReview(found.item, store))?.mayRequestChanges === true;
     return context.html(<DiffFilePage {...{ viewer, file, from, takesComments }} requestId={id} />);
   });
 

@@ -119,6 +119,20 @@ export function findAuthor({ question }: RequestState): string | undefined {
   return QUESTIONS.includes(action?.kind ?? '') ? actingAgent : undefined;
 }
 
+/** Returns whether a request is the plan or the answer of an agent: a text that is only read, and never sent. */
+export function isAgentText(item: InboxItem): boolean {
+  const { kind, action } = item;
+  return (
+    (kind === 'plan' || kind === 'answer') &&
+    typeof action.payload[kind] === 'string' &&
+    !doesMandateExecuteAction(item)
+  );
+}
+
+export function isAnswer(item: InboxItem): boolean {
+  return item.kind === 'answer' && isAgentText(item);
+}
+
 export function verdictText(verdict: Verdict): string {
   return verdict === 'approve' ? 'approved' : 'rejected';
 }

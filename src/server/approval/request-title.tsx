@@ -49,6 +49,7 @@ function rankValue(value: Json): number {
 }
 
 function shortenValue(value: Json): string {
-  const text = typeof value === 'string' && value.trim() !== '' ? value.replaceAll(/\r?\n/g, ' ↵ ') : JSON.stringify(value);
+  const text =
+    typeof value === 'string' && value.trim() !== '' ? value.replaceAll(/\r?\n/g, ' ↵ ') : JSON.stringify(value);
   return text.length > MAX_VALUE ? `${truncate(text, MAX_VALUE - 1)}…` : text;
 }

@@ -6,7 +6,7 @@ import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findProject } from '../../contract/approval/inbox-row.ts';
-import { ownValue } from '../../contract/own-value.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
@@ -29,7 +29,14 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest, findAuthor, doesMandateExecuteAction, requestPath, summarizeRequest } from './request-summary.ts';
+import {
+  findAgentNamedInRequest,
+  findAuthor,
+  isAgentText,
+  doesMandateExecuteAction,
+  requestPath,
+  summarizeRequest,
+} from './request-summary.ts';
 import { RequestTitle } from './request-title.tsx';
 import { Result } from './result.tsx';
 import type { RequestPlace } from './requests.tsx';
@@ -112,12 +119,19 @@ export function RequestPage(props: RequestProps): Html {
           )}
         </header>
         <div class="request-body">
-          {item.review !== undefined && <EvidenceSections review={item.review} title={summary.sentence} isBrief={patches.length > 0} />}
+          {item.review !== undefined && (
+            <EvidenceSections review={item.review} title={summary.sentence} isBrief={patches.length > 0} />
+          )}
           <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
             <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
-            <RequestedCall {...{ call, edits, editor, clock }} context={item.context} isOpen={isOpen(item)} endedAt={session?.endedAt} />
+            <RequestedCall
+              {...{ call, edits, editor, clock }}
+              context={item.context}
+              isOpen={isOpen(item)}
+              endedAt={session?.endedAt}
+            />
           )}
           {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
           <RequestFiles
@@ -225,8 +239,7 @@ function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock })
         {items.map((item) => (
           <li>
             <a href={requestPath(item.requestId)}>
-              <RequestTitle item={item} />{' '}
-              <Deadline deadline={item.deadline} clock={clock} />
+              <RequestTitle item={item} /> <Deadline deadline={item.deadline} clock={clock} />
             </a>
           </li>
         ))}
@@ -248,7 +261,13 @@ function Asker({ item, author, pipeline }: AskerProps): Html {
   if (call !== undefined) {
     return (
       <>
-        <b>{escapeNonAscii(call.client)}</b>{project !== undefined && project !== call.client && <>, in <b>{escapeMisleadingCharacters(project)}</b>,</>} asks before it makes this call.
+        <b>{escapeNonAscii(call.client)}</b>
+        {project !== undefined && project !== call.client && (
+          <>
+            , in <b>{escapeMisleadingCharacters(project)}</b>,
+          </>
+        )}{' '}
+        asks before it makes this call.
       </>
     );
   }
@@ -294,16 +313,21 @@ interface RequestedProps {
   readonly edits: EditableFields | undefined;
 }
 
-const HEADINGS: Readonly<Record<string, string>> = { plan: 'Plan', answer: 'Answer' };
-
 function RequestedAction({ item, author, editor, edits }: RequestedProps): Html {
   return (
     <section>
-      <h2>{ownValue(HEADINGS, item.kind) ?? (isOpen(item) ? 'What will be done' : 'What was requested')}</h2>
+      <h2>
+        {isAgentText(item)
+          ? capitalizeFirstLetter(item.kind)
+          : isOpen(item)
+            ? 'What will be done'
+            : 'What was requested'}
+      </h2>
       <ActionView
         action={withoutShownFiles(item)}
         who={editor ?? author ?? findAgentNamedInRequest(item) ?? item.requester}
         isEdited={editor !== undefined}
+        isMarkdown={isAgentText(item)}
         edits={edits}
       />
     </section>
@@ -322,12 +346,13 @@ function Changes({ item, state, editor }: { item: InboxItem; state: RequestState
 }
 
 /** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
-function withoutShownFiles({ action, review, editable, runId }: InboxItem): Action {
+function withoutShownFiles(item: InboxItem): Action {
+  const { action, review, editable, runId } = item;
   // Only the requests of runs have evidence, so Mandate has written or checked these members.
   const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
   const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
   // The byline links to the run of a plan or an answer.
-  const target = Object.hasOwn(HEADINGS, action.kind) && action.target['run'] === runId ? omitRun(action.target) : action.target;
+  const target = isAgentText(item) && action.target['run'] === runId ? omitRun(action.target) : action.target;
   return { ...action, target, payload: Object.fromEntries(rest) };
 }
 

@@ -6,7 +6,7 @@ import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
-import { isIrreversible } from './request-summary.ts';
+import { isAgentText, isIrreversible } from './request-summary.ts';
 
 // Longer actions are decided one by one.
 const MAX_CHARACTERS = 4_000;
@@ -30,7 +30,11 @@ export function batchDecisionKey(item: InboxItem): string | undefined {
   const hasFiles = hasDiff(item.action) || listNamedFiles(item.action).length > 0;
   // Each call of a tool has its own facts and its own line.
   const isToolCall = readCodingAgentCall(item)?.isFromHook === false;
-  return isDoubtful || hasFiles || isToolCall || ['answer', 'plan'].includes(item.kind) || JSON.stringify(item.action).length > MAX_CHARACTERS
+  return isDoubtful ||
+    hasFiles ||
+    isToolCall ||
+    isAgentText(item) ||
+    JSON.stringify(item.action).length > MAX_CHARACTERS
     ? undefined
     : similarityKey(toInboxRow(item));
 }

@@ -44,7 +44,10 @@ export type SummaryFilter = Pick<InboxQuery, 'search' | 'project' | 'agent'>;
 /** Returns the texts that the summary of a matching request contains. In JSON, no text can imitate a field. */
 export function listSummaryTexts({ search, project, agent }: SummaryFilter): string[] {
   const fields = Object.entries(omitUndefined({ project, agent }));
-  return [...(search === undefined ? [] : [search]), ...fields.map(([name, value]) => `"${name}":${JSON.stringify(value)}`)];
+  return [
+    ...(search === undefined ? [] : [search]),
+    ...fields.map(([name, value]) => `"${name}":${JSON.stringify(value)}`),
+  ];
 }
 
 // Literal conditions, because databases do not use a partial index for parameters.

@@ -57,7 +57,13 @@ export function createRequestPageQueries(database: Database) {
     /** Returns the rows of the latest closed requests. */
     async listClosedRows(limit: number): Promise<InboxRow[]> {
       const rows = await database.read((db) =>
-        db.selectFrom('requests').select('summary').where('decidedAt', 'is not', null).orderBy('decidedAt', 'desc').limit(limit).execute(),
+        db
+          .selectFrom('requests')
+          .select('summary')
+          .where('decidedAt', 'is not', null)
+          .orderBy('decidedAt', 'desc')
+          .limit(limit)
+          .execute(),
       );
       return rows.flatMap(({ summary }) => (summary === null ? [] : [JSON.parse(summary) as InboxRow]));
     },

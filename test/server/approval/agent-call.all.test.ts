@@ -10,6 +10,10 @@ function fieldsOf(page: string): Record<string, string> {
   return Object.fromEntries([...hidden, ...checked].map(([, name = '', value = '']) => [name, value]));
 }
 
+function withoutColours(page: string): string {
+  return page.replaceAll(/<(span class="code-|mark)[^>]*>([^<]*)<\/\w+>/g, '$2');
+}
+
 describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
   async function askAna(overrides: Parameters<typeof anAgentCall>[0] = {}) {
     const world = new PageWorld(await openFresh(fresh));
@@ -85,7 +89,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
 
     const page = await read();
 
-    expect(page).toContain('<del>a@1</del><ins>a@2</ins>');
+    expect(page).toContain('<del>a@<mark>1</mark></del><ins>a@<mark>2</mark></ins>');
     expect(page).toContain('/srv/shop/yarn.lock');
   });
 
@@ -100,7 +104,9 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
       action: { kind: 'agent_call', target: { tool: 'Edit', folder: '/srv/shop' }, payload },
     });
 
-    expect(await read()).toContain('<del>---</del><del>-- draft</del><ins>+++</ins><ins></ins><ins>++i</ins>');
+    expect(withoutColours(await read())).toContain(
+      '<del>---</del><del>-- draft</del><ins>+++</ins><ins></ins><ins>++i</ins>',
+    );
   });
 
   it.each([
@@ -128,7 +134,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
 
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
 
-    expect(page).toContain(
+    expect(withoutColours(page)).toContain(
       '<span data-line="1">kept</span><del data-line="2">-- old</del><ins data-line="2">new</ins></code>',
     );
   });

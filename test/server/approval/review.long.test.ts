@@ -72,7 +72,12 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
 
     expect(await createMandate(world.mandate.client).request(id)).toMatchObject({
       status: 'rejected',
-      votes: [{ reason: 'Request changes: Test refunds\n\nsrc/cart.js:14: Use toFixed\n\ntest/cart.test.js:9: Add a negative price' }],
+      votes: [
+        {
+          reason:
+            'Request changes: Test refunds\n\nsrc/cart.js:14: Use toFixed\n\ntest/cart.test.js:9: Add a negative price',
+        },
+      ],
     });
   });
 });

@@ -67,7 +67,8 @@ describeOnSharedDatabases('taking an approval back', (useDatabase) => {
   it('holds while no worker answers', async () => {
     const { call, requestId } = await approvedCall();
     const { store } = world.mandate;
-    const isRejected = async (): Promise<boolean> => (await store.requests.get(requestId))?.state.draft?.status === 'rejected';
+    const isRejected = async (): Promise<boolean> =>
+      (await store.requests.get(requestId))?.state.draft?.status === 'rejected';
     const absent: OrderSender = {
       operate: () => Promise.reject(new Error('No run takes part.')),
       send: (name) => until('the rejection', isRejected).then(() => unappliedAnswer(name, 'Recorded', 'No worker.')),
