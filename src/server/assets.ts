@@ -20,6 +20,7 @@ const STYLES = [
   'stop',
   'agents',
   'overview',
+  'rules',
 ];
 const SCRIPTS = ['page', 'decide', 'comments', 'live'];
 

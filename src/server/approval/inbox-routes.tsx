@@ -9,6 +9,7 @@ import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { readInboxPage } from '../inbox-pages.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import type { Decided } from './decided-row.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
@@ -119,16 +120,19 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     const unfiltered = await (tab === 'decided'
       ? store.requestPages.listClosedRows(ROWS_FOR_FILTERS)
       : store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
+    const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
+    const blocking = isWholeList && viewer.counts.unknown > 0 ? await loadBlockingCalls(store) : [];
     return context.html(
       <InboxPage
         {...{ viewer, selection, rows, decided, unfiltered }}
         items={await loadItems(store.requests, rows)}
+        blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
         alarms={await loadAlarmsExceptGlobalStop(store)}
         pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}
         isFirst={after === undefined}
         next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}
-        notice={notice ?? (await createDecisionNotice(context, store))}
+        notice={notice ?? (await createDecisionNotice(context, store)) ?? (await createSettledNotice(context, store))}
       />,
       status,
     );

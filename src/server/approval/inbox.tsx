@@ -1,10 +1,12 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { BlockingCalls } from '../run/unknown-calls.tsx';
 import { AlarmList } from './alarms.tsx';
 import type { Alarms } from './alarms.tsx';
 import { DecidedRow } from './decided-row.tsx';
@@ -18,6 +20,8 @@ export interface InboxProps {
   readonly selection: InboxSelection;
   readonly rows: readonly InboxRow[];
   readonly decided: readonly Decided[];
+  /** Calls whose unknown outcome blocks their agent. */
+  readonly blocking: readonly CallRequest[];
   /** Whether any request was ever closed. */
   readonly hasDecided: boolean;
   readonly alarms: Alarms;
@@ -82,7 +86,8 @@ export function InboxPage(props: InboxProps): Html {
       )}
       <InboxFilters selection={selection} rows={unfiltered} />
       <div data-live="rows">
-        {rows.length + decided.length === 0 ? (
+        <BlockingCalls calls={props.blocking} viewer={viewer} back="inbox" />
+        {rows.length + decided.length + props.blocking.length === 0 ? (
           <NoRequests {...props} />
         ) : tab === 'decided' ? (
           <ul class="rows">

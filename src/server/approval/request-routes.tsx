@@ -194,12 +194,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
+    const facts = item.kind === TOOL_CALL ? await store.callLog.getFacts(id) : undefined;
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
       <RequestPage
         viewer={viewer}
-        item={{ ...item, ...omitUndefined({ review }) }}
+        item={{ ...item, ...omitUndefined({ review, facts }) }}
         state={state}
         earlier={earlier}
         pipeline={pipelines.get(item.runId ?? '')}

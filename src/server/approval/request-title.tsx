@@ -11,13 +11,13 @@ import { summarizeRequest } from './request-summary.ts';
 export function RequestTitle({ item }: { item: InboxItem }): Html {
   const { sentence } = summarizeRequest(item);
   const call = readCodingAgentCall(item);
-  if (call === undefined || item.context['isTitled'] === true)
+  const { tool, input = {}, command, isFromHook } = call ?? {};
+  if (tool !== undefined && (sentence === tool || sentence.startsWith(`${tool}(`)))
+    return <CallLine tool={tool} input={input} />;
+  if (isFromHook !== true || item.context['isTitled'] === true)
     return <span class="title-text">{escapeMisleadingCharacters(sentence)}</span>;
-  const { tool, input, command } = call;
-  if (command !== undefined) return <code class="title-text">{escapeNonAscii(sentence)}</code>;
-  if (sentence !== tool && !sentence.startsWith(`${tool}(`))
-    return <span class="title-text">{escapeNonAscii(sentence)}</span>;
-  return <CallLine tool={tool} input={input} />;
+  const Title = command === undefined ? 'span' : 'code';
+  return <Title class="title-text">{escapeNonAscii(sentence)}</Title>;
 }
 
 const MAX_ARGUMENTS = 6;

@@ -2,6 +2,7 @@ import { findPatchProblem } from '../../activities/review/read-patches.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
 import { mayTakeBack } from '../../calls/take-back.ts';
 import type { Action } from '../../contract/action.ts';
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
@@ -10,8 +11,10 @@ import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { findEdits } from '../../policy/call/call-request.ts';
 import { ActionView } from './action-view.tsx';
 import { OtherCalls, RequestedCall } from './agent-call.tsx';
+import { CallContext } from './call-context.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
@@ -78,8 +81,12 @@ export function RequestPage(props: RequestProps): Html {
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
   const edits = isMine ? readEditable(item, entered) : undefined;
-  // The only edit of a hook's call is how long its approval lasts.
-  const editor = call?.isFromHook === true ? undefined : findEditor(item);
+  // How long an approval lasts is stored as an edit, but changes no argument.
+  const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
+    (name) => name !== ALLOWED_FOR,
+  );
+  const editor =
+    call?.isFromHook === true || (call?.isForSession === true && !isArgumentEdited) ? undefined : findEditor(item);
   const comment = entered?.['reason'];
   const takesComments = isMine && item.review?.mayRequestChanges === true;
   const author = findAuthor(state);
@@ -133,6 +140,7 @@ export function RequestPage(props: RequestProps): Html {
               endedAt={session?.endedAt}
             />
           )}
+          {item.facts !== undefined && <CallContext facts={item.facts} clock={clock} />}
           {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}

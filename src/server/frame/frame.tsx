@@ -26,7 +26,16 @@ export interface Viewer {
 }
 
 export type MenuItem =
-  'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
+  | 'Overview'
+  | 'Inbox'
+  | 'Runs'
+  | 'Agents'
+  | 'Rules'
+  | 'Standing approvals'
+  | 'Limits'
+  | 'Unknown outcomes'
+  | 'Ledger'
+  | 'Status';
 
 interface FrameProps {
   readonly title: string;
@@ -60,6 +69,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         {(counts.unknown > 0 || place === 'Unknown outcomes') &&
           link('Unknown outcomes', '/unknown', 'question', counts.unknown)}
         {link('Agents', '/agents', 'agent')}
+        {link('Rules', '/rules', 'rules')}
         {link('Runs', '/runs', 'play')}
         {link('Standing approvals', '/mandates', 'item')}
         {link('Limits', '/limits', 'gauge')}

@@ -35,6 +35,7 @@ export type IconName =
   | 'pulse'
   | 'question'
   | 'right'
+  | 'rules'
   | 'shield'
   | 'stop'
   | 'tier'
