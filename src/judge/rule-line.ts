@@ -110,6 +110,12 @@ export function citeLine(decided: RuleLine): { readonly rule: string; readonly l
   return { rule: isQuoted ? describeLine(decided) : `${text} (line ${line})`, line };
 }
 
+/** Returns the name of the line that decided, with its number. */
+export function citeWithNumber({ rule, line }: { readonly rule: string; readonly line?: number | undefined }): string {
+  const number = ` (line ${line})`;
+  return line === undefined || rule.endsWith(number) ? rule : rule + number;
+}
+
 /** Returns whether a line names a tool. */
 export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: string): boolean {
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });

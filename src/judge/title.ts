@@ -1,5 +1,4 @@
 import type { JsonObject } from '../contract/json.ts';
-import { toValidTitle } from '../contract/text.ts';
 import { toSafeText } from '../policy/plain-text.ts';
 import { readValueByName } from '../policy/run/template-context.ts';
 import { listPlaceholders, renderTemplate } from '../policy/run/template.ts';
@@ -15,5 +14,5 @@ export function renderTitle(line: RuleLine | undefined, { tool, input }: ClientT
   const names = { tool, input: redactSecretsIn(input as JsonObject) };
   if (listPlaceholders(line.title).some((name) => (readValueByName(names, name) ?? null) === null)) return undefined;
   const text = renderTemplate(line.title, names).replaceAll(/\s+/g, ' ').trim();
-  return text === '' ? undefined : toValidTitle(toSafeText(text, MAX_TITLE));
+  return text === '' ? undefined : toSafeText(text, MAX_TITLE);
 }
