@@ -24,14 +24,17 @@ interface ToolOptions {
   readonly agent: string | undefined;
   /** The facts as JSON. */
   readonly context: string | undefined;
+  /** A file to try instead of the agent's rules. */
+  readonly tried: LoadedSource | undefined;
   readonly json: boolean;
 }
 
 /** Prints what the server would do with an agent's call of a tool. */
-export async function printToolJudgement(inputText: string, { tool, agent, context, json }: ToolOptions): Promise<void> {
+export async function printToolJudgement(inputText: string, options: ToolOptions): Promise<void> {
+  const { tool, agent, context, tried, json } = options;
   const call = { tool, input: parseObject(inputText, 'input'), context: parseObject(context ?? '{}', 'context') };
-  const inForce = await readRulesInForce(readConfig(process.env));
-  const source = agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent);
+  const inForce = tried === undefined ? await readRulesInForce(readConfig(process.env)) : { sources: [], agents: [] };
+  const source = tried ?? (agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const loaded = source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true };
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const judgement = judgeTool(call, loaded);
@@ -60,7 +63,7 @@ export async function printToolJudgement(inputText: string, { tool, agent, conte
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }
 
-export function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | undefined {
+function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | undefined {
   const found = agents.find(({ agent }) => agent === name);
   if (found !== undefined) return found.source;
   const allowed = agents.map(({ agent }) => agent);
