@@ -31,7 +31,7 @@ import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/r
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
 import { PeriodReport } from './period-report.ts';
-import { SeenNames, RulesView } from './rules.ts';
+import { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from './rules.ts';
 import { GlobalStopView } from './global-stop.ts';
 import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
 import type { OrderRow } from './orders.ts';
@@ -315,6 +315,12 @@ export const OPERATIONS = {
   seenNames: defineGet('/rules/names', {
     what: 'list the tools, arguments, people and groups against which rules are checked for typing errors',
     answer: SeenNames,
+  }),
+  pastCalls: defineGet('/rules/calls', {
+    what: 'list the recorded calls of tools and MCP servers with their facts and verdicts, oldest first',
+    input: PastCallsQuery,
+    answer: PastCallsPage,
+    operators: true,
   }),
 
   ledger: defineGet('/ledger', {

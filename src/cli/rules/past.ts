@@ -1,3 +1,4 @@
+import { APPROVAL_TOOL } from '../../calls/entrances/mcp.ts';
 import type { Config } from '../../config/config.ts';
 import type { PastCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
@@ -32,6 +33,8 @@ export async function replayPastCalls(config: Config, { days, agent, choose }: R
       const { rows, texts, next, ...page } = await read({ ...query, ...(after && { after }) });
       pruned += page.pruned;
       for (const call of rows) {
+        // No line can allow it.
+        if (call.tool === APPROVAL_TOOL) continue;
         const [candidate, text] = [choose(call), texts[call.rulesVersion ?? '']];
         if (candidate !== undefined)
           await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);

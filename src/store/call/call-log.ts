@@ -15,7 +15,7 @@ export interface CallLogQuery {
   readonly limit: number;
 }
 
-/** The calls that rules have judged, with their arguments and facts. Retention deletes the rows. */
+/** The calls that rules have judged, with their arguments and facts. Retention empties the rows. */
 export function createCallLog(database: Database) {
   return {
     add: (record: CallRecord): Promise<void> => database.write((tx) => saveCallRecord(tx, record)),
@@ -27,6 +27,7 @@ export function createCallLog(database: Database) {
           .selectFrom('call_log')
           .select(['id', 'time', 'agent', 'content'])
           .where('time', '>=', from)
+          .where('content', '!=', '')
           .$if(to !== undefined, (query) => query.where('time', '<', to ?? ''))
           .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
           .$if(after !== undefined, (query) =>
@@ -40,6 +41,20 @@ export function createCallLog(database: Database) {
           .execute(),
       );
       return rows.map(({ content, ...row }) => ({ ...(JSON.parse(content) as LoggedCall), ...row }));
+    },
+
+    /** Counts the calls that `list` no longer returns. */
+    async countPruned({ from, agent }: Pick<CallLogQuery, 'from' | 'agent'>): Promise<number> {
+      const { count } = await database.read((db) =>
+        db
+          .selectFrom('call_log')
+          .select((eb) => eb.fn.countAll().as('count'))
+          .where('time', '>=', from)
+          .where('content', '=', '')
+          .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
+          .executeTakeFirstOrThrow(),
+      );
+      return Number(count);
     },
 
     /** Returns the latest facts of an action. After its claim, they are those on which the claim rests. */

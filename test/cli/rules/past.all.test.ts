@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 
@@ -95,4 +96,11 @@ it('tries the edited file of a team whose earlier version is applied', async () 
   write(rules(5));
 
   expect((await mandate(['judge', '--past', '1d'], team)).stdout).toContain('1 allow → deny');
+});
+
+it('counts pruned calls apart', async () => {
+  await until('the calls to be old enough', async () => {
+    await json(['prune', '--older-than', '1s', '--yes']);
+    return (await json(['judge', '--past', '1d'])).recorded.pruned >= 3;
+  });
 });
