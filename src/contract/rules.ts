@@ -57,6 +57,9 @@ export const PastCall = z.object({
   id: z.string(),
   time: z.string(),
   agent: z.string(),
+  /** Missing for denied and watched calls. */
+  requestId: z.string().optional(),
+  session: z.string(),
   tool: z.string(),
   input: JsonObject,
   context: JsonObject.optional(),

@@ -32,7 +32,7 @@ export function judgeServerCall(
   return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
 }
 
-/** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the gateway. */
+/** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the relay. */
 function judgeInput(
   serverTool: ServerTool,
   input: JsonObject,

@@ -62,9 +62,17 @@ export function createReplay(): Replay {
       if (fact !== undefined) return lacking.add([fact], () => ({ fact }));
       const [before, after] = [spendBefore(call, was), spendAfter(call, is)];
       const [rule, ruleBefore] = [citeWithNumber(after), citeWithNumber(before)];
-      const describe = (): Omit<Group, 'count'> => ({ verdict: after.verdict, rule, example: summarizeCall(call.tool, call.input) });
+      const describe = (): Omit<Group, 'count'> => ({
+        verdict: after.verdict,
+        rule,
+        example: summarizeCall(call.tool, call.input),
+      });
       if (before.verdict !== after.verdict)
-        changes.add([before.verdict, ruleBefore, after.verdict, rule], () => ({ before: before.verdict, ruleBefore, ...describe() }));
+        changes.add([before.verdict, ruleBefore, after.verdict, rule], () => ({
+          before: before.verdict,
+          ruleBefore,
+          ...describe(),
+        }));
       if (call.isWatched) watched.add([after.verdict, rule], () => ({ ...describe(), because: after.because }));
     },
     report: (pruned) => ({ calls, changes: changes.list(), watched: watched.list(), lacking: lacking.list(), pruned }),

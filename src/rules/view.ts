@@ -49,7 +49,9 @@ export async function readSeenNames({ callLog, principals, rules }: Store): Prom
     ...(await rules.listRecentTools()).map((each) => [each.tool, each.arguments] as const),
     ...calls.map(({ tool, input }) => [tool, Object.keys(input)] as const),
   ]);
-  const facts = mergeByTool(calls.flatMap(({ tool, context }) => (context ? [[tool, listFactNames(context)] as const] : [])));
+  const facts = mergeByTool(
+    calls.flatMap(({ tool, context }) => (context ? [[tool, listFactNames(context)] as const] : [])),
+  );
   return {
     tools: tools.map(([tool, names]) => ({ tool, arguments: names })),
     facts: Object.fromEntries(facts),

@@ -12,19 +12,40 @@ const load = (text: string) => loadRulesText('rules.yaml', text);
 const refund = (amount: number, more: Partial<PastCall> = {}): Partial<PastCall> => ({ input: { amount }, ...more });
 
 /** Records calls under one file, an hour apart, and judges them by another. */
-async function replay(before: string, after: string, calls: readonly Partial<PastCall>[], applied?: string): Promise<ReplayReport> {
+async function replay(
+  before: string,
+  after: string,
+  calls: readonly Partial<PastCall>[],
+  applied?: string,
+): Promise<ReplayReport> {
   const [recorded, replaying] = [load(before), createReplay()];
   for (const [index, { tool = 'refund', ...call }] of calls.entries()) {
     const { verdict, rule, line } = judgeTool({ tool, input: {}, ...call }, recorded);
-    const judged = { verdict: verdict === 'unmatched' ? 'ask' : verdict, rule, ...omitUndefined({ line, rulesVersion: recorded.version }) } as const;
-    const common = { id: `c${index}`, time: new Date(index * 3_600_000).toISOString(), agent: 'support', folder: '', isWatched: false };
-    await replaying.add({ ...common, tool, input: {}, ...judged, ...call }, recorded, { loaded: load(after), applied: applied === undefined ? undefined : load(applied) });
+    const judged = {
+      verdict: verdict === 'unmatched' ? 'ask' : verdict,
+      rule,
+      ...omitUndefined({ line, rulesVersion: recorded.version }),
+    } as const;
+    const common = {
+      id: `c${index}`,
+      time: new Date(index * 3_600_000).toISOString(),
+      agent: 'support',
+      session: 's1',
+      folder: '',
+      isWatched: false,
+    };
+    await replaying.add({ ...common, tool, input: {}, ...judged, ...call }, recorded, {
+      loaded: load(after),
+      applied: applied === undefined ? undefined : load(applied),
+    });
   }
   return replaying.report(0);
 }
 
-const limit = (amount: number): string => `deny: [{ tool: refund, when: input.amount > ${amount}, because: too much }]\nallow: [{ tool: '*' }]`;
-const budget = (max: number): string => `allow: [{ tool: refund, budget: { sum: input.amount, max: ${max}, per: 3h } }]`;
+const limit = (amount: number): string =>
+  `deny: [{ tool: refund, when: input.amount > ${amount}, because: too much }]\nallow: [{ tool: '*' }]`;
+const budget = (max: number): string =>
+  `allow: [{ tool: refund, budget: { sum: input.amount, max: ${max}, per: 3h } }]`;
 
 it('lists changed verdicts by line with an example, and all verdicts of watched calls', async () => {
   const calls = [refund(10), refund(60), refund(70), refund(80, { isWatched: true }), refund(900, { isWatched: true })];
@@ -45,24 +66,39 @@ it('spends budgets by agent and window, so that only another budget changes verd
   const calls = [refund(60), refund(60), refund(60, { agent: 'billing' }), refund(60), refund(-1)];
 
   expect((await replay(budget(100), `# the same\n${budget(100)}`, calls)).changes).toEqual([]);
-  expect((await replay(budget(100), budget(120), calls)).changes).toMatchObject([{ count: 1, before: 'ask', verdict: 'allow' }]);
-  expect((await replay(limit(100), budget(100), calls.slice(0, 4))).changes).toMatchObject([{ count: 1, before: 'allow', verdict: 'ask' }]);
+  expect((await replay(budget(100), budget(120), calls)).changes).toMatchObject([
+    { count: 1, before: 'ask', verdict: 'allow' },
+  ]);
+  expect((await replay(limit(100), budget(100), calls.slice(0, 4))).changes).toMatchObject([
+    { count: 1, before: 'allow', verdict: 'ask' },
+  ]);
 });
 
 it('counts calls without a newly used fact apart', async () => {
   const shipped = "deny: [{ tool: refund, when: context.order.isShipped }]\nallow: [{ tool: '*' }]";
   const calls = [refund(1), refund(2, { context: { order: { isShipped: true } } }), refund(3, { tool: 'note' })];
 
-  expect(await replay(limit(100), shipped, calls)).toMatchObject({ changes: [{ count: 1, verdict: 'deny' }], lacking: [{ count: 1, fact: 'context.order' }] });
+  expect(await replay(limit(100), shipped, calls)).toMatchObject({
+    changes: [{ count: 1, verdict: 'deny' }],
+    lacking: [{ count: 1, fact: 'context.order' }],
+  });
   expect(await replay(shipped, shipped, calls)).toMatchObject({ changes: [], lacking: [] });
-  expect((await replay('ask: [refund]', 'allow: [{ tool: refund, when: context.isSafe }]', [refund(1)])).lacking).toHaveLength(1);
+  expect(
+    (await replay('ask: [refund]', 'allow: [{ tool: refund, when: context.isSafe }]', [refund(1)])).lacking,
+  ).toHaveLength(1);
 });
 
 it('judges the call of an MCP server by its project and by applied rules', async () => {
   const folder = createFolder();
-  const call = refund(90, { tool: 'bank/refund', folder, serverTool: { server: 'bank', name: 'refund', isReading: false, folder } });
+  const call = refund(90, {
+    tool: 'bank/refund',
+    folder,
+    serverTool: { server: 'bank', name: 'refund', isReading: false, folder },
+  });
 
   expect((await replay(limit(100), limit(100), [call])).changes).toEqual([]);
-  expect((await replay(limit(100), 'mode: enforce', [call])).changes).toMatchObject([{ verdict: 'ask', rule: 'changing-tool' }]);
+  expect((await replay(limit(100), 'mode: enforce', [call])).changes).toMatchObject([
+    { verdict: 'ask', rule: 'changing-tool' },
+  ]);
   expect((await replay(limit(100), limit(100), [call], limit(50))).changes).toMatchObject([{ verdict: 'deny' }]);
 });

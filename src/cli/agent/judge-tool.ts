@@ -47,9 +47,17 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ['result', `${RESULTS[verdict]}: ${because}`],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
     ['error', fault],
-    ['facts', unset.length === 0 ? undefined : `none; the tool's lines read ${abbreviateNameList(unset.map((path) => ['context', ...path].join('.')))}. Give them with: --context JSON`],
+    [
+      'facts',
+      unset.length === 0
+        ? undefined
+        : `none; the tool's lines read ${abbreviateNameList(unset.map((path) => ['context', ...path].join('.')))}. Give them with: --context JSON`,
+    ],
     ['title', verdict === 'deny' ? undefined : title],
-    ['effect', isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible'],
+    [
+      'effect',
+      isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible',
+    ],
     ['budget', budget && `${budget.text}; beyond that, a person decides`],
     ['approvers', asked.approvers && `${asked.quorum ?? 1} of ${approversText(asked.approvers)}`],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],

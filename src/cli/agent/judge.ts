@@ -13,7 +13,7 @@ import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../judge/rule-set.ts';
 import type { Judgement } from '../../judge/rule-set.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { loadFile } from '../rules/agent-rules.ts';

@@ -85,7 +85,8 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   );
   if (!json) {
     if (difference !== '') process.stdout.write(`${colorDifference(difference)}\n\n`);
-    if (recorded !== undefined && recorded.calls + recorded.pruned > 0) process.stdout.write(`${replayText(recorded, PAST_DAYS)}\n\n`);
+    if (recorded !== undefined && recorded.calls + recorded.pruned > 0)
+      process.stdout.write(`${replayText(recorded, PAST_DAYS)}\n\n`);
     for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   }
   if (options.dryRun) {

@@ -47,7 +47,11 @@ export function createRules(database: Database) {
     async mapTexts(versions: readonly string[]): Promise<Record<string, string>> {
       if (versions.length === 0) return {};
       const rows = await database.read((db) =>
-        db.selectFrom('rule_versions').select(['version', 'text']).where('version', 'in', [...new Set(versions)]).execute(),
+        db
+          .selectFrom('rule_versions')
+          .select(['version', 'text'])
+          .where('version', 'in', [...new Set(versions)])
+          .execute(),
       );
       return Object.fromEntries(rows.map(({ version, text }) => [version, JSON.parse(text) as string]));
     },

@@ -35,7 +35,13 @@ export function createPruning(database: Database) {
   const deleteRows = (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) =>
     changeRows(sql`delete from ${sql.table(table)}`, table, key, due, options);
 
-  const changeRows = async (change: RawBuilder<unknown>, table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) => {
+  const changeRows = async (
+    change: RawBuilder<unknown>,
+    table: string,
+    key: string,
+    due: RawBuilder<unknown>,
+    options: PruneOptions,
+  ) => {
     const [from, column] = [sql.table(table), sql.ref(key)];
     const read = (last = { id: '' }) =>
       sql<{

@@ -19,7 +19,16 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
   const route = (): Promise<unknown> =>
     store.routes.changeRoute({ route: 'calls_denied', channels: ['chat'], draftId: 'd1', time: now() }, () => []);
   const deny = (sessionId: string, call: string, time = now()): Promise<void> =>
-    store.agentSessions.recordCall({ sessionId, call, time, id: newId(), result: 'denied', folder: '', rule: 'refund', because: 'it is too much' });
+    store.agentSessions.recordCall({
+      sessionId,
+      call,
+      time,
+      id: newId(),
+      result: 'denied',
+      folder: '',
+      rule: 'refund',
+      because: 'it is too much',
+    });
 
   /** Lets time pass, and returns the messages that are then sent. */
   async function sendAfter(minutes: number): Promise<Message[]> {
@@ -33,7 +42,8 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
       await new MockActivityEnvironment().run(() => activities.tell({ notice }));
     return sent;
   }
-  const countCalls = (sent: readonly Message[]): unknown[] => sent.map(({ notification }) => notification.details['count']);
+  const countCalls = (sent: readonly Message[]): unknown[] =>
+    sent.map(({ notification }) => notification.details['count']);
 
   it('are not sent without a route', async () => {
     await deny('support/a', 'refund(amount: 900)');
@@ -72,17 +82,24 @@ describeOnEachDatabase('notifications of denied calls', (fresh) => {
 
   it('are combined if a hook has recorded them long ago', async () => {
     await route();
-    for (const time of ['2020-01-01T00:00:00.000Z', '2020-01-02T00:00:00.000Z']) await deny('codex/a', 'rm -rf /', time);
+    for (const time of ['2020-01-01T00:00:00.000Z', '2020-01-02T00:00:00.000Z'])
+      await deny('codex/a', 'rm -rf /', time);
 
     expect(countCalls(await sendAfter(5))).toEqual([2]);
   });
 
   it('include those of a task, except while it plans', async () => {
     await route();
-    const calls = [['deny', 'plan'], ['allow', ''], ['deny', 'skip-checks']];
+    const calls = [
+      ['deny', 'plan'],
+      ['allow', ''],
+      ['deny', 'skip-checks'],
+    ];
     for (const [verdict = '', rule = ''] of calls) {
       const body = { event: 'call', title: 'git commit -n', verdict, rule, because: 'hooks must run' };
-      await store.ledger.append([{ entryId: newId(), run: 'fix-1', agent: 'coder', type: 'agent.event', time: now(), body }]);
+      await store.ledger.append([
+        { entryId: newId(), run: 'fix-1', agent: 'coder', type: 'agent.event', time: now(), body },
+      ]);
     }
 
     expect((await sendAfter(5)).map(({ summary }) => summary)).toEqual([

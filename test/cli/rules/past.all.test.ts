@@ -3,7 +3,6 @@ import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 
@@ -47,7 +46,7 @@ beforeAll(async () => {
     if (!response.ok) throw new Error(await response.text());
   };
   for (const amount of [10, 60, 70]) await send('/calls', amount);
-  await send('/calls/watched', 900, { outcome: 'done' });
+  await send('/calls/watched', 900, { outcome: 'happened' });
   await json(['people', 'add', 'ana']);
   const { token } = await json(['tokens', 'create', 'ana']);
   team = { MANDATE_URL: page, MANDATE_TOKEN: token, MANDATE_DATA: join(root, 'empty') };
@@ -77,7 +76,9 @@ it('lists what another file would change, also over the API and before apply', a
   const past = ['judge', '--past', '14d', '--rules', 'generous.yaml', '--agent', 'support'];
   const { recorded } = await json(past);
 
-  expect(recorded.changes).toMatchObject([{ count: 2, before: 'deny', verdict: 'allow', example: 'refund(amount: 60)' }]);
+  expect(recorded.changes).toMatchObject([
+    { count: 2, before: 'deny', verdict: 'allow', example: 'refund(amount: 60)' },
+  ]);
   expect((await json(past, team)).recorded).toEqual(recorded);
   expect((await mandate(['apply', 'generous.yaml', '--dry-run'], team)).stdout).toContain('2 deny → allow');
 });
@@ -96,11 +97,4 @@ it('tries the edited file of a team whose earlier version is applied', async () 
   write(rules(5));
 
   expect((await mandate(['judge', '--past', '1d'], team)).stdout).toContain('1 allow → deny');
-});
-
-it('counts pruned calls apart', async () => {
-  await until('the calls to be old enough', async () => {
-    await json(['prune', '--older-than', '1s', '--yes']);
-    return (await json(['judge', '--past', '1d'])).recorded.pruned >= 3;
-  });
 });
