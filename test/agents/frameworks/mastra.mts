@@ -23,9 +23,18 @@ const support = new Agent({
   // The session is the thread.
   tools: govern({ refund }, { ...options, session: undefined }),
 });
+const supervisor = new Agent({
+  id: 'supervisor',
+  name: 'supervisor',
+  instructions: 'Delegate.',
+  model: createOpenAICompatible(provider)('scripted'),
+  agents: { helper: support },
+});
 const storage = new LibSQLStore({ id: 'runs', url: 'file:runs.db' });
-const agent = new Mastra({ agents: { support }, logger: false, storage }).getAgent('support');
-const memory = { thread: scenario.session, resource: 'customer' };
+const mastra = new Mastra({ agents: { support, supervisor }, logger: false, storage });
+const agent = mastra.getAgent(scenario.variant === 'delegate' ? 'supervisor' : 'support');
+// A resource that looks like that of a sub-agent.
+const memory = { thread: scenario.session, resource: 'customer-support' };
 
 await report(async () => {
   const result = scenario.resume

@@ -9,7 +9,10 @@ interface Scenario {
   readonly resume?: boolean;
   /** What goes wrong in the tool after its effect. */
   readonly fault?: 'kill' | 'throw';
-  readonly variant?: 'stream' | 'output-schema' | 'node';
+  readonly variant?: 'stream' | 'output-schema' | 'node' | 'delegate' | 'command';
+  readonly repeatable?: boolean;
+  readonly watch?: boolean;
+  readonly isShipped?: boolean;
 }
 
 export const scenario = JSON.parse(process.argv[2] ?? '') as Scenario;
@@ -26,6 +29,9 @@ const timeoutSeconds = 5;
 export const options = {
   session: scenario.session,
   pause: scenario.pause,
+  repeatable: scenario.repeatable,
+  watch: scenario.watch,
+  context: async () => ({ isShipped: scenario.isShipped ?? false }),
   waitSeconds: 600,
   retrySeconds: 200,
   timeoutSeconds,
