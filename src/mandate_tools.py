@@ -334,8 +334,9 @@ class _Call:
             while can_wait(answer):
                 # A call can also wait for a limit, or for an equal call.
                 if answer["id"] != announced and f"request {answer['id']}" in answer["message"]:
-                    announced, page = answer["id"], f"at {answer['url']} or " if "url" in answer else ""
-                    _warn(f"{self.body['tool']} waits for a person. Decide {page}with: mandate approve {announced}")
+                    announced = answer["id"]
+                    where = f"at {self.server.url}/requests/{announced} or with: mandate approve {announced}"
+                    _warn(f"{self.body['tool']} waits for a person. Decide {where}")
                 # JSON has no number for an endless wait.
                 total = max(0, min(2**53, until - time.time()))
                 waits = {"waitSeconds": min(_POLL_SECONDS, total), "totalWaitSeconds": total}

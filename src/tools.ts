@@ -561,7 +561,6 @@ interface Answer {
   readonly startWithinMs?: number;
   readonly isRunning?: boolean;
   readonly reversible?: boolean;
-  readonly url?: string;
   /** Added by this client: why the look-up of the context has failed. */
   readonly cause?: unknown;
 }
@@ -704,7 +703,7 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
       return { ...answer, cause: found.cause };
     }
     while (canWait(answer)) {
-      if (answer.id !== announced && announce(call, answer)) announced = answer.id;
+      if (answer.id !== announced && announce(options, call, answer)) announced = answer.id;
       // JSON has no number for an endless wait.
       const totalWaitSeconds = Math.max(0, Math.min(Number.MAX_SAFE_INTEGER, (until - Date.now()) / 1_000));
       const seconds = Math.min(POLL_SECONDS, totalWaitSeconds);
@@ -720,9 +719,9 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
 }
 
 /** Prints where to decide, and returns true, if a call waits for a request and not for a limit or an equal call. */
-function announce({ tool }: Call, { id = '', url, message = '' }: Answer): boolean {
+function announce(options: GovernOptions, { tool }: Call, { id = '', message = '' }: Answer): boolean {
   if (!message.includes(`request ${id}`)) return false;
-  warn(`${tool} waits for a person. Decide ${url === undefined ? 'with' : `at ${url} or with`}: mandate approve ${id}`);
+  warn(`${tool} waits for a person. Decide at ${readAccess(options).url}/requests/${id} or with: mandate approve ${id}`);
   return true;
 }
 
