@@ -501,7 +501,7 @@ function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknow
 
 function findError(result: unknown): Error | undefined {
   if (field(result, 'isError') !== true) return undefined;
-  const parts = [field(result, 'content')].flat().map((part) => field(part, 'text') ?? JSON.stringify(part));
+  const parts = [field(result, 'content')].flat().map((part) => toText(field(part, 'text') ?? part));
   return new Error(parts.join('\n'), { cause: result });
 }
 
@@ -898,7 +898,10 @@ async function* watchStream(options: GovernOptions, call: Call, run: Run): Async
 
 function startWatching(options: GovernOptions, call: Call): { found: Promise<Found>; execute: (run: Run) => unknown } {
   const attempt = crypto.randomUUID();
-  const described = describe(options, call).catch((error: unknown) => void warnUnrecorded(error));
+  const described = describe(options, call).catch((error: unknown) => {
+    warnUnrecorded(error);
+    return undefined;
+  });
   const found = findContext(options, call);
   const end = (outcome: Fields): void => {
     const body = Promise.all([described, found]).then(([fields, context]) => {

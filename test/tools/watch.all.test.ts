@@ -81,9 +81,9 @@ it('keeps a stream, also one that a tool of the AI SDK returns', async () => {
     return 'end';
   }
   const options = { ...access(), url, watch: true, context: async () => ({}) };
-  const { execute } = govern({ ping: { inputSchema: {}, execute: (_: Input) => ping() } }, options).ping;
+  const { execute } = govern({ ping: { inputSchema: {}, execute: () => ping() } }, options).ping;
 
-  for (const parts of [govern(ping, options)({}), execute({})])
+  for (const parts of [govern(ping, options)({}), execute()])
     expect([await parts.next(), await parts.next()]).toMatchObject([{ value: 1 }, { value: 'end', done: true }]);
   await flushReports();
   expect(reports).toMatchObject([{ outcome: 'happened' }, { outcome: 'happened' }]);
