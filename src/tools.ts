@@ -447,7 +447,7 @@ const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
  * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
  * sub-agent to the resource. Applications end their threads with such ids too, so only both together prove one.
  */
-async function findMastraThread({ threadId, resourceId }: Fields, { mastra, requestContext }: Fields): Promise<unknown> {
+async function findMastraThread({ threadId, resourceId, agentId }: Fields, { mastra, requestContext }: Fields): Promise<unknown> {
   if (typeof threadId !== 'string' || typeof resourceId !== 'string' || !DELEGATION.test(threadId)) return threadId;
   const list = async (owner: unknown): Promise<Fields> => {
     try {
@@ -457,19 +457,19 @@ async function findMastraThread({ threadId, resourceId }: Fields, { mastra, requ
     }
   };
   const agents = new Map(Object.values(await list(mastra)).map((each) => [field(each, 'id'), each]));
-  const names: string[] = [];
-  for (const agent of agents.values()) {
+  const delegations: { name: string; from: unknown; to: unknown }[] = [];
+  for (const [from, agent] of agents) {
     for (const [name, each] of Object.entries(await list(agent))) {
-      names.push(name);
+      delegations.push({ name, from, to: field(each, 'id') });
       agents.set(field(each, 'id'), each);
     }
   }
-  const strip = (thread: string, resource: string): string => {
-    const [name] = names.filter((each) => resource.endsWith(`-${each}`)).sort((a, b) => b.length - a.length);
-    if (name === undefined || !DELEGATION.test(thread)) return thread;
-    return strip(thread.replace(DELEGATION, ''), resource.slice(0, -name.length - 1));
+  const strip = (thread: string, resource: string, agent: unknown): string => {
+    const found = delegations.find(({ name, to }) => to === agent && resource.endsWith(`-${name}`));
+    if (found === undefined || !DELEGATION.test(thread)) return thread;
+    return strip(thread.replace(DELEGATION, ''), resource.slice(0, -found.name.length - 1), found.from);
   };
-  return strip(threadId, resourceId);
+  return strip(threadId, resourceId, agentId);
 }
 
 function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {

@@ -72,7 +72,7 @@ describe('context', () => {
   it.each([
     ['own', 'ok'],
     ['foreign', 'denied'],
-  ])('judges an edit to an %s order by the facts of that order', async (edited, result) => {
+  ])('judges an edit to the %s order by the facts of that order', async (edited, result) => {
     const context = ({ order }: Input) => ({ order: anOrder({ total: 250, user: order === 'foreign' ? 'tom' : 'mia' }) });
     const { call, spy, asked } = aTool('cancel', { context, waitSeconds: 0 });
     await errorOf(call({ order: 'A-1' }));
@@ -90,6 +90,9 @@ describe('context', () => {
     const running = errorOf(call({}));
     await until('the first try', () => context.mock.calls.length > 0);
     order.status = 'shipped';
+    // The try before this one has certainly failed.
+    context.mockClear();
+    await until('the next try', () => context.mock.calls.length > 0);
     await world.startServer();
 
     expect(await running).toMatchObject({ status: 'denied' });

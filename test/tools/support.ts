@@ -32,7 +32,7 @@ export function createToolHelpers(getWorld: () => CallWorld) {
     const { client } = getWorld();
     await client.decide(id, { by: 'ana', verdict: 'approve', ...more });
     // A busy worker applies the decision after the answer.
-    await until('the approval', async () => (await client.request(id)).status !== 'pending');
+    await until('the approval', async () => (await client.request(id)).status === 'approved');
   }
 
   /** Passes requests on to Mandate, and loses the answers that `isLost` picks. */
