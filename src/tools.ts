@@ -441,13 +441,17 @@ function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknow
   });
 }
 
+const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });
 const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
 
 /**
  * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
  * sub-agent to the resource. Applications end their threads with such ids too, so only both together prove one.
  */
-async function findMastraThread({ threadId, resourceId, agentId }: Fields, { mastra, requestContext }: Fields): Promise<unknown> {
+async function findMastraThread(
+  { threadId, resourceId, agentId }: Fields,
+  { mastra, requestContext }: Fields,
+): Promise<unknown> {
   if (typeof threadId !== 'string' || typeof resourceId !== 'string' || !DELEGATION.test(threadId)) return threadId;
   const list = async (owner: unknown): Promise<Fields> => {
     try {
@@ -469,7 +473,11 @@ async function findMastraThread({ threadId, resourceId, agentId }: Fields, { mas
     if (found === undefined || !DELEGATION.test(thread)) return thread;
     return strip(thread.replace(DELEGATION, ''), resource.slice(0, -found.name.length - 1), found.from);
   };
-  return strip(threadId, resourceId, agentId);
+  const thread = strip(threadId, resourceId, agentId);
+  // A supervisor that is not registered shows only in the settings that it gives to the memory of its sub-agent.
+  const memory = tryTo(() => invoke(requestContext as Fields, 'get', 'MastraMemory'));
+  const isDelegated = tryTo(() => JSON.stringify(field(memory, 'memoryConfig'))) === SUB_AGENT_MEMORY;
+  return thread === threadId && isDelegated ? threadId.replace(DELEGATION, '') : thread;
 }
 
 function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -650,9 +658,12 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
     if ('result' in answer) return { result: answer.result, note: [again, note].join(' ').trim() || undefined };
     throw new CallError('done', [answer.message, note].join(' ').trim(), actionId);
   }
-  if (status !== 'run') throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id, answer.cause);
+  if (status !== 'run')
+    throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id, answer.cause);
   if (isAborted(call) || (answer.startWithinMs ?? 0) <= 0) {
-    const error = isAborted(call) ? 'the call was aborted.' : 'the permission arrived too late. Make the same call again.';
+    const error = isAborted(call)
+      ? 'the call was aborted.'
+      : 'the permission arrived too late. Make the same call again.';
     await report({ outcome: 'failed', unstarted: true, error });
     throw new CallError('failed', `Not executed: ${error}`, actionId, new NothingHappened(error));
   }
@@ -721,7 +732,9 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
 /** Prints where to decide, and returns true, if a call waits for a request and not for a limit or an equal call. */
 function announce(options: GovernOptions, { tool }: Call, { id = '', message = '' }: Answer): boolean {
   if (!message.includes(`request ${id}`)) return false;
-  warn(`${tool} waits for a person. Decide at ${readAccess(options).url}/requests/${id} or with: mandate approve ${id}`);
+  warn(
+    `${tool} waits for a person. Decide at ${readAccess(options).url}/requests/${id} or with: mandate approve ${id}`,
+  );
   return true;
 }
 
@@ -990,7 +1003,12 @@ interface Waiting {
   readonly isClaim?: boolean;
 }
 
-async function post(options: GovernOptions, path: string, given: Fields | (() => Promise<Fields>), waiting: Waiting = {}): Promise<Answer> {
+async function post(
+  options: GovernOptions,
+  path: string,
+  given: Fields | (() => Promise<Fields>),
+  waiting: Waiting = {},
+): Promise<Answer> {
   const { until = 0, seconds = 0, signal, isClaim = false } = waiting;
   const { url, agentKey } = readAccess(options);
   const retryMs = (options.retrySeconds ?? 20) * 1_000;

@@ -1,6 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { describeOnSharedDatabases } from '../support/databases.ts';
-import { amountsOf, approve, approveAll, checkCommands, checkDelegation, checkNode, CHECKS, receiptOf, runApproved, useFrameworks } from './support/framework-checks.ts';
+import {
+  amountsOf,
+  approve,
+  approveAll,
+  checkCommands,
+  checkDelegation,
+  checkNode,
+  CHECKS,
+  receiptOf,
+  runApproved,
+  useFrameworks,
+} from './support/framework-checks.ts';
 import { FRAMEWORKS } from './support/frameworks.ts';
 
 describeOnSharedDatabases('frameworks', (useDatabase) => {
@@ -100,6 +111,17 @@ describeOnSharedDatabases('frameworks', (useDatabase) => {
       context,
     ),
   );
+
+  it('mastra pays once for a supervisor that is not registered', (context) =>
+    frameworks.check(
+      'mastra',
+      async (agent, world) => {
+        const { id } = await runApproved(agent, world, { variant: 'unregistered' });
+
+        expect(agent.payments()).toEqual([`250 ${id}`]);
+      },
+      context,
+    ));
 
   it('python keeps content and artifact apart, also in a repeat and a denial', (context) =>
     frameworks.check(

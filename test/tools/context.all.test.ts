@@ -73,7 +73,9 @@ describe('context', () => {
     ['own', 'ok'],
     ['foreign', 'denied'],
   ])('judges an edit to the %s order by the facts of that order', async (edited, result) => {
-    const context = ({ order }: Input) => ({ order: anOrder({ total: 250, user: order === 'foreign' ? 'tom' : 'mia' }) });
+    const context = ({ order }: Input) => ({
+      order: anOrder({ total: 250, user: order === 'foreign' ? 'tom' : 'mia' }),
+    });
     const { call, spy, asked } = aTool('cancel', { context, waitSeconds: 0 });
     await errorOf(call({ order: 'A-1' }));
     await approve(await asked(), { edits: { order: edited } });

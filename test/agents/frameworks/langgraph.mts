@@ -37,7 +37,9 @@ const messages = [{ role: 'user', content: 'Refund.' }];
 
 await report(async () => {
   const parts: unknown[] = [];
-  const result = await (scenario.variant === 'node' ? runNode : scenario.variant === 'command' ? runGraph : runAgent)(parts);
+  const result = await (scenario.variant === 'node' ? runNode : scenario.variant === 'command' ? runGraph : runAgent)(
+    parts,
+  );
   const isPaused = '__interrupt__' in result;
   const { storage, writes } = checkpointer;
   if (isPaused) saveState(serialize({ storage, writes }).toString('base64'));

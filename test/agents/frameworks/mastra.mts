@@ -1,5 +1,6 @@
 import { Agent } from '@mastra/core/agent';
 import { Mastra } from '@mastra/core/mastra';
+import { MockMemory } from '@mastra/core/memory';
 import { createTool } from '@mastra/core/tools';
 import { LibSQLStore } from '@mastra/libsql';
 import { createOpenAICompatible } from 'ai6-openai-compatible';
@@ -23,16 +24,21 @@ const support = new Agent({
   // The session is the thread.
   tools: govern({ refund }, { ...options, session: undefined }),
 });
-const supervisor = new Agent({
+const delegating = {
   id: 'supervisor',
   name: 'supervisor',
   instructions: 'Delegate.',
   model: createOpenAICompatible(provider)('scripted'),
   agents: { helper: support },
-});
+};
+const supervisor = new Agent(delegating);
 const storage = new LibSQLStore({ id: 'runs', url: 'file:runs.db' });
-const mastra = new Mastra({ agents: { support, supervisor }, logger: false, storage });
-const agent = mastra.getAgent(scenario.variant === 'delegate' ? 'supervisor' : 'support');
+const agent =
+  scenario.variant === 'unregistered'
+    ? new Agent({ ...delegating, memory: new MockMemory() })
+    : new Mastra({ agents: { support, supervisor }, logger: false, storage }).getAgent(
+        scenario.variant === 'delegate' ? 'supervisor' : 'support',
+      );
 // A resource that looks like that of a sub-agent.
 const memory = { thread: scenario.session, resource: 'customer-support' };
 

@@ -20,7 +20,8 @@ const helper = tool({
   parameters: z.object({ prompt: z.string() }),
   execute: async ({ prompt }): Promise<string> => (await runner.run(support, prompt)).finalOutput ?? '',
 });
-const agent = scenario.variant === 'delegate' ? new Agent({ name: 'lead', model: 'scripted', tools: [helper] }) : support;
+const agent =
+  scenario.variant === 'delegate' ? new Agent({ name: 'lead', model: 'scripted', tools: [helper] }) : support;
 const useResponses = scenario.variant === 'output-schema';
 const runner = new Runner({ modelProvider: new OpenAIProvider({ ...provider, useResponses }), tracingDisabled: true });
 

@@ -16,7 +16,8 @@ export interface RunOptions {
   readonly pause?: boolean;
   readonly resume?: boolean;
   readonly fault?: 'kill' | 'throw';
-  readonly variant?: 'stream' | 'output-schema' | 'node' | 'delegate' | 'command' | 'artifact' | 'tasks';
+  readonly variant?:
+    'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'command' | 'artifact' | 'tasks';
   readonly repeatable?: boolean;
   readonly watch?: boolean;
   /** A fact of the order, in the context of each call. */
