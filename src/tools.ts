@@ -37,8 +37,8 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly agentKey?: string | undefined;
 }
 
-// Excludes functions, which would lose the types of their parameters.
-type Facts = object & { readonly [Symbol.hasInstance]?: never };
+// Any object but a function. Only the second type accepts interfaces.
+type Facts = Readonly<Record<string, unknown>> | (object & { readonly [Symbol.hasInstance]?: never });
 
 /** The second argument of the function `context`. */
 export interface ContextCall {
@@ -269,9 +269,11 @@ function watchFunction(tool: Fields, name: string, options: GovernOptions): unkn
   const watch = isStreaming(tool) ? watchStream : watchAsync;
   return function watched(this: unknown, input: unknown, given: unknown = {}, ...others: unknown[]) {
     const isOptions = isObject(given) && Object.getPrototypeOf(given) === Object.prototype;
-    const { session = options.session, callId }: CallOptions = isOptions ? given : {};
-    return watch({ ...options, session }, { tool: name, input, callId, runtime: given }, (actionId) =>
-      invoke(tool, 'call', this, input, isOptions ? { ...given, actionId } : given, ...others),
+    const { session, callId }: CallOptions = isOptions ? given : {};
+    return watch(
+      { ...options, session: session ?? options.session },
+      { tool: name, input, callId, runtime: given },
+      (actionId) => invoke(tool, 'call', this, input, isOptions ? { ...given, actionId } : given, ...others),
     );
   };
 }
