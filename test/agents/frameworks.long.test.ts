@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { CI_CHECKS, useFrameworks } from './support/framework-checks.ts';
-import { compileAgents } from './support/frameworks.ts';
+import { CHECKS, CI_CHECKS, MORE_CI_CHECKS, useFrameworks } from './support/framework-checks.ts';
+import { compileAgents, FRAMEWORKS } from './support/frameworks.ts';
 
 const frameworks = useFrameworks();
 
@@ -8,7 +8,10 @@ it('keeps the exact types of the tools of each framework', async () => {
   expect(await compileAgents(frameworks.project())).toBe('');
 });
 
-it.for(CI_CHECKS)('%s %s', async ([framework, , check], context) => {
-  expect.hasAssertions();
-  await frameworks.check(framework, check, context);
-});
+it.for([...FRAMEWORKS.map((each) => [each, CHECKS.get(CI_CHECKS[each]), CI_CHECKS[each]] as const), ...MORE_CI_CHECKS])(
+  '%s %s',
+  async ([framework, , check], context) => {
+    expect.hasAssertions();
+    await frameworks.check(framework, check, context);
+  },
+);

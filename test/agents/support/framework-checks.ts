@@ -236,20 +236,22 @@ export const CHECKS = new Map<Check, string>([
   [checkWatching, 'runs, repeats and fails untouched while it is watched'],
 ]);
 
-/** The checks that CI runs, with their titles. */
-export const CI_CHECKS = (
-  [
-    ['ai7', checkCrashes],
-    ['ai7', checkWatching],
-    ['ai6', checkPause],
-    ['openai', checkError],
-    ['langgraph', checkPause],
-    ['langgraph', checkNode, 'executes the repeatable calls of a retried node once'],
-    ['mastra', checkAbort],
-    ['mastra', checkDelegation, 'pays once if a sub-agent gets its job twice'],
-    ['claude', checkRejection],
-    ['python', checkCrashes],
-    ['python', checkNeighbours],
-    ['python', checkCommands, 'keeps the commands of stored results'],
-  ] satisfies [Framework, Check, string?][]
-).map(([framework, check, title]) => [framework, title ?? CHECKS.get(check), check] as const);
+/** The check that CI runs for each framework. */
+export const CI_CHECKS: Readonly<Record<Framework, Check>> = {
+  ai7: checkCrashes,
+  ai6: checkPause,
+  openai: checkError,
+  langgraph: checkPause,
+  mastra: checkAbort,
+  claude: checkRejection,
+  python: checkCrashes,
+};
+
+/** Further checks that CI runs, with their titles. */
+export const MORE_CI_CHECKS: readonly (readonly [Framework, string | undefined, Check])[] = [
+  ['ai7', CHECKS.get(checkWatching), checkWatching],
+  ['langgraph', 'executes the repeatable calls of a retried node once', checkNode],
+  ['mastra', 'pays once if a sub-agent gets its job twice', checkDelegation],
+  ['python', CHECKS.get(checkNeighbours), checkNeighbours],
+  ['python', 'keeps the commands of stored results', checkCommands],
+];
