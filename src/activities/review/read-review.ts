@@ -160,8 +160,15 @@ async function readEvidence(
       summary:
         typeof summary === 'string' && summary.trim() !== '' ? shorten(summary, MAX_CHARACTERS.summary) : undefined,
       isSandboxed: change?.isSandboxed,
+      commit: change && describeCommit(change),
     }),
   };
+}
+
+function describeCommit({ message, isSigned, hooks }: Change): Evidence['commit'] {
+  if (message === undefined) return undefined;
+  const facts = [...(isSigned === true ? ['signed'] : []), ...(hooks?.passed ?? []).map((name) => `${name} passed`)];
+  return { message: shorten(message.trim(), MAX_CHARACTERS.summary), facts };
 }
 
 const ChangeOutput = z.object({ content: Change });

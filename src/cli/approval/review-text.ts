@@ -78,10 +78,10 @@ export function reviewText(view: RequestDetails, layout: Layout): string {
   ].join('\n');
 }
 
-function evidenceLines(
-  { agent, checks, denied, deniedCount, summary, notes = [] }: Evidence,
-  colors: Colors,
-): string[] {
+function evidenceLines(evidence: Evidence, colors: Colors): string[] {
+  const { agent, checks, denied, deniedCount, summary, commit, notes = [] } = evidence;
+  const isRepeated = summary !== undefined && commit?.message.includes(summary.trim()) === true;
+  const facts = commit === undefined || commit.facts.length === 0 ? '' : ` (${commit.facts.join(', ')})`;
   const earlier = deniedCount - denied.length;
   return [
     ...notes.map((note) => colors.yellow(escapeControls(note))),
@@ -93,7 +93,8 @@ function evidenceLines(
       (call) =>
         `${colors.yellow(`Denied: ${escapeControls(call.title)}`)}  ${colors.dim(escapeControls(denialText(call)))}`,
     ),
-    ...(summary === undefined ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
+    ...(summary === undefined || isRepeated ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
+    ...(commit === undefined ? [] : [escapeControls(`Commit message${facts}:`), quoteLines(commit.message)]),
   ];
 }
 

@@ -61,6 +61,8 @@ function pushQuestion({ action: { target, payload } }: InboxItem): string {
   const title = (payload['pullRequest'] as JsonObject | undefined)?.['title'];
   const pull = payload['pullRequest'] === undefined ? '' : `, and open the pull request ${JSON.stringify(title ?? '')}`;
   const { branch, remote } = target as Readonly<Record<string, string>>;
+  if (payload['isFollowUp'] === true)
+    return escapeControls(`Add a commit to ${branch} of ${remote}${pull && `${pull} if it has none`}?`);
   return escapeControls(`Push ${branch} to ${remote}${pull}?`);
 }
 

@@ -39,6 +39,8 @@ export const Evidence = z.object({
   summary: z.string().exactOptional(),
   /** Missing unless the stage made a commit. */
   isSandboxed: z.boolean().exactOptional(),
+  /** The message of its commit, and facts such as `signed` or `commit-msg passed`. */
+  commit: z.object({ message: z.string(), facts: z.array(z.string()).readonly() }).exactOptional(),
   /** What its sandbox was opened for, as sentences. */
   notes: z.array(z.string()).readonly().exactOptional(),
 });

@@ -10,8 +10,10 @@ import type { InboxItem, Mandate as Client } from '../../../src/client.ts';
 import { writeFiles } from '../../support/git-world.ts';
 import { startMandate } from '../../support/mandate.ts';
 import type { Mandate } from '../../support/mandate.ts';
+import { reset } from '../../support/resets.ts';
 import { startScriptedTask, TASK } from '../../support/scripted-task.ts';
 import type { ScriptedTask } from '../../support/scripted-task.ts';
+import { gitIn } from '../../support/shop.ts';
 
 const write = (total: number): string => `echo ${total} > cart.js; say Round`;
 
@@ -52,13 +54,16 @@ describe('a review', () => {
 
   it('has the task as its title, a command that checks out the commit, and counts as waiting', async () => {
     const task = await startScriptedTask(mandate, [write(2), write(3)], { checks: ['test "$(cat cart.js)" != "a b"'] });
-    await task.decideNext('Request changes: use 3');
+    const { requestId } = await task.nextRequest();
+    gitIn(task.folder, 'commit', '--allow-empty', '--message', 'Move the base');
+    gitIn(task.folder, 'push', 'origin', 'main');
+    await client.decide(requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: use 3' });
     const item = await task.nextRequest();
 
     expect(item).toMatchObject({ title: 'Round the total', review: { task: TASK }, context: { project: 'shop' } });
     expect(item.context['titledBy']).toBeUndefined();
     expect(tryLocally(task, item)).toBe('3\n');
-    expect(await promptOf(item)).toContain(item.review?.command);
+    expect(await promptOf(item)).toMatch(/Commit message:\n\| Round\n.*Try it.*git switch.*has moved/s);
     expect(task.turn(1)).toContain('- check-1: test "$(cat cart.js)" != "a b"\n');
     expect((await client.runs()).find(({ runId }) => runId === task.runId)?.isWaiting).toBe(true);
     expect(runText(await client.show(task.runId))).not.toMatch(/running|VERIFY/);
@@ -74,6 +79,20 @@ describe('a review', () => {
 
     expect((await task.result()).status).toBe('cancelled');
     expect([(await client.request(requestId)).status, task.pushed('cart.js')]).toEqual(['cancelled', undefined]);
+  });
+
+  it('is asked and pushed once after a reset of the agent', async () => {
+    const task = await startScriptedTask(mandate, [write(2)]);
+    const item = await task.nextRequest();
+    const handle = mandate.client.workflow.getHandle(task.workflowId);
+    const { events } = await handle.fetchHistory();
+    const started = events?.find((event) => event.startChildWorkflowExecutionInitiatedEventAttributes);
+    const before = started?.startChildWorkflowExecutionInitiatedEventAttributes?.workflowTaskCompletedEventId;
+    const again = await reset(mandate, handle, (await handle.describe()).runId, Number(before));
+    await approve(item);
+
+    expect(await again.result()).toMatchObject({ status: 'COMPLETED', effects: [{ draftId: item.requestId }] });
+    expect(task.pushed('cart.js')).toBe('2');
   });
 
   it('ends with the whole command that rescues the commit if the push is refused', async () => {
