@@ -9,6 +9,7 @@ import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { EndedRound, EvidenceCall, RecordedCheck, StageUsage } from '../../contract/run/evidence.ts';
 import type { Evidence, Review, StageActivity } from '../../contract/run/evidence.ts';
+import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { truncate } from '../../contract/truncate.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
@@ -17,6 +18,7 @@ import { findUnfinishedChange } from '../../policy/agent/rounds.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';
+import { listAccess } from '../../policy/sandbox-access.ts';
 import type { Store } from '../../store/open.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
 
@@ -59,7 +61,8 @@ export async function readReview(item: InboxItem, store: Records): Promise<Revie
     // Without a commit, a proposal is made in the middle of a round, which has no change yet.
     const commit = isGate ? undefined : (action.payload['commit'] ?? '');
     const change = await findChange(run.runId, each.name, commit, store);
-    const evidence = await readEvidence(each, read, change);
+    const its = findStageByPath(run.request.pipeline, each.path);
+    const evidence = addAccess(await readEvidence(each, read, change), its?.kind === 'agent' ? its : undefined);
     if (change !== undefined && push !== undefined) command = toFetchCommand(change, push.bundle);
     if (hasContent(evidence) || (findBuiltIn(action.kind) === 'git_push' && each === worked[0])) stages.push(evidence);
   }
@@ -77,14 +80,20 @@ async function readQuestionReview(agent: AgentRecord, stage: StageRecord, store:
   const common = { leftOut: 0, task: taskOf(agent) };
   if (agent.asking?.about === 'answer') {
     const { summary: _answer, ...evidence } = await readEvidence(stage, now);
-    return { ...common, stages: [evidence], mayRequestChanges: true };
+    return { ...common, stages: [addAccess(evidence, agent.spec.stage)], mayRequestChanges: true };
   }
   const last = findUnfinishedChange(agent);
   const change = last && (await findChange(runId, stage.name, last.commit, store));
   if (last === undefined || change === undefined) return undefined;
   const [ended] = await now('agent.event', { stage: stage.name, event: 'round' }, 1);
   const evidence = await readEvidence(stage, createReader(store, runId, ended?.position ?? NOW), change);
-  return { ...common, stages: [evidence], mayRequestChanges: false, command: toFetchCommand(change, last.bundle) };
+  const stages = [addAccess(evidence, agent.spec.stage)];
+  return { ...common, stages, mayRequestChanges: false, command: toFetchCommand(change, last.bundle) };
+}
+
+function addAccess(evidence: Evidence, stage: AgentStage | undefined): Evidence {
+  const notes = stage === undefined ? [] : listAccess(stage);
+  return notes.length === 0 ? evidence : { ...evidence, notes };
 }
 
 function taskOf({ spec }: AgentRecord): string {
