@@ -22,25 +22,17 @@ export function mapTexts(launch: Launch, change: (text: string) => string): Laun
   ) as Launch;
 }
 
-/** A server behind the gateway. */
+/** A server behind the relay. */
 export interface McpServer {
   /** The same in all sessions of a project. */
   readonly id: string;
   /** Rules name its tools `NAME/TOOL`. */
   readonly name: string;
   readonly launch: Launch;
-  /** Variables that programs need, such as PATH. */
+  /** The variables that a local server gets beside its own. */
   readonly baseEnv: Texts;
   /** How long a call may stay silent. Default: as long as the client waits. */
   readonly timeoutSeconds?: number;
-}
-
-/** The first line that a pipe sends to Mandate. */
-export interface Greeting {
-  readonly session: string;
-  readonly folder: string;
-  /** Missing for Mandate's own tools. */
-  readonly server?: McpServer;
 }
 
 /** What a server says about itself. */
@@ -48,6 +40,8 @@ export interface ServerProfile {
   readonly serverInfo: Implementation;
   readonly capabilities: ServerCapabilities;
   readonly instructions?: string;
+  /** Set if it speaks a protocol without sessions. */
+  readonly versions?: readonly string[];
   readonly tools: readonly Tool[];
 }
 
@@ -116,12 +110,6 @@ export const OWN_PROFILE: ServerProfile = {
     'Lets a person approve what you do: request_approval, then check_request. A request that waits is not a failure: continue with other work.',
   tools: [REQUEST_APPROVAL, CHECK_REQUEST],
 };
-
-/** Returns the tools that the gateway offers. Clients would refuse "Waiting" from a tool with an output schema. */
-export function listOfferedTools(tools: readonly Tool[]): Tool[] {
-  const others = tools.filter(({ name }) => name !== GATEWAY_CHECK.name);
-  return [...others.map(({ outputSchema: _schema, execution: _tasks, ...tool }) => tool), GATEWAY_CHECK];
-}
 
 /** What the rules need to know about a tool of a server. */
 export interface ServerTool {

@@ -1,11 +1,10 @@
-import { randomUUID } from 'node:crypto';
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { joinClientNames, listClientsWith } from '../../contract/coding-clients.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { Pipe } from './pipe.ts';
+import { relayStdio } from './pipe.ts';
 import { findTarget } from './target.ts';
 import type { TargetOptions } from './target.ts';
 import type { WrapOptions } from './wrap.ts';
@@ -24,7 +23,7 @@ export function addMcpCommands(program: Command): void {
     .description('govern an MCP server, or let agents ask for approval')
     .option('--for <server>', 'stand in front of this command, URL or wrapped server')
     .option('--name <name>', 'name the server in rules and requests (default: from its command or URL)')
-    .addOption(createRepeatableOption('--env <name>', 'pass this variable to the command'))
+    .addOption(createRepeatableOption('--env <name>', 'require this variable, and hide its value from the model'))
     .addOption(createRepeatableOption('--header <header>', 'send this header to the URL; ${NAME} inserts a variable'))
     .option(
       '--timeout <time>',
@@ -63,13 +62,7 @@ async function runPipe(options: McpOptions): Promise<void> {
     process.stderr.write(
       'This command waits for an MCP client. Put it into the settings of one, or run: mandate mcp wrap\n',
     );
-  const greeting = {
-    session: `mcp-${randomUUID().slice(-12)}`,
-    folder: process.cwd(),
-    ...(server && { server: { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) } }),
-  };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit());
-  await new Pipe(greeting, { dataFolder, mayStart: start }).run();
+  await relayStdio(server && { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) }, { dataFolder, mayStart: start });
   process.stdout.write('', () => process.exit());
 }
 

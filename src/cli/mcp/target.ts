@@ -1,4 +1,5 @@
 import { basename } from 'node:path';
+import { omitOwnSecrets } from '../../config/mcp/environment.ts';
 import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
 import type { WrappedServer } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
@@ -39,7 +40,7 @@ export function findTarget(options: TargetOptions, dataFolder: string, env: Node
   const launch = isRemote
     ? { ...given, headers: { ...given.headers, ...Object.fromEntries(options.header.map(parseHeader)) } }
     : { ...given, env: { ...given.env, ...Object.fromEntries(options.env.map((each) => passVariable(each, env))) } };
-  return resolveServer({ name, launch }, found?.project ?? project, env);
+  return { ...resolveServer({ name, launch }, found?.project ?? project, env), baseEnv: omitOwnSecrets(env, dataFolder) };
 }
 
 /** Other projects do not count: their servers have other credentials and other rules. */

@@ -25,7 +25,7 @@ export interface WrappedFile {
   readonly after: string;
 }
 
-// The environment of a client also has the key of its model.
+// A server behind `/mcp/NAME` gets only these of Mandate's own variables.
 const BASE_VARIABLE =
   /^(?:PATH|HOME|USER|LOGNAME|SHELL|TERM|LANG|LC_\w+|TZ|TMPDIR|XDG_\w+|DISPLAY|WAYLAND_DISPLAY|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+|(?:HTTPS?|NO|ALL)_PROXY|NPM_CONFIG_(?:REGISTRY|CACHE|PREFIX|USERCONFIG)|TEMP|TMP|PATHEXT|COMSPEC|SYSTEMROOT|SYSTEMDRIVE|USERNAME|USERPROFILE|(?:LOCAL)?APPDATA|PROGRAMDATA)$/i;
 const REFERENCE = /\$\{(\w+)(?::-([^}]*))?\}/g;

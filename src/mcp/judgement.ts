@@ -1,4 +1,4 @@
-import type { Tool } from '@modelcontextprotocol/client';
+import type { Tool } from '@modelcontextprotocol/server';
 
 // Some servers declare every tool as reading.
 const CHANGING_VERB =
