@@ -26,8 +26,9 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
         setMaxListeners(0, wait.signal);
         waits.set(attempt, wait);
         const step = await gate.ask(given(method), { signal: wait.signal });
-        if (step.do === 'run') permits.set(attempt, step.permit);
-        else waits.delete(attempt);
+        if (step.do !== 'run') waits.delete(attempt);
+        else if (socket.writable) permits.set(attempt, step.permit);
+        else await gate.report({ outcome: 'unsent', error: LEFT, permit: step.permit, isDelivered: false });
         return step;
       }
       case 'leave':
