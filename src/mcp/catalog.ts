@@ -58,7 +58,7 @@ export class ToolCatalog {
     const tools = new Map<string, Tool>();
     // Some servers repeat their last page.
     const cursors = new Set<unknown>();
-    for (let cursor: unknown; cursors.size < MAX_PAGES && !cursors.has(cursor); ) {
+    for (let cursor: unknown; cursors.size < MAX_PAGES && !cursors.has(cursor);) {
       cursors.add(cursor);
       const page = await this.upstream.ask('tools/list', { ...params, cursor });
       if ('why' in page) return { ...page, isSent: false };
@@ -87,5 +87,7 @@ export class ToolCatalog {
 }
 
 export function readTools({ tools }: RpcFields): Tool[] {
-  return Array.isArray(tools) ? (tools as unknown[]).filter((tool): tool is Tool => typeof (tool as Tool | null)?.name === 'string') : [];
+  return Array.isArray(tools)
+    ? (tools as unknown[]).filter((tool): tool is Tool => typeof (tool as Tool | null)?.name === 'string')
+    : [];
 }

@@ -42,11 +42,14 @@ export function createRedactor(launch: Launch, baseEnv: McpServer['baseEnv'] = {
     if (typeof value === 'string') return value.replaceAll(pattern, (found) => placeholders.get(found) ?? '');
     if (typeof value !== 'object' || value === null) return value;
     const before = Object.entries(value);
-    const after = before.map(([name, each]: [string, unknown]) => [name, isOpaque(value, name) ? each : redact(each)] as const);
+    const after = before.map(
+      ([name, each]: [string, unknown]) => [name, isOpaque(value, name) ? each : redact(each)] as const,
+    );
     if (after.every(([, each], index) => each === before[index]?.[1])) return value;
     return Array.isArray(value) ? after.map(([, each]) => each) : Object.fromEntries(after);
   };
-  const findPlaceholder = (text: string): string | undefined => [...placeholders.values()].find((each) => text.includes(each));
+  const findPlaceholder = (text: string): string | undefined =>
+    [...placeholders.values()].find((each) => text.includes(each));
   return Object.assign(redact, { findPlaceholder }) as Redact;
 }
 

@@ -39,10 +39,13 @@ async function sendOnce(url: URL, { body, ...request }: HttpOutgoing): Promise<H
     const response = await dispatcher.request({ ...target, ...request, body: body ?? null });
     return { status: response.statusCode, headers: response.headers, body: response.body };
   }
-  const client = url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
+  const client =
+    url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
   return new Promise((resolve, reject) => {
     client
-      .request(url, request, (response) => resolve({ status: response.statusCode ?? 0, headers: response.headers, body: response }))
+      .request(url, request, (response) =>
+        resolve({ status: response.statusCode ?? 0, headers: response.headers, body: response }),
+      )
       .on('error', reject)
       .end(body);
   });

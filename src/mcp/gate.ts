@@ -20,7 +20,10 @@ export interface RelayGate {
   /** Never rejects. */
   report(report: RunReport): Promise<void>;
   /** Returns the tools whose calls are all denied. Never rejects. */
-  listDenied(tools: { readonly client: string | undefined; readonly names: readonly string[] }): Promise<readonly string[]>;
+  listDenied(tools: {
+    readonly client: string | undefined;
+    readonly names: readonly string[];
+  }): Promise<readonly string[]>;
 }
 
 export interface RelayCaller {
@@ -69,7 +72,12 @@ export interface RunPermit {
 export type RelayStep =
   | { readonly do: 'answer'; readonly result: CallToolResult }
   | { readonly do: 'read'; readonly lease: ReadLease }
-  | { readonly do: 'run'; readonly permit: RunPermit; readonly edits?: JsonObject | undefined; readonly isReversible: boolean }
+  | {
+      readonly do: 'run';
+      readonly permit: RunPermit;
+      readonly edits?: JsonObject | undefined;
+      readonly isReversible: boolean;
+    }
   | { readonly do: 'continue'; readonly name: string; readonly exactInput: string; readonly continues: ContinuedCall };
 
 /** How a call ended. One that is `unsent` keeps its approval. */

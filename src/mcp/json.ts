@@ -12,7 +12,9 @@ export function rewriteJson<Value>(text: string, change: (value: Value) => unkno
 
 /** Returns a value for {@link rewriteJson}, in which texts stand for the numbers that would change. */
 export function parseMarked(text: string): unknown {
-  return JSON.parse(replaceNumbers(text, (number) => (String(Number(number)) === number ? number : `"${MARK}${number}"`)));
+  return JSON.parse(
+    replaceNumbers(text, (number) => (String(Number(number)) === number ? number : `"${MARK}${number}"`)),
+  );
 }
 
 /** Parses a valid JSON text. Integers that a number cannot hold become texts. */
@@ -52,7 +54,7 @@ function replaceNumbers(text: string, replace: (number: string) => string): stri
 /** Yields strings, numbers, braces and colons. A pattern for whole strings would overflow the stack on long ones. */
 function* scan(text: string): Generator<[token: string, index: number]> {
   const pattern = /["{}:]|-?\d[\d.e+-]*/gi;
-  for (let found; (found = pattern.exec(text)) !== null; ) {
+  for (let found; (found = pattern.exec(text)) !== null;) {
     if (found[0] === '"') pattern.lastIndex = findStringEnd(text, found.index);
     yield [text.slice(found.index, pattern.lastIndex), found.index];
   }

@@ -16,7 +16,12 @@ const REAPER = 'read _; kill -TERM -$0 || exit; sleep 2; kill -KILL -$0';
 type LocalServer = McpServer & { readonly launch: Extract<Launch, { command: string }> };
 
 /** Starts a server in a process group of its own, which ends with the link. */
-export function startLocal({ launch, baseEnv }: LocalServer, folder: string, redact: Redact, events: LinkEvents): ServerLink {
+export function startLocal(
+  { launch, baseEnv }: LocalServer,
+  folder: string,
+  redact: Redact,
+  events: LinkEvents,
+): ServerLink {
   const env = { ...baseEnv, ...launch.env };
   const options = { env, cwd: launch.cwd ?? folder, windowsHide: true };
   // On Windows, only a shell starts scripts such as npx.
@@ -76,7 +81,8 @@ export function startLocal({ launch, baseEnv }: LocalServer, folder: string, red
 /** Returns a function that ends a process and those that it has started. */
 function watchGroup(pid: number): () => void {
   if (IS_WINDOWS)
-    return () => void spawn('taskkill', ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' }).on('error', () => undefined);
+    return () =>
+      void spawn('taskkill', ['/pid', String(pid), '/t', '/f'], { stdio: 'ignore' }).on('error', () => undefined);
   const reaper = spawn('/bin/sh', ['-c', REAPER, String(pid)], { detached: true, stdio: ['pipe', 'ignore', 'ignore'] });
   reaper.on('error', () => undefined).unref();
   return () => {

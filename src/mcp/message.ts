@@ -51,7 +51,10 @@ export function admitPacket(text: string | undefined): Packet | { readonly refus
   const fault = packet && findAmbiguity(packet);
   if (packet !== undefined && fault === undefined) return packet;
   const why = fault ?? (text === undefined ? 'is larger than 64 MB' : 'is not one JSON object');
-  const error = { code: packet ? RPC_CODES.request : RPC_CODES.parse, message: `The message ${why}. Nothing was executed.` };
+  const error = {
+    code: packet ? RPC_CODES.request : RPC_CODES.parse,
+    message: `The message ${why}. Nothing was executed.`,
+  };
   return { refusal: packet && isRequest(packet) ? answerWith(packet, { error }) : createPacket({ id: null, error }) };
 }
 
@@ -107,7 +110,11 @@ export function failWith(request: Packet, message: string): Packet {
 }
 
 /** Passes on each complete line that is not empty, and undefined for one that is too long. */
-export function onEachLine(stream: Readable, onLine: (line: string | undefined) => void, maxLength = MAX_MESSAGE_BYTES): void {
+export function onEachLine(
+  stream: Readable,
+  onLine: (line: string | undefined) => void,
+  maxLength = MAX_MESSAGE_BYTES,
+): void {
   let rest: string | undefined = '';
   stream.setEncoding('utf8').on('data', (text: string) => {
     for (const [index, part] of text.split('\n').entries()) {

@@ -8,7 +8,15 @@ import { refuse } from './results.ts';
 // The limit of a report, less its other fields.
 const MAX_RESULT_BYTES = 16 * 1_024 * 1_024 - 4_096;
 // With these errors, a server refuses a call before it runs the tool. The last three are about its envelope.
-const REFUSALS: readonly unknown[] = [RPC_CODES.parse, RPC_CODES.request, RPC_CODES.method, RPC_CODES.params, -32_020, -32_021, -32_022];
+const REFUSALS: readonly unknown[] = [
+  RPC_CODES.parse,
+  RPC_CODES.request,
+  RPC_CODES.method,
+  RPC_CODES.params,
+  -32_020,
+  -32_021,
+  -32_022,
+];
 // Some servers send these refusals as the result of the tool.
 const REFUSING_TEXT =
   /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;

@@ -31,9 +31,17 @@ export async function probeServer(server: McpServer, folder: string, dataFolder:
   };
   try {
     let meta: RpcFields = {};
-    let opened = await open('initialize', { protocolVersion: HANDSHAKE_VERSIONS[0], capabilities: CAPABILITIES, clientInfo: CLIENT });
+    let opened = await open('initialize', {
+      protocolVersion: HANDSHAKE_VERSIONS[0],
+      capabilities: CAPABILITIES,
+      clientInfo: CLIENT,
+    });
     if (opened === undefined) {
-      meta = { [`${META}protocolVersion`]: STATED_VERSION, [`${META}clientInfo`]: CLIENT, [`${META}clientCapabilities`]: CAPABILITIES };
+      meta = {
+        [`${META}protocolVersion`]: STATED_VERSION,
+        [`${META}clientInfo`]: CLIENT,
+        [`${META}clientCapabilities`]: CAPABILITIES,
+      };
       opened = await open('server/discover', { _meta: meta });
     } else upstream.notify(createPacket({ method: 'notifications/initialized' }));
     if (opened !== undefined && (opened['capabilities'] as RpcFields | undefined)?.['tools'] === undefined) return [];

@@ -4,7 +4,17 @@ import { GATEWAY_CHECK, identifyClient, OWN_PROFILE } from '../contract/mcp.ts';
 import type { McpServer } from '../contract/mcp.ts';
 import { readTools, ToolCatalog } from './catalog.ts';
 import type { RelayGate } from './gate.ts';
-import { answerWith, CANCELLED, changePacket, failWith, isRequest, isRpcObject, META, PROGRESS, RPC_CODES } from './message.ts';
+import {
+  answerWith,
+  CANCELLED,
+  changePacket,
+  failWith,
+  isRequest,
+  isRpcObject,
+  META,
+  PROGRESS,
+  RPC_CODES,
+} from './message.ts';
 import type { Packet, RpcFields } from './message.ts';
 import { NOT_SENT, refuse } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
@@ -15,7 +25,13 @@ import { START_SECONDS, Upstream } from './upstream.ts';
 const OPENING: readonly unknown[] = ['server/discover', 'initialize', 'tools/list'];
 // Stops apply to these as to tools.
 const READING: readonly unknown[] = ['resources/read', 'prompts/get'];
-const LISTING: readonly unknown[] = ['tools/list', 'resources/list', 'resources/templates/list', 'prompts/list', 'completion/complete'];
+const LISTING: readonly unknown[] = [
+  'tools/list',
+  'resources/list',
+  'resources/templates/list',
+  'prompts/list',
+  'completion/complete',
+];
 const PROGRESS_MS = 10_000;
 const PROGRESS_STEP = 1e-6;
 const HURRY_MS = 3_000;
@@ -56,7 +72,8 @@ export class Relay {
     this.options = options;
     const { server, folder, dataFolder, gate, onOutput } = options;
     const onPacket = (packet: Packet, about?: unknown): void => this.fromServer(packet, about);
-    const upstream = server && new Upstream({ server, folder, onPacket, onOutput, onReset: () => this.served?.catalog.reset() });
+    const upstream =
+      server && new Upstream({ server, folder, onPacket, onOutput, onReset: () => this.served?.catalog.reset() });
     this.served = upstream && { upstream, catalog: new ToolCatalog(upstream, dataFolder) };
     this.caller = new ToolCaller(gate, this.served);
   }
@@ -87,7 +104,9 @@ export class Relay {
     };
     const work = this.answer(request)
       .catch(({ message }: Error) =>
-        method === 'tools/call' ? answerWith(packet, { result: refuse(`${message} ${NOT_SENT}`) }) : failWith(packet, message),
+        method === 'tools/call'
+          ? answerWith(packet, { result: refuse(`${message} ${NOT_SENT}`) })
+          : failWith(packet, message),
       )
       .then((answer) => {
         this.open.delete(id);
@@ -124,10 +143,13 @@ export class Relay {
     const { served } = this;
     if (method === 'tools/call') return this.caller.call(request);
     if (served === undefined) return answerFromProfile(packet, { ...OWN_PROFILE, versions: [STATED_VERSION] });
-    if (READING.includes(method)) return this.caller.read(request, served, await this.options.gate.admit({ client, method }));
+    if (READING.includes(method))
+      return this.caller.read(request, served, await this.options.gate.admit({ client, method }));
     const passed = this.pass(request, served);
     const isHurried = OPENING.includes(method) && identifyClient(client).isHurried === true;
-    const answer = await (isHurried ? this.standIn(packet, passed, served) : passed.then((outcome) => toAnswer(packet, outcome)));
+    const answer = await (isHurried
+      ? this.standIn(packet, passed, served)
+      : passed.then((outcome) => toAnswer(packet, outcome)));
     return method === 'tools/list' ? this.offerTools(answer, client) : answer;
   }
 
@@ -149,12 +171,19 @@ export class Relay {
     const { id, name } = upstream.server;
     const known = readKnownServer(this.options.dataFolder, id);
     void passed.then(() => (this.isLate = false));
-    const outcome = await Promise.race([passed, ...(known ? [sleep(this.isLate ? 0 : HURRY_MS, undefined, { ref: false })] : [])]);
-    if (typeof outcome === 'object' && (outcome.rpc.error === undefined || packet.rpc.method !== 'tools/list')) return outcome;
+    const outcome = await Promise.race([
+      passed,
+      ...(known ? [sleep(this.isLate ? 0 : HURRY_MS, undefined, { ref: false })] : []),
+    ]);
+    if (typeof outcome === 'object' && (outcome.rpc.error === undefined || packet.rpc.method !== 'tools/list'))
+      return outcome;
     this.isLate = outcome === undefined;
     upstream.remember(packet);
     const blank = { serverInfo: { name, version: '' }, capabilities: { tools: {} }, tools: [] };
-    return answerFromProfile(packet, known ?? { ...blank, ...(typeof outcome === 'string' && { instructions: outcome }) });
+    return answerFromProfile(
+      packet,
+      known ?? { ...blank, ...(typeof outcome === 'string' && { instructions: outcome }) },
+    );
   }
 
   /** Leaves out the tools that the rules deny, and adds Mandate's own to the last page. */
@@ -175,10 +204,14 @@ export class Relay {
     const { method, params } = packet.rpc;
     if (method === 'notifications/tools/list_changed') this.served?.catalog.reset();
     const open = method === PROGRESS ? this.open.get(about) : undefined;
-    if (open?.progress === undefined) return this.options.deliver(packet, about ?? params?._meta?.[`${META}subscriptionId`]);
+    if (open?.progress === undefined)
+      return this.options.deliver(packet, about ?? params?._meta?.[`${META}subscriptionId`]);
     // Progress must increase, also when that of the server follows that of the wait.
     const progress = (open.progress = Math.max(Number(params?.['progress']), open.progress + PROGRESS_STEP));
-    this.options.deliver(changePacket(packet, (rpc) => ({ ...rpc, params: { ...rpc.params, progress } })), about);
+    this.options.deliver(
+      changePacket(packet, (rpc) => ({ ...rpc, params: { ...rpc.params, progress } })),
+      about,
+    );
   }
 
   /** Some clients wait longer while they receive progress. */
@@ -188,11 +221,16 @@ export class Relay {
       const progress = changePacket(packet, ({ params }) => ({
         jsonrpc: '2.0',
         method: PROGRESS,
-        params: { progressToken: params?._meta?.['progressToken'], progress: open.progress, message: 'Waiting for Mandate' },
+        params: {
+          progressToken: params?._meta?.['progressToken'],
+          progress: open.progress,
+          message: 'Waiting for Mandate',
+        },
       }));
       this.options.deliver(progress, packet.rpc.id);
     };
-    const timer = packet.rpc.params?._meta?.['progressToken'] === undefined ? undefined : setInterval(tell, PROGRESS_MS);
+    const timer =
+      packet.rpc.params?._meta?.['progressToken'] === undefined ? undefined : setInterval(tell, PROGRESS_MS);
     open.isDeciding = true;
     try {
       return await work;

@@ -76,12 +76,15 @@ export class RemoteLink implements ServerLink {
     if (isRequest(packet) && getStatedVersion(packet) !== undefined) this.streams.set(id, stream);
     const sent = this.opened
       .then(() => this.post(packet, schema, stream.signal))
-      .catch((error: unknown) => isRequest(packet) && !stream.signal.aborted && this.events.onFailure(toFailure(error), id))
+      .catch(
+        (error: unknown) => isRequest(packet) && !stream.signal.aborted && this.events.onFailure(toFailure(error), id),
+      )
       .finally(() => {
         this.closing.signal.removeEventListener('abort', abort);
         if (this.streams.get(id) === stream) this.streams.delete(id);
       });
-    if (method === 'notifications/initialized' && this.launch.isSse !== true) this.opened = sent.then(() => void this.listen());
+    if (method === 'notifications/initialized' && this.launch.isSse !== true)
+      this.opened = sent.then(() => void this.listen());
   }
 
   async close(): Promise<void> {
@@ -97,7 +100,11 @@ export class RemoteLink implements ServerLink {
   private async post(packet: Packet, schema: unknown, signal: AbortSignal): Promise<void> {
     if (this.closing.signal.aborted) return;
     const { id, method } = packet.rpc;
-    const headers = { accept: `application/json, ${EVENTS}`, 'content-type': 'application/json', ...mirrorHeaders(packet, schema) };
+    const headers = {
+      accept: `application/json, ${EVENTS}`,
+      'content-type': 'application/json',
+      ...mirrorHeaders(packet, schema),
+    };
     let response = await this.request({ method: 'POST', headers, body: packet.text, signal });
     if (response.status >= 300) return this.takeRefusal(packet, response);
     const sessionId = response.headers['mcp-session-id'];
@@ -114,7 +121,7 @@ export class RemoteLink implements ServerLink {
       this.events.onPacket(received, id);
     };
     if (!isEventStream(response)) take(await readText(response));
-    for (const position: Position = { retryMs: RETRY_MS }; isEventStream(response); ) {
+    for (const position: Position = { retryMs: RETRY_MS }; isEventStream(response);) {
       await readEvents(response, position, ({ data }) => take(data));
       if (isAnswered || position.lastId === undefined) break;
       await sleep(position.retryMs, undefined, { signal });
@@ -130,12 +137,16 @@ export class RemoteLink implements ServerLink {
     const text = await readText(response);
     const hasSession = this.session['mcp-session-id'] !== undefined || this.launch.isSse === true;
     // Many servers answer an unknown session with 400.
-    if (hasSession && (status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id)))
+    if (
+      hasSession &&
+      (status === 404 || (status === 400 && /session/i.test(text) && parsePacket(text)?.rpc.id !== packet.rpc.id))
+    )
       throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true });
     const { id, error } = parsePacket(text)?.rpc ?? {};
     const isRefused = status < 500 && status !== 408;
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
-    if (isAnswer && isRequest(packet)) return this.events.onPacket({ ...answerWith(packet, { error }), status }, packet.rpc.id);
+    if (isAnswer && isRequest(packet))
+      return this.events.onPacket({ ...answerWith(packet, { error }), status }, packet.rpc.id);
     const detail = (response.headers.location ?? text).replaceAll(/\s+/g, ' ').trim().slice(0, 300);
     const what = status === 401 ? 'refuses the credentials with' : 'has answered with';
     const why = `${what} HTTP status ${status}${detail && `: ${detail}`}`;
@@ -219,7 +230,8 @@ function toFailure(error: unknown): NoAnswer {
   if (error instanceof Unanswered) return error.failure;
   const { code, message } = error as NodeJS.ErrnoException;
   // Node refuses an invalid address or header, and a proxy refuses a tunnel, before anything reaches the server.
-  const isSent = findNotSentCode(error) === undefined && !code?.startsWith('ERR_INVALID') && !message.startsWith('Proxy response');
+  const isSent =
+    findNotSentCode(error) === undefined && !code?.startsWith('ERR_INVALID') && !message.startsWith('Proxy response');
   return { why: `${isSent ? 'has not answered' : 'cannot be reached'}: ${message || code}`, isSent };
 }
 
@@ -238,7 +250,11 @@ async function readText({ body }: HttpIncoming): Promise<string> {
 }
 
 /** Reads a stream until it ends or breaks. */
-async function readEvents({ body }: HttpIncoming, position: Position, take: (event: EventSourceMessage) => void): Promise<void> {
+async function readEvents(
+  { body }: HttpIncoming,
+  position: Position,
+  take: (event: EventSourceMessage) => void,
+): Promise<void> {
   let length = 0;
   const decoder = new TextDecoder();
   const parser = createParser({

@@ -15,19 +15,25 @@ export function answerFromProfile(request: Packet, profile: ServerProfile): Pack
   return answerWith(request, findAnswer(request, profile));
 }
 
-function findAnswer(request: Packet, { serverInfo, capabilities, instructions, versions, tools }: ServerProfile): RpcAnswer {
+function findAnswer(
+  request: Packet,
+  { serverInfo, capabilities, instructions, versions, tools }: ServerProfile,
+): RpcAnswer {
   const { method, params } = request.rpc;
   const requested = getStatedVersion(request);
   if (requested !== undefined && versions?.includes(requested) === false) {
     const data = { supported: versions, requested };
-    return { error: { code: UNSUPPORTED_VERSION, message: `Use the protocol version ${versions.join(' or ')}.`, data } };
+    return {
+      error: { code: UNSUPPORTED_VERSION, message: `Use the protocol version ${versions.join(' or ')}.`, data },
+    };
   }
   if (method === 'server/discover' && versions !== undefined) {
     const _meta = { [`${META}serverInfo`]: serverInfo };
     return { result: { supportedVersions: versions, capabilities, instructions, _meta, ...UNCACHED } };
   }
   if (method === 'initialize') {
-    const protocolVersion = HANDSHAKE_VERSIONS.find((each) => each === params?.['protocolVersion']) ?? HANDSHAKE_VERSIONS[0];
+    const protocolVersion =
+      HANDSHAKE_VERSIONS.find((each) => each === params?.['protocolVersion']) ?? HANDSHAKE_VERSIONS[0];
     return { result: { protocolVersion, serverInfo, capabilities, instructions } };
   }
   if (method === 'tools/list') return { result: { tools, ...(requested !== undefined && UNCACHED) } };

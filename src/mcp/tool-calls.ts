@@ -72,7 +72,10 @@ export class ToolCaller {
     const placeholder = served?.upstream.redact.findPlaceholder(JSON.stringify(call.input));
     if (placeholder !== undefined) {
       const why = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place`;
-      return answerCall(packet, refuse(`Not executed: ${why}. Leave that value as it is, or ask the person who runs you.`));
+      return answerCall(
+        packet,
+        refuse(`Not executed: ${why}. Leave that value as it is, or ask the person who runs you.`),
+      );
     }
 
     const step = (await this.continueRound(call, packet)) ?? (await request.keepWaiting(this.gate.ask(call, request)));
@@ -83,11 +86,18 @@ export class ToolCaller {
     }
     if (step.do === 'answer') return answerCall(packet, step.result, definition);
     if (served === undefined) throw new Error('This session has no server.');
-    return step.do === 'read' ? this.read(request, served, step.lease, definition) : this.run(request, served, step, call);
+    return step.do === 'read'
+      ? this.read(request, served, step.lease, definition)
+      : this.run(request, served, step, call);
   }
 
   /** Passes on a request that changes nothing, and repeats it if the connection breaks. */
-  async read(request: ClientRequest, { upstream, catalog }: Served, lease?: ReadLease, definition?: Tool): Promise<Packet> {
+  async read(
+    request: ClientRequest,
+    { upstream, catalog }: Served,
+    lease?: ReadLease,
+    definition?: Tool,
+  ): Promise<Packet> {
     const { packet, signal } = request;
     const sending = toSending(request, upstream, definition);
     let outcome = await upstream.request(packet, sending);
@@ -100,7 +110,8 @@ export class ToolCaller {
       else if (isDeepStrictEqual(current, definition)) outcome = await upstream.request(packet, sending);
     }
     // An error that the server sends shows that it works.
-    if (lease) this.gate.endRead({ lease, outcome: signal.aborted ? 'waiting' : isFailure(outcome) ? 'failure' : 'success' });
+    if (lease)
+      this.gate.endRead({ lease, outcome: signal.aborted ? 'waiting' : isFailure(outcome) ? 'failure' : 'success' });
     if (!isFailure(outcome)) return outcome;
     if (packet.rpc.method !== 'tools/call') return failWith(packet, upstream.explain(outcome));
     const next = 'Nothing was changed. Continue with other work, and tell the person who runs you if it fails again.';
@@ -127,19 +138,30 @@ export class ToolCaller {
 
     // The server may have died, or changed the tool, while people decided.
     const current = definition && (await catalog.find(name, packet));
-    if (current !== undefined && isFailure(current)) return fail(unsent, `${upstream.explain(current)} You may call it again.`);
+    if (current !== undefined && isFailure(current))
+      return fail(unsent, `${upstream.explain(current)} You may call it again.`);
     if (!isDeepStrictEqual(current, definition)) return fail('failed', CHANGED_TOOL);
     if (signal.aborted) return fail(unsent, 'The client has left.');
 
-    const edit = (rpc: Rpc): Rpc => ({ ...rpc, params: { ...rpc.params, arguments: { ...(rpc.params?.['arguments'] as RpcFields), ...edits } } });
+    const edit = (rpc: Rpc): Rpc => ({
+      ...rpc,
+      params: { ...rpc.params, arguments: { ...(rpc.params?.['arguments'] as RpcFields), ...edits } },
+    });
     const onLate = (late: Packet): void => {
       if (!needsInput(late)) void this.gate.report({ ...readOutcome(late, isReversible), permit, isDelivered: false });
     };
-    const answer = await upstream.request(edits ? changePacket(packet, edit) : packet, { ...toSending(request, upstream, definition), onLate });
+    const answer = await upstream.request(edits ? changePacket(packet, edit) : packet, {
+      ...toSending(request, upstream, definition),
+      onLate,
+    });
     if (isFailure(answer)) {
       const error = upstream.explain(answer);
-      if (!answer.isSent || isReading) return fail(answer.isSent ? 'failed' : unsent, `${error} You may call it again.`);
-      return end({ outcome: 'unknown', error }, answerCall(packet, say(`${error} ${explainUnknown(permit.id, GATEWAY_CHECK.name)}`), definition));
+      if (!answer.isSent || isReading)
+        return fail(answer.isSent ? 'failed' : unsent, `${error} You may call it again.`);
+      return end(
+        { outcome: 'unknown', error },
+        answerCall(packet, say(`${error} ${explainUnknown(permit.id, GATEWAY_CHECK.name)}`), definition),
+      );
     }
     if (needsInput(answer)) {
       const timer = setTimeout(() => void this.dropRound(round), ROUND_MS).unref();
@@ -151,13 +173,17 @@ export class ToolCaller {
       ...rpc,
       result: addNotes(rpc.result as CallToolResult, describeEdits(edits), definition?.outputSchema !== undefined),
     });
-    return end(readOutcome(answer, isReversible || isReading), edits && answer.rpc.result ? changePacket(answer, note) : answer);
+    return end(
+      readOutcome(answer, isReversible || isReading),
+      edits && answer.rpc.result ? changePacket(answer, note) : answer,
+    );
   }
 
   /** Returns the permit of the call that this one continues with the client's input. Each round is continued once. */
   private async continueRound({ client, name, input }: AskedCall, packet: Packet): Promise<Run | undefined> {
     const state = packet.rpc.params?.['requestState'];
-    const isSame = (round: Round): boolean => round.name === name && round.state === state && isDeepStrictEqual(round.input, input);
+    const isSame = (round: Round): boolean =>
+      round.name === name && round.state === state && isDeepStrictEqual(round.input, input);
     if (!isLaterRound(packet) || ![...this.rounds].some(isSame)) return undefined;
     this.gate.endRead({ lease: await this.gate.admit({ client, method: 'tools/call' }), outcome: 'success' });
     const round = [...this.rounds].find(isSame);
@@ -171,7 +197,10 @@ export class ToolCaller {
   private dropRound(round: Round): Promise<void> {
     this.rounds.delete(round);
     clearTimeout(round.timer);
-    const result = { content: [{ type: 'text', text: 'The tool has asked for input, and the client has sent none.' }], isError: true };
+    const result = {
+      content: [{ type: 'text', text: 'The tool has asked for input, and the client has sent none.' }],
+      isError: true,
+    };
     return this.gate.report({ outcome: 'happened', result, permit: round.run.permit, isDelivered: true });
   }
 }

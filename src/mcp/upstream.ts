@@ -137,7 +137,8 @@ export class Upstream {
       },
     };
     const { launch } = server;
-    const link = 'url' in launch ? new RemoteLink(launch, events) : startLocal({ ...server, launch }, folder, this.redact, events);
+    const link =
+      'url' in launch ? new RemoteLink(launch, events) : startLocal({ ...server, launch }, folder, this.redact, events);
     const connection: Connection = { link, waiting, ready: Promise.resolve(undefined) };
     this.all.add(connection);
     if (!isFirst && this.setUp.has('"initialize"')) connection.ready = this.restore(connection);
@@ -157,7 +158,9 @@ export class Upstream {
       const refusal = 'rpc' in outcome && isFirst(packet) ? outcome.rpc.error : undefined;
       if (!('why' in outcome) && refusal === undefined) continue;
       this.retire(connection);
-      return 'why' in outcome ? { ...outcome, isSent: false } : { ...LEFT, why: `refuses a session: ${refusal?.message}` };
+      return 'why' in outcome
+        ? { ...outcome, isSent: false }
+        : { ...LEFT, why: `refuses a session: ${refusal?.message}` };
     }
     return undefined;
   }
@@ -182,7 +185,9 @@ export class Upstream {
       const onAbort = (): void => giveUp('had not answered when the client cancelled the call');
       const onTimeout = (): void => {
         giveUp(`has not answered within ${timeoutSeconds} s`);
-        link.send(changePacket(packet, (rpc) => ({ jsonrpc: '2.0', method: CANCELLED, params: { requestId: rpc.id } })));
+        link.send(
+          changePacket(packet, (rpc) => ({ jsonrpc: '2.0', method: CANCELLED, params: { requestId: rpc.id } })),
+        );
       };
       const timer = timeoutSeconds === undefined ? undefined : setTimeout(onTimeout, timeoutSeconds * 1_000);
       signal?.addEventListener('abort', onAbort);

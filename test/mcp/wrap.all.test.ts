@@ -8,7 +8,7 @@ import { findTarget } from '../../src/cli/mcp/target.ts';
 import { listWrappedFiles } from '../../src/config/mcp/wrapped.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
-import { createRedactor } from '../../src/server/mcp/credentials.ts';
+import { createRedactor } from '../../src/mcp/credentials.ts';
 import { BANK, McpWorld } from './support/mcp-world.ts';
 
 const SECRET = 'secret-of-the-bank';
@@ -177,13 +177,13 @@ describe('mandate mcp --for', () => {
       AWS_REGION: 'eu-west-1',
       KEY_FILE: '/etc/key',
       GH_PAT: 'ghp1',
-      OTHER: 'Zx81-aa9f',
+      OTHER: 'Zx81aa9fZx81aa9f',
     };
     const kept = 'production eu-west-1 /etc/key --verbose postgres://app:';
 
     expect(
       createRedactor({ command: 'x', args, env })({
-        list: [kept, 'k-123456 t-123456 p@ss-word p%40ss-word ghp1 Zx81-aa9f', 7],
+        list: [kept, 'k-123456 t-123456 p@ss-word p%40ss-word ghp1 Zx81aa9fZx81aa9f', 7],
       }),
     ).toEqual({
       list: [kept, expect.stringMatching(/^(?:\[redacted [\w-]+\] ?){6}$/), 7],

@@ -8,7 +8,11 @@ import type { RelayOptions } from '../../mcp/relay.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 
 /** Returns a function that writes the file by which hooks know that this pipe asks people about these tools. */
-export function createAnnouncer(server: string, folder: string, dataFolder: string): NonNullable<RelayOptions['onTools']> {
+export function createAnnouncer(
+  server: string,
+  folder: string,
+  dataFolder: string,
+): NonNullable<RelayOptions['onTools']> {
   const file = join(dataFolder, HOOK_FOLDER, GATEWAYS_FOLDER, String(process.pid));
   let running: RunningGateway | undefined;
   const write = (): void => {

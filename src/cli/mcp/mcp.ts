@@ -62,7 +62,10 @@ async function runPipe(options: McpOptions): Promise<void> {
     process.stderr.write(
       'This command waits for an MCP client. Put it into the settings of one, or run: mandate mcp wrap\n',
     );
-  await relayStdio(server && { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) }, { dataFolder, mayStart: start });
+  await relayStdio(server && { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) }, {
+    dataFolder,
+    mayStart: start,
+  });
   process.stdout.write('', () => process.exit());
 }
 

@@ -71,7 +71,10 @@ export class SocketGate implements RelayGate {
     // Clients do not wait for the start of Mandate. The judge is loaded only then, because it takes memory.
     const project = findProjectFolder(this.greeting.folder);
     if (findRulesFile(project) === undefined) return [];
-    const [{ loadCodingAgentRules }, { isToolDenied }] = await Promise.all([import('../../rules/file.ts'), import('../../judge/tool-rules.ts')]);
+    const [{ loadCodingAgentRules }, { isToolDenied }] = await Promise.all([
+      import('../../rules/file.ts'),
+      import('../../judge/tool-rules.ts'),
+    ]);
     const loaded = loadCodingAgentRules(project);
     return tools.names.filter((name) => isToolDenied(`${this.greeting.target?.name}/${name}`, loaded));
   }
@@ -88,7 +91,9 @@ export class SocketGate implements RelayGate {
   private request<Result>(method: string, params: object): Promise<Result> {
     return new Promise((resolve, reject) => {
       const settle = ({ result, error }: Rpc): void =>
-        error === undefined ? resolve(result as Result) : reject(new Error(error.code === RPC_CODES.method ? OLDER : error.message));
+        error === undefined
+          ? resolve(result as Result)
+          : reject(new Error(error.code === RPC_CODES.method ? OLDER : error.message));
       const question = { method, params, sends: 0, settle };
       this.lastId += 1;
       this.questions.set(this.lastId, question);

@@ -40,7 +40,10 @@ export function findTarget(options: TargetOptions, dataFolder: string, env: Node
   const launch = isRemote
     ? { ...given, headers: { ...given.headers, ...Object.fromEntries(options.header.map(parseHeader)) } }
     : { ...given, env: { ...given.env, ...Object.fromEntries(options.env.map((each) => passVariable(each, env))) } };
-  return { ...resolveServer({ name, launch }, found?.project ?? project, env), baseEnv: omitOwnSecrets(env, dataFolder) };
+  return {
+    ...resolveServer({ name, launch }, found?.project ?? project, env),
+    baseEnv: omitOwnSecrets(env, dataFolder),
+  };
 }
 
 /** Other projects do not count: their servers have other credentials and other rules. */

@@ -3,7 +3,7 @@ import { delimiter, join, relative, resolve } from 'node:path';
 import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { saveKnownServer } from '../../config/mcp/files.ts';
+import { omitOwnSecrets } from '../../config/mcp/environment.ts';
 import { listWrappedFiles, resolveServer, saveWrappedFile } from '../../config/mcp/wrapped.ts';
 import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
@@ -11,8 +11,9 @@ import { errorMessage } from '../../contract/text.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
-import { createRedactor } from '../../server/mcp/credentials.ts';
-import { isReadingTool } from '../../server/mcp/judgement.ts';
+import { createRedactor } from '../../mcp/credentials.ts';
+import { isReadingTool } from '../../mcp/judgement.ts';
+import { probeServer } from '../../mcp/probe.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
@@ -120,23 +121,18 @@ function probeOnce(
   { project, dataFolder }: Folders,
   probed: Map<string, Promise<boolean>>,
 ): Promise<boolean> {
-  const server = resolveServer(wrapped, project, process.env);
+  const server = { ...resolveServer(wrapped, project, process.env), baseEnv: omitOwnSecrets(process.env, dataFolder) };
   const probe = async (): Promise<boolean> => {
-    const { Upstream } = await import('../../server/mcp/upstream.ts');
-    const upstream = new Upstream(server, project, dataFolder);
     try {
-      const { known } = await upstream.open();
-      saveKnownServer(dataFolder, server.id, { ...known, pinned: known.tools });
-      const changing = known.tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
+      const tools = await probeServer(server, project, dataFolder);
+      const changing = tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
       print(
-        `${server.name}: ${known.tools.length - changing.length} of ${known.tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
+        `${server.name}: ${tools.length - changing.length} of ${tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
       );
       return true;
     } catch (error) {
       printFailure(`${server.name} was not wrapped. ${errorMessage(error)}`);
       return false;
-    } finally {
-      await upstream.close();
     }
   };
   const key = JSON.stringify(server);

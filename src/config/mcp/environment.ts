@@ -15,7 +15,9 @@ export function omitOwnSecrets(env: NodeJS.ProcessEnv, dataFolder: string): McpS
   const secrets = readAddress(dataFolder)?.secrets ?? [];
   const isOwn = (name: string, value: string): boolean =>
     /^MANDATE_/i.test(name) || (SHARED_NAME.test(name) && secrets.includes(digest(value)));
-  return Object.fromEntries(Object.entries(env).flatMap(([name, value = '']) => (isOwn(name, value) ? [] : [[name, value]])));
+  return Object.fromEntries(
+    Object.entries(env).flatMap(([name, value = '']) => (isOwn(name, value) ? [] : [[name, value]])),
+  );
 }
 
 function digest(value: string): string {

@@ -24,7 +24,10 @@ export function createRelayGate(session: McpSession): RelayGate {
       } catch (error) {
         if (error instanceof NotRead) return { do: 'answer', result: refuse(error.message) };
         shared.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
-        return { do: 'answer', result: refuse(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}. ${NOT_SENT}`) };
+        return {
+          do: 'answer',
+          result: refuse(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}. ${NOT_SENT}`),
+        };
       }
     },
 
@@ -38,7 +41,12 @@ export function createRelayGate(session: McpSession): RelayGate {
     // The model needs the result even if it cannot be recorded. The outcome then becomes unknown for operators.
     report: (report) =>
       recordRun(report, shared).catch((error: unknown) =>
-        shared.log({ level: 'ERROR', message: 'the outcome of an MCP call was not recorded', id: report.permit.id, error: errorMessage(error) }),
+        shared.log({
+          level: 'ERROR',
+          message: 'the outcome of an MCP call was not recorded',
+          id: report.permit.id,
+          error: errorMessage(error),
+        }),
       ),
 
     async listDenied({ names }) {
@@ -52,9 +60,13 @@ export function createRelayGate(session: McpSession): RelayGate {
 async function decide(call: AskedCall, exchange: Exchange): Promise<RelayStep> {
   const { target } = exchange.session;
   const { data: input, error } = JsonObject.safeParse(call.input);
-  if (input === undefined) return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, call.input)}`) };
+  if (input === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, call.input)}`) };
   if (call.name === nameCheckTool(exchange)) return checkRequest(input, exchange);
   if (target !== undefined) return decideServerTool({ ...call, input }, target, exchange);
   if (call.name === REQUEST_APPROVAL.name) return requestApproval(input, exchange);
-  return { do: 'answer', result: refuse(`This tool does not exist. Use ${REQUEST_APPROVAL.name} or ${CHECK_REQUEST.name}.`) };
+  return {
+    do: 'answer',
+    result: refuse(`This tool does not exist. Use ${REQUEST_APPROVAL.name} or ${CHECK_REQUEST.name}.`),
+  };
 }

@@ -1,7 +1,6 @@
 import type { CallToolResult } from '@modelcontextprotocol/server';
 import type { Entrance } from '../../calls/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
-import type { JsonObject } from '../../contract/json.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, RunReport } from '../../mcp/gate.ts';
@@ -64,7 +63,8 @@ export async function recordRun(report: RunReport, { calls, openCalls, running }
     await calls.report(agent, id, { ...toOutcome(report), attempt });
     if (open?.sent?.at(-1) !== id) return;
     if (open.attempt === attempt) openCalls.update(open, { attempt: undefined });
-    if (report.isDelivered && (report.outcome === 'happened' || report.outcome === 'failed')) openCalls.markAnswered(open, undefined);
+    if (report.isDelivered && (report.outcome === 'happened' || report.outcome === 'failed'))
+      openCalls.markAnswered(open, undefined);
   } finally {
     running.delete(attempt);
     if (open) openCalls.release(open, attempt);
@@ -74,7 +74,9 @@ export async function recordRun(report: RunReport, { calls, openCalls, running }
 function toOutcome(report: RunReport): CallOutcome {
   if (report.outcome === 'happened') return { outcome: 'happened', result: report.result };
   const error = report.error.slice(0, 2_000).toWellFormed();
-  return report.outcome === 'unsent' ? { outcome: 'failed', error, unstarted: true } : { outcome: report.outcome, error };
+  return report.outcome === 'unsent'
+    ? { outcome: 'failed', error, unstarted: true }
+    : { outcome: report.outcome, error };
 }
 
 async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<RelayStep | Reply> {
@@ -84,14 +86,28 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { key } = open;
   if (open.attempt !== undefined && open.attempt !== attempt && !running.has(open.attempt)) {
     const permit = { agent, key, id: open.requestId ?? '', attempt: open.attempt };
-    await recordRun({ outcome: 'unknown', error: 'Mandate was interrupted during the call.', permit, isDelivered: false }, shared);
+    await recordRun(
+      { outcome: 'unknown', error: 'Mandate was interrupted during the call.', permit, isDelivered: false },
+      shared,
+    );
   }
   const { tool, input, entrance } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
   const answer = await calls.govern(
     agent,
-    { session: open.session, tool, input, key, callId: key, attempt, waitSeconds, repeatable: false, store: true, timeoutSeconds: REPORT_SECONDS },
+    {
+      session: open.session,
+      tool,
+      input,
+      key,
+      callId: key,
+      attempt,
+      waitSeconds,
+      repeatable: false,
+      store: true,
+      timeoutSeconds: REPORT_SECONDS,
+    },
     { signal, checkKey, onWaiting: (requestId) => openCalls.update(open, { requestId }) },
     entrance,
   );
@@ -124,7 +140,9 @@ function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, { hasSchema }: 
       const stored = answer.result as CallToolResult | undefined;
       const note = `Mandate: this is the result of the same call at ${answer.at}. It was not executed again.`;
       const result =
-        stored?.content === undefined ? say(answer.message ?? 'This call took effect.') : addNotes(stored, [note], hasSchema);
+        stored?.content === undefined
+          ? say(answer.message ?? 'This call took effect.')
+          : addNotes(stored, [note], hasSchema);
       return { result: addNotes(result, describeEdits(answer.edits), hasSchema), isFinal: true };
     }
     case 'ready':

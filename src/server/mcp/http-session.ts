@@ -2,7 +2,15 @@ import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { McpServer } from '../../contract/mcp.ts';
 import type { RelayGate } from '../../mcp/gate.ts';
-import { CANCELLED, changePacket, createPacket, getStatedVersion, isRequest, isRpcObject, META } from '../../mcp/message.ts';
+import {
+  CANCELLED,
+  changePacket,
+  createPacket,
+  getStatedVersion,
+  isRequest,
+  isRpcObject,
+  META,
+} from '../../mcp/message.ts';
 import type { Packet, Rpc } from '../../mcp/message.ts';
 import { parseMarked } from '../../mcp/json.ts';
 import { Relay } from '../../mcp/relay.ts';
@@ -57,7 +65,10 @@ export class HttpSession {
       else this.relay.receive(createPacket({ method: CANCELLED, params: { requestId: id } }));
     });
     this.streams.set(id, stream);
-    this.relay.receive(this.isShared ? changePacket(packet, (rpc) => toUnique(rpc, id)) : packet, { checkKey, headers });
+    this.relay.receive(this.isShared ? changePacket(packet, (rpc) => toUnique(rpc, id)) : packet, {
+      checkKey,
+      headers,
+    });
     if (signal.aborted) stream.end();
     return stream.response;
   }
@@ -73,7 +84,7 @@ export class HttpSession {
   /** Gives running changes some time to end, because the server ends with the session. */
   async close(): Promise<void> {
     for (const id of this.streams.keys()) this.relay.abandon(id);
-    for (const endMs = Date.now() + DRAIN_MS; this.permits.size > 0 && Date.now() < endMs; ) await sleep(50);
+    for (const endMs = Date.now() + DRAIN_MS; this.permits.size > 0 && Date.now() < endMs;) await sleep(50);
     await this.relay.close();
     for (const stream of [...this.streams.values(), this.listening]) stream?.end();
   }
@@ -83,7 +94,12 @@ export class HttpSession {
     // A local server does not say which request a message belongs to.
     const latest = [...this.streams.values()].findLast(({ request }) => request?.rpc.method !== 'subscriptions/listen');
     const isGeneral = /\/(?:list_changed|updated)$/.test(packet.rpc.method ?? '');
-    const stream = about === undefined ? (isGeneral ? (this.listening ?? latest) : (latest ?? this.listening)) : this.streams.get(about);
+    const stream =
+      about === undefined
+        ? isGeneral
+          ? (this.listening ?? latest)
+          : (latest ?? this.listening)
+        : this.streams.get(about);
     if (stream?.request !== undefined && this.isShared && about !== undefined) {
       const original = parseMarked(stream.request.text) as Rpc;
       stream.send(changePacket(packet, (rpc) => toOriginal(rpc, about, original)));

@@ -129,7 +129,10 @@ function checkEnvelope(packet: Packet, headers: Headers): Response | undefined {
   const route = classifyInboundRequest({
     httpMethod: 'POST',
     // The classification knows only safe integers.
-    body: { ...packet.rpc, ...(typeof packet.rpc.id === 'number' && !Number.isSafeInteger(packet.rpc.id) && { id: 0 }) },
+    body: {
+      ...packet.rpc,
+      ...(typeof packet.rpc.id === 'number' && !Number.isSafeInteger(packet.rpc.id) && { id: 0 }),
+    },
     ...omitUndefined({
       protocolVersionHeader: headers.get(VERSION_HEADER) ?? undefined,
       mcpMethodHeader: headers.get('Mcp-Method') ?? undefined,
@@ -138,7 +141,10 @@ function checkEnvelope(packet: Packet, headers: Headers): Response | undefined {
   if (route.kind === 'reject') {
     const { code, message, data, httpStatus } = route;
     const error = { code, message, data };
-    return toJsonResponse(isRequest(packet) ? answerWith(packet, { error }) : createPacket({ id: null, error }), httpStatus);
+    return toJsonResponse(
+      isRequest(packet) ? answerWith(packet, { error }) : createPacket({ id: null, error }),
+      httpStatus,
+    );
   }
   const mismatch = isRequest(packet) ? findHeaderMismatch(packet, headers) : undefined;
   return mismatch === undefined ? undefined : toJsonResponse(refuseHeader(packet, mismatch), 400);
@@ -158,10 +164,7 @@ function createHandshake(client: string | undefined, headers: Headers): Packet[]
 }
 
 /** Finds a wrapped server by its name. If several projects have one, that of Mandate's own folder counts. */
-function findTarget(
-  { agent, name }: HttpCall,
-  { dataFolder, calls }: McpShared,
-): HttpTarget | Response {
+function findTarget({ agent, name }: HttpCall, { dataFolder, calls }: McpShared): HttpTarget | Response {
   if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
   const all = listWrappedFiles(dataFolder).flatMap(({ project, servers }) =>
     servers.filter((each) => each.name === name).map((server) => ({ project, server })),

@@ -60,7 +60,9 @@ export class OpenCalls {
   }
 
   /** Returns the call that a message continues, or a new one. */
-  find(given: Pick<OpenCall, 'scope' | 'session' | 'tool' | 'input' | 'exactInput' | 'definition' | 'message'>): OpenCall {
+  find(
+    given: Pick<OpenCall, 'scope' | 'session' | 'tool' | 'input' | 'exactInput' | 'definition' | 'message'>,
+  ): OpenCall {
     this.removeExpired();
     const digest = digestOf([given.scope, given.tool, given.input]);
     const equal = [...this.calls.values()].filter((call) => call.digest === digest);

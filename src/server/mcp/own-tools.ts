@@ -19,7 +19,8 @@ export async function requestApproval(
   continues?: ContinuedCall,
 ): Promise<RelayStep> {
   const { data, error } = ApprovalInput.safeParse(input);
-  if (data === undefined) return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
+  if (data === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
   const entrance = createApprovalToolEntrance(exchange.session, toValidTitle(data.action));
   const call = { tool: APPROVAL_TOOL, input, entrance, definition: '', hasSchema: false };
   const step = await governCall(call, exchange, continues);
@@ -44,7 +45,8 @@ async function describeApprovers(requestId: string, { session }: Exchange): Prom
 /** Continues the call of a request, or lists the calls that can be continued. */
 export async function checkRequest(input: JsonObject, exchange: Exchange): Promise<RelayStep> {
   const { data, error } = CheckInput.safeParse(input);
-  if (data === undefined) return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
+  if (data === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
   const { shared, target } = exchange.session;
   const all = shared.openCalls.list(getScope(exchange));
   if (!data.request_id) {
@@ -56,7 +58,9 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
       });
     return { do: 'answer', result: say((await Promise.all(lines)).join('\n') || 'No request is open.') };
   }
-  const open = all.find(({ requestId, sent }) => requestId === data.request_id || sent?.includes(data.request_id ?? ''));
+  const open = all.find(
+    ({ requestId, sent }) => requestId === data.request_id || sent?.includes(data.request_id ?? ''),
+  );
   if (open === undefined) {
     const next = 'Call this tool without request_id to list the open requests.';
     return { do: 'answer', result: refuse(`No open request has the id ${JSON.stringify(data.request_id)}. ${next}`) };

@@ -56,7 +56,11 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
       )
       .then((answer) => {
         working.delete(work);
-        return rpc.id !== undefined && socket.writable && socket.write(`${JSON.stringify({ jsonrpc: '2.0', id: rpc.id, ...answer })}\n`);
+        return (
+          rpc.id !== undefined &&
+          socket.writable &&
+          socket.write(`${JSON.stringify({ jsonrpc: '2.0', id: rpc.id, ...answer })}\n`)
+        );
       });
     working.add(work);
   };
@@ -66,5 +70,6 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
   for (const wait of waits.values()) wait.abort();
   await Promise.all(working);
   if (isEnding()) return;
-  for (const permit of permits.values()) await gate.report({ outcome: 'unknown', error: LEFT, permit, isDelivered: false });
+  for (const permit of permits.values())
+    await gate.report({ outcome: 'unknown', error: LEFT, permit, isDelivered: false });
 }

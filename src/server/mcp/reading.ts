@@ -23,7 +23,10 @@ export class NotRead extends Error {}
 export async function admitReading(session: McpSession, agent: string, tool?: string): Promise<boolean> {
   const { store, allowedCalls } = session.shared;
   const sessionId = `${agent}/${session.id}`;
-  const { stop, pause } = await store.agentSessions.getStatus(sessionId, tool === undefined ? undefined : { agent, tool });
+  const { stop, pause } = await store.agentSessions.getStatus(
+    sessionId,
+    tool === undefined ? undefined : { agent, tool },
+  );
   if (stop !== undefined) throw new NotRead(explainStop(stop));
   if (pause !== undefined) return false;
   allowedCalls.count({ sessionId, folder: session.folder });
@@ -47,7 +50,11 @@ export function passBreaker({ shared: { breakers, limits }, target }: McpSession
   return { name, id, epoch: breaker.epoch };
 }
 
-export function recordReading({ shared: { breakers, limits }, target }: McpSession, lease: ReadLease, outcome: AttemptOutcome): void {
+export function recordReading(
+  { shared: { breakers, limits }, target }: McpSession,
+  lease: ReadLease,
+  outcome: AttemptOutcome,
+): void {
   const key = `${target?.id} ${lease.name}`;
   const current = breakers.get(key);
   if (current?.epoch !== lease.epoch) return;

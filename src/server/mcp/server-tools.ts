@@ -21,7 +21,13 @@ export async function decideServerTool(
   const isReading = definition !== undefined && isReadingTool(definition);
   const concern = definition && describeNewDefinition(session, target.id, definition);
   const tool = `${target.name}/${name}`;
-  const serverTool = { server: target.name, name, isReading, folder, ...(target.isLocal && { dataFolder: shared.dataFolder }) };
+  const serverTool = {
+    server: target.name,
+    name,
+    isReading,
+    folder,
+    ...(target.isLocal && { dataFolder: shared.dataFolder }),
+  };
   const entrance = createServerToolEntrance(session, serverTool, input, concern);
   // A server may have tools that it does not list, but people are not asked about a model's typing errors.
   if (definition === undefined && (await entrance.judge(input)).rule === 'changing-tool') {
@@ -40,6 +46,7 @@ export async function decideServerTool(
   const hasSchema = definition?.outputSchema !== undefined;
   const call = { tool, input, exactInput, entrance, definition: sha256Hex(formatDefinition(definition)), hasSchema };
   const step = await governCall(call, exchange, continues);
-  if (step.do === 'run' && definition !== undefined && concern !== undefined) pinDefinition(session, target.id, definition);
+  if (step.do === 'run' && definition !== undefined && concern !== undefined)
+    pinDefinition(session, target.id, definition);
   return step;
 }

@@ -35,8 +35,17 @@ export function createMcpSessions(options: McpOptions): McpSessions {
 
     serve(socket, { session: id, folder, target }) {
       const project = findProjectFolder(folder);
-      const gate = createRelayGate({ shared, id, folder, target, loadRules: async () => loadCodingAgentRules(project) });
-      pipes.set(socket, servePipe(socket, gate, () => isEnding).finally(() => pipes.delete(socket)));
+      const gate = createRelayGate({
+        shared,
+        id,
+        folder,
+        target,
+        loadRules: async () => loadCodingAgentRules(project),
+      });
+      pipes.set(
+        socket,
+        servePipe(socket, gate, () => isEnding).finally(() => pipes.delete(socket)),
+      );
     },
 
     async close() {

@@ -34,7 +34,8 @@ export class ReplyStream {
 
   send(packet: Packet): void {
     const isAnswer = packet.rpc.method === undefined;
-    if (isAnswer && this.events === undefined) this.respond(toJsonResponse(packet, packet.status ?? this.findStatus(packet)));
+    if (isAnswer && this.events === undefined)
+      this.respond(toJsonResponse(packet, packet.status ?? this.findStatus(packet)));
     else this.write(`event: message\ndata: ${packet.text}\n\n`);
     if (isAnswer) this.end(true);
   }
@@ -64,7 +65,11 @@ export class ReplyStream {
         this.onEnd(false);
       };
       const body = new ReadableStream<Uint8Array>({ start: (controller) => void (this.events = controller), cancel });
-      const headers = { 'Content-Type': 'text/event-stream', 'Cache-Control': 'no-cache, no-transform', 'X-Accel-Buffering': 'no' };
+      const headers = {
+        'Content-Type': 'text/event-stream',
+        'Cache-Control': 'no-cache, no-transform',
+        'X-Accel-Buffering': 'no',
+      };
       this.respond(new Response(body, { headers }));
     }
     this.events?.enqueue(Buffer.from(text));

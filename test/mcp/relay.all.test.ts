@@ -1,14 +1,11 @@
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { createMcpHandler, McpServer } from '@modelcontextprotocol/server';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import { findRunningHookServer, postToServer } from '../../src/cli/agent/hook-server.ts';
-import { listenOnPort } from '../../src/server/server.ts';
 import { until } from '../support/until.ts';
-import { BANK, findRequestId, FOR_BANK, McpWorld } from './support/mcp-world.ts';
+import { BANK, findRequestId, FOR_BANK, hasEnded, McpWorld } from './support/mcp-world.ts';
 
 const ALLOWED = 'allow:\n  - tool: bank/pay\n';
-const MODERN = { versionNegotiation: { mode: { pin: '2026-07-28' } } } as const;
 const SECRET = 's3cr"et-of-the-bank';
 const done = (text: string): object => ({ text: `${text} done`, isError: false });
 const saying = (text: string, isError = false): object => ({ text: expect.stringContaining(text), isError });
@@ -22,12 +19,9 @@ afterEach(() => world.removeProjects());
 afterAll(() => world.remove());
 
 describe('reading', () => {
-  it.each([
-    ['2025', {}],
-    ['2026', MODERN],
-  ])('passes on tools, resources and prompts without credentials, in the protocol of %s', async (_, options) => {
-    const env = { BANK_TOKEN: SECRET, MODEL_KEY: 'key-of-the-model' };
-    const session = await world.addProject().connect([...FOR_BANK, '--env', 'BANK_TOKEN'], env, options);
+  it("passes on tools, resources and prompts, and the client's variables without Mandate's", async () => {
+    const env = { BANK_TOKEN: SECRET, DB_PASSWORD: 'postgres', AWS_PROFILE: 'staging', MANDATE_TOKEN: 'of-a-person' };
+    const session = await world.addProject().connect([...FOR_BANK, '--env', 'BANK_TOKEN', '--env', 'DB_PASSWORD'], env);
     const { client } = session;
 
     const { tools } = await client.listTools();
@@ -38,11 +32,15 @@ describe('reading', () => {
       'note',
       'mandate_check_request',
     ]);
-    expect(tools.filter((tool) => 'outputSchema' in tool)).toEqual([]);
     expect(client.getInstructions()).toBe('Pays invoices.');
     const variables = JSON.parse((await session.call('balance', { fault: 'leak' })).text) as object;
-    expect(variables).toHaveProperty('BANK_TOKEN', '[redacted BANK_TOKEN]');
-    expect(variables).not.toHaveProperty('MODEL_KEY');
+    expect(variables).toMatchObject({
+      BANK_TOKEN: '[redacted BANK_TOKEN]',
+      DB_PASSWORD: 'postgres',
+      AWS_PROFILE: 'staging',
+    });
+    expect(Object.keys(variables).filter((name) => name.startsWith('MANDATE_'))).toEqual([]);
+    expect(await session.call('pay', { to: 'a [redacted BANK_TOKEN]' })).toEqual(saying('stands for a secret', true));
     expect((await client.readResource({ uri: 'bank://terms' })).contents).toMatchObject([
       { text: 'Sign in with [redacted BANK_TOKEN]' },
     ]);
@@ -123,11 +121,30 @@ describe('reading', () => {
   });
 
   it('names the cause if the server cannot start', async () => {
-    const session = await world.addProject().connect(['--for', 'no-such-program']);
-
-    expect(await session.call('balance')).toEqual(
-      saying('the program no-such-program or its folder was not found', true),
+    const project = world.addProject();
+    const cause = 'the program no-such-program or its folder was not found';
+    await expect(project.connect(['--for', 'no-such-program'])).rejects.toThrow(cause);
+    await expect(project.connect(['--for', 'sh -c "echo No licence >&2; exit 3"'])).rejects.toThrow(
+      'has ended at its start (exit code 3). Its last output: No licence',
     );
+
+    project.clientName = 'codex-mcp-client';
+    expect(await (await project.connect(['--for', 'no-such-program'])).call('balance')).toEqual(saying(cause, true));
+  });
+
+  it('leaves out the tools that a line denies without a condition', async () => {
+    const project = world.addProject('deny:\n  - tool: bank/note\n  - { tool: bank/pay, when: input.amount > 5 }\n');
+    const session = await project.connect();
+
+    const { tools } = await session.client.listTools();
+    expect(tools.map(({ name }) => name)).toEqual(['balance', 'pay', 'delete_account', 'mandate_check_request']);
+    expect(await session.call('note')).toEqual(saying('Denied by rule bank/note', true));
+  });
+
+  it('passes on an answer of 50 MB', async () => {
+    const session = await world.addProject().connect();
+
+    expect((await session.call('balance', { bytes: 50_000_000 })).text.length).toBe(50_000_000);
   });
 });
 
@@ -226,7 +243,7 @@ describe('changing', () => {
     expect(project.calls()).toHaveLength(2);
   });
 
-  it('keeps a result of 12 MB for a client that gave up, and executes the next equal call', async () => {
+  it('cancels a change at the server, keeps its late result of 12 MB, and executes the next equal call', async () => {
     const project = world.addProject(ALLOWED);
     const session = await project.connect();
     const input = { until: 'go', bytes: 12_000_000 };
@@ -234,69 +251,76 @@ describe('changing', () => {
     await expect(
       session.call('pay', input, { signal: cancel.signal, onprogress: ({ total }) => total && cancel.abort() }),
     ).rejects.toThrow('abort');
+    await until('the cancellation', () => project.calls().includes('cancelled'));
     project.write('go', '');
 
-    const { text } = await session.call('pay', input);
+    const { text } = await until('the result', async () => {
+      const answer = await session.call('pay', input);
+      return !answer.text.startsWith('It is not known') && answer;
+    });
     expect([text.indexOf('\n'), text.slice(12_000_000)]).toEqual([
       12_000_000,
       expect.stringContaining('It was not executed again'),
     ]);
-    expect(project.calls()).toHaveLength(1);
+    expect(project.calls()).toEqual(['pay  0', 'cancelled']);
     expect((await session.call('pay', input)).text.length).toBe(12_000_000);
-    expect(project.calls()).toHaveLength(2);
+    expect(project.calls()).toHaveLength(3);
   });
 
-  it.each(['die', 'silence', 'lost'])(
-    'never repeats a call with the fault "%s" until a person settles it',
-    async (fault) => {
-      const project = world.addProject(ALLOWED);
-      const session = await project.connect([...FOR_BANK, ...(fault === 'silence' ? ['--timeout', '1s'] : [])]);
-      const pay = (): ReturnType<typeof session.call> => session.call('pay', { to: fault, fault });
+  it.each([
+    ['die', /has ended during the call.*It is not known/],
+    ['silence', /has not answered within 1 s.*It is not known/],
+    ['lost', /^The request to the bank timed out$/],
+  ])('never repeats a call with the fault "%s" until a person settles it', async (fault, cause) => {
+    const project = world.addProject(`wait: 1s\n${ALLOWED}`);
+    const session = await project.connect([...FOR_BANK, ...(fault === 'silence' ? ['--timeout', '1s'] : [])]);
+    const pay = (): ReturnType<typeof session.call> => session.call('pay', { to: fault, fault });
+    const listPaid = (): string[] => project.calls().filter((line) => line !== 'cancelled');
 
-      const first = await pay();
-      expect([first, await pay()]).toEqual([1, 2].map(() => saying('It is not known whether this call took effect')));
-      expect((await Promise.all([pay(), pay()])).map(findRequestId)).toEqual([1, 2].map(() => findRequestId(first)));
-      expect(await world.listUnknown()).toContain(findRequestId(first));
-      await world.cli.json([
-        'reconcile',
-        findRequestId(first),
-        fault === 'die' ? 'did-not-happen' : 'happened',
-        '--reason',
-        'checked',
-      ]);
+    expect((await pay()).text).toMatch(cause);
+    const second = await until('the unknown outcome', async () => {
+      const answer = await pay();
+      return answer.text.includes('It is not known whether this call took effect') && answer;
+    });
+    const id = findRequestId(second);
+    expect((await Promise.all([pay(), pay()])).map(findRequestId)).toEqual([id, id]);
+    expect(await world.listUnknown()).toContain(id);
+    await world.cli.json(['reconcile', id, 'happened', '--reason', 'checked']);
 
-      expect(await pay()).toEqual(
-        saying(fault === 'die' ? 'did not take effect' : 'confirmed that this call took effect'),
-      );
-      expect(project.calls().filter((line) => line !== 'cancelled')).toHaveLength(1);
-      project.write('mandate.rules.yaml', 'wait: 1s\n');
-      expect(await pay()).toEqual(saying('Waiting'));
-    },
-  );
+    expect(await pay()).toEqual(saying('confirmed that this call took effect'));
+    expect(listPaid()).toHaveLength(1);
+    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    expect(await pay()).toEqual(saying('Waiting'));
+  });
 
-  it("passes on a tool's error without a refund, unless it reports a lost answer", async () => {
+  it('passes on each error as it is, without a refund, and blocks only a repetition after a lost answer', async () => {
     const project = world.addProject(
       'wait: 1s\nallow:\n  - { tool: erring/pay, budget: { max: 1, per: 1h } }\n  - tool: erring/note\n',
     );
     const session = await project.connect([...FOR_BANK, '--name', 'erring']);
 
+    for (const _ of [1, 2]) await expect(session.call('pay', { fault: 'invalid' })).rejects.toThrow('no such account');
     expect(await session.call('pay', { error: 'Insufficient funds' })).toEqual({
       text: 'Insufficient funds',
       isError: true,
     });
     expect(await session.call('pay', { to: 'pia' })).toEqual(saying('Waiting'));
-    for (const error of ['fetch failed', 'Server disconnected', 'MCP error -32602: Output validation error'])
-      expect(await session.call('note', { error })).toEqual(saying('It is not known whether this call took effect'));
+    for (const _ of [1, 2])
+      await expect(session.call('note', { fault: 'not found' })).rejects.toMatchObject({ code: -32_002 });
+    expect(await session.call('note', { error: 'fetch failed' })).toEqual({ text: 'fetch failed', isError: true });
+    expect(await session.call('note', { error: 'fetch failed' })).not.toEqual({ text: 'fetch failed', isError: true });
+    expect(await session.call('note', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not executed', true));
+    expect(project.calls()).toEqual([]);
   });
 
-  it('tells the model about a call that the server refuses, or that is too large', async () => {
-    const project = world.addProject(ALLOWED);
+  it('answers for a tool with an output schema in a form that clients accept', async () => {
+    const project = world.addProject('wait: 1s\n');
+    const tool = { name: 'pay', inputSchema: { type: 'object' }, outputSchema: { type: 'object' } };
+    project.write('tools.json', JSON.stringify([tool]));
     const session = await project.connect();
 
-    expect(await session.call('pay', { fault: 'invalid' })).toEqual(saying('no such account', true));
-    expect(await session.call('pay', { error: 'Unknown tool: pay' })).toEqual(saying('did not take effect', true));
-    expect(await session.call('pay', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not executed', true));
-    expect(project.calls()).toEqual([]);
+    expect((await session.client.listTools()).tools).toContainEqual(tool);
+    expect(await session.call('pay', { to: 'quin' })).toEqual(saying('Waiting', true));
   });
 
   it('asks about a changed or new tool despite the rules, shows the difference, and then accepts it', async () => {
@@ -342,25 +366,55 @@ describe('changing', () => {
     );
     expect(project.calls()).toEqual([]);
   });
+});
 
-  it('stands in front of a URL, and keeps its header from the agent', async () => {
-    const handler = createMcpHandler(({ requestInfo }) => {
-      const server = new McpServer({ name: 'tickets', version: '1' });
-      server.registerTool('comment', {}, () => ({
-        content: [{ type: 'text', text: `as ${requestInfo?.headers.get('Authorization')}` }],
-      }));
-      return server;
-    });
-    const remote = await listenOnPort({ fetch: (request) => handler.fetch(request) }, '127.0.0.1', 0);
-    const args = ['--name', 'tickets', '--for', remote.localUrl, '--header', 'Authorization: Bearer ${TOKEN}'];
-    const session = await world
-      .addProject('allow:\n  - tool: tickets/*\n')
-      .connect(args, { TOKEN: 'token-of-tickets' });
+describe('the lines of a client', () => {
+  const call = (id: number, name: string, input: string): string =>
+    `{"jsonrpc":"2.0","id":${id},"method":"tools/call","params":{"name":"${name}","arguments":${input},"later":1.0}}`;
 
-    expect(await session.call('comment')).toEqual({ text: 'as Bearer [redacted Authorization]', isError: false });
-    await remote.close();
-    expect(await session.call('comment')).toEqual(saying('did not take effect', true));
+  it('reach the server unchanged, and people see large integers exactly', async () => {
+    const project = world.addProject(`wait: 1s\nask:\n  - { tool: bank/note, editable: [to] }\n${ALLOWED}`);
+    const pipe = await project.startPipe();
+    const input = '{"id":1234567890123456789, "rate":2.50,"fault":"echo"}';
+
+    expect(await pipe.exchange(call(1, 'pay', input))).toBe(call(1, 'pay', input));
+    const id = findRequestId({ text: await pipe.exchange(call(2, 'note', input)) });
+    await until('the request', async () => (await world.cli.run(['inbox', id])).stdout.includes('1234567890123456789'));
+    await world.cli.json(['approve', id, '--edit', 'to=ulf']);
+    project.write('mandate.rules.yaml', 'ask:\n  - { tool: bank/note, editable: [to] }\n');
+    expect(await pipe.exchange(call(3, 'mandate_check_request', `{"request_id":"${id}"}`))).toBe(
+      call(3, 'note', '{"id":1234567890123456789,"rate":2.50,"fault":"echo","to":"ulf"}'),
+    );
   });
+
+  it('are answered by a server that also prints text, which goes to standard error', async () => {
+    const pipe = await world.addProject().startPipe();
+
+    expect(await pipe.exchange(call(1, 'balance', '{"fault":"chatter"}'))).toBe('balance  0 done');
+    await until('the text', () => pipe.errorOutput() === 'Connected to the bank\n'.repeat(2));
+  });
+
+  it.each(['its input ends', 'SIGTERM', 'SIGKILL'] as const)(
+    'leave no process behind, and a running change unknown, when %s',
+    async (how) => {
+      const project = world.addProject(`wait: 1s\n${ALLOWED}`);
+      const args = ['--name', 'bank', '--for', `sh -c "'${process.execPath}' '${BANK}'; true"`];
+      const pipe = await project.startPipe(args);
+      await pipe.exchange(call(1, 'balance', '{"fault":"stay"}'));
+      const pid = Number(/\d+/.exec(await pipe.exchange(call(2, 'balance', '{"fault":"state"}'))));
+      void pipe.exchange(call(3, 'pay', '{"to":"vic","fault":"silence"}'));
+      await until('the change', () => project.calls().includes('pay vic 0'));
+
+      await pipe.end(how === 'its input ends' ? undefined : how);
+
+      await until('the end of the server', () => hasEnded(pid));
+      const session = await project.connect(args);
+      await until('the unknown outcome', async () =>
+        (await session.call('pay', { to: 'vic', fault: 'silence' })).text.includes('It is not known'),
+      );
+      expect(project.calls().filter((line) => line.startsWith('pay'))).toHaveLength(1);
+    },
+  );
 });
 
 describe("Mandate's own tools", () => {
@@ -390,7 +444,7 @@ describe("Mandate's own tools", () => {
 });
 
 describe('the hook of a coding agent', () => {
-  it('leaves its questions to a running gateway, but not its refusals', async () => {
+  it('leaves its questions to a running pipe, but not its refusals', async () => {
     const project = world.addProject(
       'wait: 1s\ndeny:\n  - tool: bank/note\nask:\n  - tool: bank/*\n  - tool: other/*\n',
     );
@@ -444,8 +498,8 @@ describe('over HTTP', () => {
 
   it.each([
     ['2025', {}],
-    ['2026', MODERN],
-  ])('governs calls in the name of the key, in the protocol of %s', async (year, options) => {
+    ['2026', { versionNegotiation: { mode: 'auto' } } as const],
+  ])('governs calls in the name of the key, for a client of %s', async (year, options) => {
     const project = world.addProject(`allow:\n  - tool: bank${year}/note\n`);
     project.write(
       '.mcp.json',
