@@ -18,7 +18,7 @@ export interface RelayGate {
   admit(request: { readonly client: string | undefined; readonly method: string }): Promise<ReadLease>;
   endRead(read: { readonly lease: ReadLease; readonly outcome: AttemptOutcome }): void;
   /** Never rejects. */
-  report(report: RunReport): Promise<void>;
+  report(report: PermitReport): Promise<void>;
   /** Returns the tools whose calls are all denied. Never rejects. */
   listDenied(tools: {
     readonly client: string | undefined;
@@ -85,7 +85,7 @@ export type RunOutcome =
   | { readonly outcome: 'happened'; readonly result?: Json }
   | { readonly outcome: 'failed' | 'unknown' | 'unsent'; readonly error: string };
 
-export type RunReport = RunOutcome & {
+export type PermitReport = RunOutcome & {
   readonly permit: RunPermit;
   /** Whether the client receives the answer, so that its next equal call is a new one. */
   readonly isDelivered: boolean;

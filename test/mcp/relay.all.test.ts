@@ -293,6 +293,32 @@ describe('changing', () => {
     expect(await pay()).toEqual(saying('Waiting'));
   });
 
+  it('repeats a call that a person says did not happen, and one of a reversible tool at once', async () => {
+    const project = world.addProject(`${ALLOWED}  - { tool: bank/note, irreversible: false }\n`);
+    const session = await project.connect();
+    const input = { to: 'wim', fault: 'die once' };
+
+    const id = findRequestId(await session.call('pay', input));
+    const again = session.call('pay', input);
+    await until('the unknown outcome', async () => (await world.listUnknown()).includes(id));
+    await world.cli.json(['reconcile', id, 'did-not-happen', '--reason', 'checked']);
+    expect(await again).toEqual(done('pay wim 0'));
+    for (const _ of [1, 2]) expect(await session.call('note', { fault: 'lost' })).toEqual(saying('timed out', true));
+    expect(project.calls()).toEqual(['pay wim 0', 'pay wim 0', 'note  0', 'note  0']);
+  });
+
+  it('does not repeat a failed call when the model only checks its request', async () => {
+    const project = world.addProject('wait: 1s\n');
+    const session = await project.connect();
+    const input = { to: 'xia', error: 'Invalid arguments for pay' };
+    const request_id = findRequestId(await session.call('pay', input));
+    await world.decide('xia');
+    project.write('mandate.rules.yaml', ALLOWED);
+
+    expect(await session.call('pay', input)).toEqual({ text: input.error, isError: true });
+    expect(await session.call('mandate_check_request', { request_id })).toEqual(saying('did not take effect'));
+  });
+
   it('passes on each error as it is, without a refund, and blocks only a repetition after a lost answer', async () => {
     const project = world.addProject(
       'wait: 1s\nallow:\n  - { tool: erring/pay, budget: { max: 1, per: 1h } }\n  - tool: erring/note\n',
@@ -408,6 +434,8 @@ describe('the lines of a client', () => {
       await pipe.end(how === 'its input ends' ? undefined : how);
 
       await until('the end of the server', () => hasEnded(pid));
+      // The first client had no name either.
+      project.clientName = 'unknown';
       const session = await project.connect(args);
       await until('the unknown outcome', async () =>
         (await session.call('pay', { to: 'vic', fault: 'silence' })).text.includes('It is not known'),

@@ -1,6 +1,14 @@
 import type { Socket } from 'node:net';
 import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
-import type { AskedCall, Greeting, ReadLease, RelayCaller, RelayGate, RelayStep, RunReport } from '../../mcp/gate.ts';
+import type {
+  AskedCall,
+  Greeting,
+  ReadLease,
+  RelayCaller,
+  RelayGate,
+  RelayStep,
+  PermitReport,
+} from '../../mcp/gate.ts';
 import { onEachLine, RPC_CODES } from '../../mcp/message.ts';
 import type { Rpc } from '../../mcp/message.ts';
 import { reachMandate } from './reach.ts';
@@ -61,7 +69,7 @@ export class SocketGate implements RelayGate {
   }
 
   /** Waits only for a Mandate that is connected. The next one receives the report otherwise. */
-  async report(report: RunReport): Promise<void> {
+  async report(report: PermitReport): Promise<void> {
     await this.whileConnected(this.request('report', report));
   }
 

@@ -3,7 +3,7 @@ import type { Entrance } from '../../calls/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { ContinuedCall, RelayStep, RunReport } from '../../mcp/gate.ts';
+import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
 import type { OpenCall } from './open-calls.ts';
 import type { Exchange, McpShared } from './session.ts';
@@ -34,14 +34,20 @@ export function getScope({ agent, session }: Exchange): string {
 /** Returns the permit of a call once it may run, or tells the model why it does not. */
 export async function governCall(call: McpCall, exchange: Exchange, continues?: ContinuedCall): Promise<RelayStep> {
   const { session, attempt: message, signal } = exchange;
-  const { openCalls } = session.shared;
+  const { calls, openCalls } = session.shared;
   const { tool, input, exactInput, definition } = call;
   const open =
     (continues && openCalls.get(continues.key)) ??
     openCalls.find({ scope: getScope(exchange), session: session.id, tool, input, exactInput, definition, message });
   openCalls.hold(open, message, signal);
   try {
-    const step = await advance(call, open, exchange, continues?.waits ?? true);
+    // The gate would start a failed call again.
+    const isOver = continues !== undefined && open.isAnswered === true;
+    const ended = isOver ? await calls.read(exchange.agent, open.requestId ?? '') : undefined;
+    const step =
+      ended?.status === 'failed'
+        ? toReply(ended, call, exchange)
+        : await advance(call, open, exchange, continues?.waits ?? true);
     if ('do' in step) return step;
     if (step.isFinal && !signal.aborted) openCalls.markAnswered(open, step.isRejected && session.id);
     openCalls.release(open, message);
@@ -55,7 +61,7 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
 }
 
 /** Records how a permitted call ended. A report may come twice, late, or after a restart. */
-export async function recordRun(report: RunReport, { calls, openCalls, running }: McpShared): Promise<void> {
+export async function recordRun(report: PermitReport, { calls, openCalls, running }: McpShared): Promise<void> {
   const { agent, key, id, attempt } = report.permit;
   const open = openCalls.get(key);
   try {
@@ -71,7 +77,7 @@ export async function recordRun(report: RunReport, { calls, openCalls, running }
   }
 }
 
-function toOutcome(report: RunReport): CallOutcome {
+function toOutcome(report: PermitReport): CallOutcome {
   if (report.outcome === 'happened') return { outcome: 'happened', result: report.result };
   const error = report.error.slice(0, 2_000).toWellFormed();
   return report.outcome === 'unsent'
