@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { checkOut, createClone } from '../../../src/activities/git/clone.ts';
@@ -105,19 +105,17 @@ describe('commitTree', () => {
   });
 
   it('gives the same commit and bundle again', async () => {
-    const { gitFolder, git, clone } = createGitWorld();
+    const { folder, git, clone } = createGitWorld();
     const { change } = await clone();
-    await change({ 'cart.js': '2\n' });
-    const [date = ''] = readdirSync(gitFolder).filter((name) => name.startsWith('date-'));
-    utimesSync(path.join(gitFolder, date), 1e9, 1e9);
-    const first = await change();
+    const first = await change({ 'cart.js': '2\n' });
+    // Like the date and a signature, this would give another id.
+    git(folder, 'config', 'user.name', 'Another');
     const bundle = readFileSync(first.bundleFile);
 
     await change({ 'cart.js': '3\n' });
 
     expect(await change({ 'cart.js': '2\n' })).toEqual(first);
     expect(readFileSync(first.bundleFile)).toEqual(bundle);
-    expect(git(gitFolder, 'log', '-1', '--format=%at %ct', first.commit)).toBe('1000000000 1000000000');
   });
 
   it('commits as Mandate if the user has no name', async () => {

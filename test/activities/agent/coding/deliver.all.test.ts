@@ -122,3 +122,49 @@ describe('a delivery', () => {
     expect(result?.note).toMatch(/not opened: .*Resource not accessible.*\/compare\/main\.\.\./);
   });
 });
+
+describe('a follow-up', () => {
+  const existing = 'fix/cart';
+  const earlier = { title: 'Round', body: 'By a person.', head: existing, base: 'release', draft: false };
+
+  it.each([
+    ['reuses the open pull request of its branch', earlier, 1],
+    ['opens a pull request if that of its branch is closed', { ...earlier, state: 'closed' as const }, 2],
+  ])('%s', async (_, pull, count) => {
+    const world = await startDeliveryWorld({ token: 'GH_TOKEN', existing });
+    world.github.pulls.push(pull);
+    const { change, deliver } = await world.work(FIX);
+
+    const result = await approved(world, deliver());
+
+    expect(JSON.stringify(await world.stateOf('push-1'))).toContain('Add a commit to fix/cart of octo/site');
+    expect(result?.note).toMatch(new RegExp(`^Added a commit to fix/cart.*/pull/${count}$`));
+    expect([world.tipOf(existing), world.github.pulls.length]).toEqual([change.commit, count]);
+  });
+
+  it("keeps a colleague's commit, and says how to add its own", async () => {
+    const world = await startDeliveryWorld({ token: 'GH_TOKEN', existing });
+    const delivery = (await world.work(FIX)).deliver();
+    await world.requestOf('push-1');
+    const theirs = world.pushElsewhere({ 'theirs.js': '1\n' }, existing);
+
+    const result = await approved(world, delivery);
+
+    expect(result?.push.reason).toMatch(/was moved.*mandate artifact.*git pull --rebase.*HEAD:refs\/heads\/fix\/cart/);
+    expect([world.tipOf(existing), world.github.requests]).toEqual([theirs, []]);
+  });
+});
+
+it("opens a fork's pull request in its upstream, with the task and the template", async () => {
+  const world = await startDeliveryWorld({ token: 'GH_TOKEN', isFork: true });
+  const { change, deliver } = await world.work(FIX);
+  world.github.mishap({ done: true, instead: 'cut' });
+
+  const result = await approved(world, deliver({ change: { ...change, template: '- [ ] Tested\n/lgtm' } }));
+
+  expect(result?.note).toMatch(/\/octo\/site\/pull\/1$/);
+  expect([world.tipOf(`ana:${world.branch}`), world.tipOf(world.branch)]).toEqual([change.commit, '']);
+  expect(world.github.pulls).toMatchObject([
+    { head: `ana:${world.branch}`, base: 'main', body: expect.stringMatching(/> Round the total\.\n\nI created.*\n\n- \[ \] Tested$/) },
+  ]);
+});
