@@ -1,3 +1,5 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
 import type { PushTarget } from '../../contract/agent/delivery.ts';
 import { removeCredentials } from './address.ts';
@@ -18,6 +20,8 @@ interface Wanted {
   readonly pushRemote?: string | undefined;
   /** The branch to push to. If it exists, the agent starts from its tip. */
   readonly branch?: string | undefined;
+  /** False if the work is not pushed. */
+  readonly isPushed?: boolean;
 }
 
 export interface FoundBase extends Base {
@@ -55,6 +59,11 @@ export async function findBase(wanted: Wanted, options: GitOptions): Promise<Fou
 
   const pushName = (await choosePushRemote(wanted, current, names, checkout)) ?? first.name;
   const pushUrl = removeCredentials(await readPushUrl(pushName, checkout));
+  if (wanted.isPushed !== false && path.isAbsolute(pushUrl) && pushUrl !== source.url && !existsSync(pushUrl)) {
+    throw new GitError(
+      `The remote ${pushName} takes no pushes: its push address is ${path.relative(wanted.folder, pushUrl)}. Name your fork: git config remote.pushDefault NAME`,
+    );
+  }
   const named = { remoteName: source.name, ...(pushName !== source.name && { pushName }) };
   const fresh = { ...tip, ...named, ...(pushUrl !== source.url && { pushRemote: pushUrl }) };
   const { branch } = wanted;

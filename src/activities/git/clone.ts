@@ -32,6 +32,15 @@ interface Checkout {
   readonly into: string;
 }
 
+/** What a new repository checks out. */
+interface Head {
+  readonly branch: string;
+  readonly commit: string;
+  readonly bundleFile?: string;
+  /** Where a copy of its index goes. */
+  readonly index?: string;
+}
+
 type Ref = readonly [id: string, name: string];
 
 const REMOVE = { recursive: true, force: true, maxRetries: 3 };
@@ -56,10 +65,9 @@ export async function createClone({ folder, base, tree, gitFolder }: Clone, opti
   }
   const index = path.join(gitFolder, 'index');
   if ((await readdir(tree).catch(() => [])).length === 0) {
-    await createAtomically(tree, async (draft) => {
-      await createRepository(gitFolder, draft, { branch: base.branch, commit: base.commit }, options);
-      await cp(path.join(draft, '.git', 'index'), index, COPY);
-    });
+    await createAtomically(tree, (draft) =>
+      createRepository(gitFolder, draft, { branch: base.branch, commit: base.commit, index }, options),
+    );
   } else if (!existsSync(index)) {
     // Only the git folder was lost, or the folder is not a clone at all.
     if (!existsSync(path.join(tree, '.git')))
@@ -199,7 +207,7 @@ async function readExcludes(checkout: GitCall): Promise<string> {
 async function createRepository(
   gitFolder: string,
   folder: string,
-  { branch, commit, bundleFile }: { readonly branch: string; readonly commit: string; readonly bundleFile?: string },
+  { branch, commit, bundleFile, index }: Head,
   options: GitOptions,
 ): Promise<void> {
   await mkdir(folder, { recursive: true });
@@ -211,6 +219,8 @@ async function createRepository(
   }
   if (bundleFile !== undefined) await unbundle(bundleFile, call);
   await git(['reset', '--quiet', '--hard', commit], call);
+  // Before the files of LFS are filled, because the repository's own index then ignores their changes.
+  if (index !== undefined) await cp(path.join(folder, '.git', 'index'), index, COPY);
   await fillLfs(commit, gitFolder, call);
   if (!existsSync(path.join(gitFolder, 'modules'))) return;
   await git(['config', 'submodule.active', '.'], call);

@@ -28,9 +28,10 @@ export async function cloneSource(
 ): Promise<Source> {
   const { repository = {}, actions } = spec.stage;
   const { remote, pushRemote, branch, signoff = false } = repository;
-  const found = await findBase({ folder, remote, pushRemote, branch, base: repository.base }, options);
+  const isPushed = actions.some(({ kind }) => kind === 'git_push');
+  const found = await findBase({ folder, remote, pushRemote, branch, isPushed, base: repository.base }, options);
   const base = Base.parse(found);
-  if (actions.some(({ kind }) => kind === 'git_push'))
+  if (isPushed)
     await requirePushable({ folder, base, branch: branchOf(spec) }, options);
   await requireAuthor(folder, signoff, options);
   // An interrupted attempt may have left half a set-up. The agent has not worked yet.
