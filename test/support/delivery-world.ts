@@ -69,7 +69,12 @@ export async function startDeliveryWorld({
   const { git, folder, remote } = world;
   const fork = path.join(world.root, 'fork.git');
   const tipOf = (branch: string): string =>
-    git(branch.startsWith('ana:') ? fork : remote, 'for-each-ref', '--format=%(objectname)', `refs/heads/${branch.replace('ana:', '')}`);
+    git(
+      branch.startsWith('ana:') ? fork : remote,
+      'for-each-ref',
+      '--format=%(objectname)',
+      `refs/heads/${branch.replace('ana:', '')}`,
+    );
   const github = await startFakePulls((branch) => tipOf(branch) !== '');
   onTestFinished(() => github.close());
   git(folder, 'remote', 'set-url', 'origin', github.remote);

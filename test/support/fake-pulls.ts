@@ -32,7 +32,10 @@ export async function startFakePulls(hasBranch: (branch: string) => boolean): Pr
     if (headers.authorization !== `Bearer ${token}`) return { status: 401, body: { message: 'Bad credentials' } };
     if (url.pathname !== '/api/v3/repos/octo/site/pulls') return { status: 404, body: { message: 'Not Found' } };
     if (method === 'POST') return create(JSON.parse(body) as Pull);
-    return { status: 200, body: pulls.filter(({ head }) => withOwner(head) === url.searchParams.get('head')).map(show) };
+    return {
+      status: 200,
+      body: pulls.filter(({ head }) => withOwner(head) === url.searchParams.get('head')).map(show),
+    };
   }
 
   function create(pull: Pull): ApiAnswer {

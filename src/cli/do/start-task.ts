@@ -18,6 +18,7 @@ import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { checkHosts, describeAccess, passShell, resolveCopies, takeVariables } from './access.ts';
+import { requireApprovers } from './approvers.ts';
 import { ensureServer } from './background.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
 import {
@@ -63,6 +64,10 @@ export async function startTask(text: string, given: DoOptions, isGiven: IsGiven
   const branch = options.branch ?? prefix + runId.slice(0, SUFFIX_LENGTH);
   const [sandboxFault] = await Promise.all([
     isLocal ? checkMachine(wanted) : undefined,
+    requireApprovers(
+      wanted.approvers.filter((id) => id !== who),
+      config,
+    ),
     isLocal && checkHosts(wanted, config),
     isLocal && requirePushable({ folder: wanted.folder, base, branch }, { env: process.env }),
     isLocal && requireAuthor(wanted.folder, wanted.isSignedOff, { env: process.env }),

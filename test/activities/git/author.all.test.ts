@@ -13,7 +13,11 @@ describe("a commit is signed with the checkout's key, and a locked one is found 
     const keygen = (...args: string[]) => execFileSync('ssh-keygen', ['-q', '-f', key, ...args], options);
     keygen('-t', 'ed25519', '-N', 'secret');
     writeFiles(home, { signers: `user@example.com ${readFileSync(`${key}.pub`, 'utf8')}` });
-    for (const [name, value] of Object.entries({ 'commit.gpgsign': 'yes', 'gpg.format': 'ssh', 'user.signingkey': '~/key' }))
+    for (const [name, value] of Object.entries({
+      'commit.gpgsign': 'yes',
+      'gpg.format': 'ssh',
+      'user.signingkey': '~/key',
+    }))
       git(folder, 'config', name, value);
 
     await expect(requireAuthor(folder, false, options)).rejects.toMatchObject({ command: 'ssh-add ~/key' });
@@ -29,8 +33,10 @@ describe("a commit is signed with the checkout's key, and a locked one is found 
     const { home, folder, gitFolder, options, git, clone } = createGitWorld();
     mkdirSync(path.join(home, '.gnupg'), { mode: 0o700 });
     writeFiles(home, { '.gnupg/gpg-agent.conf': 'pinentry-program /bin/false\ns2k-count 65536\n' });
-    const run = (program: string, ...args: string[]) => execFileSync(program, args, { ...options, input: '', stdio: 'pipe' });
-    const gpg = (...args: string[]) => run('gpg', '--batch', '--pinentry-mode=loopback', '--passphrase=secret', ...args);
+    const run = (program: string, ...args: string[]) =>
+      execFileSync(program, args, { ...options, input: '', stdio: 'pipe' });
+    const gpg = (...args: string[]) =>
+      run('gpg', '--batch', '--pinentry-mode=loopback', '--passphrase=secret', ...args);
     const lock = () => void run('gpgconf', '--kill', 'gpg-agent');
     onTestFinished(lock);
     gpg('--quick-generate-key', 'Test User <user@example.com>', 'ed25519', 'sign', 'never');
@@ -38,7 +44,9 @@ describe("a commit is signed with the checkout's key, and a locked one is found 
     const { change } = await clone();
 
     lock();
-    await expect(requireAuthor(folder, false, options)).rejects.toThrow(/locked.*gpg --sign --local-user user@example.com/);
+    await expect(requireAuthor(folder, false, options)).rejects.toThrow(
+      /locked.*gpg --sign --local-user user@example.com/,
+    );
     gpg('--sign');
     const made = await change({ 'cart.js': '2\n' });
     lock();
@@ -66,5 +74,8 @@ it('lists the hooks that git would run, also those of Husky', async () => {
 
   expect(await findHooks(folder, options)).toMatchObject({ names: ['pre-push'], isInGitFolder: true });
   git(folder, 'config', 'core.hooksPath', '.husky/_');
-  expect(await findHooks(path.join(folder, '.husky'), options)).toMatchObject({ names: ['commit-msg'], isInGitFolder: false });
+  expect(await findHooks(path.join(folder, '.husky'), options)).toMatchObject({
+    names: ['commit-msg'],
+    isInGitFolder: false,
+  });
 });

@@ -60,7 +60,10 @@ describe('a follow-up', () => {
     expect(await push()).toBeUndefined();
     expect(git(remote, 'rev-parse', branch, `${branch}~`)).toBe(`${commit}\n${tip}`);
     const later = world.pushElsewhere({ 'later.js': '1\n' }, branch);
-    expect([await hasCommit(remote, later, commit, options), await hasCommit(remote, main, commit, options)]).toEqual([true, false]);
+    expect([await hasCommit(remote, later, commit, options), await hasCommit(remote, main, commit, options)]).toEqual([
+      true,
+      false,
+    ]);
   });
 
   it('leaves a branch alone that was moved, rewound or deleted', async () => {
@@ -113,7 +116,11 @@ describe('in a fork', () => {
     expect(base).toMatchObject({ remote, commit: main, pushRemote: fork });
     expect(await push()).toBeUndefined();
     expect([git(fork, 'rev-parse', branch), git(remote, 'branch', '--list', branch)]).toEqual([commit, '']);
-    expect(await findBase({ folder, branch }, world.options)).toMatchObject({ remote: fork, commit, mergesInto: { remote } });
+    expect(await findBase({ folder, branch }, world.options)).toMatchObject({
+      remote: fork,
+      commit,
+      mergesInto: { remote },
+    });
   });
 
   it('a disabled push address is not bypassed', async () => {
@@ -136,6 +143,8 @@ describe('in a fork', () => {
 
   it('the form for the pull request is that of upstream', () => {
     const [fork, upstream] = ['git@github.com:ana/shop.git', 'https://github.com/acme/shop'].map(findForge);
-    expect(fork && findFormUrl(fork, 'main', 'fix#1', upstream)).toBe('https://github.com/acme/shop/compare/main...ana:fix%231?expand=1');
+    expect(fork && findFormUrl(fork, 'main', 'fix#1', upstream)).toBe(
+      'https://github.com/acme/shop/compare/main...ana:fix%231?expand=1',
+    );
   });
 });

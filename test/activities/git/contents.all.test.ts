@@ -24,15 +24,27 @@ describe('both clones', () => {
 
     await checkOut({ ...(await (await clone()).change({ 'cart.js': '2\n' })), gitFolder, into }, options);
 
-    expect([git(tree, 'describe'), git(into, 'describe')]).toEqual([expect.stringMatching(/^v1.0-1-g/), expect.stringMatching(/^v1.0-2-g/)]);
+    expect([git(tree, 'describe'), git(into, 'describe')]).toEqual([
+      expect.stringMatching(/^v1.0-1-g/),
+      expect.stringMatching(/^v1.0-2-g/),
+    ]);
     for (const each of [tree, into])
-      expect([git(each, 'tag'), git(each, 'rev-parse', 'origin/main'), git(each, 'fsck')]).toEqual(['light\nv1.0', main, '']);
+      expect([git(each, 'tag'), git(each, 'rev-parse', 'origin/main'), git(each, 'fsck')]).toEqual([
+        'light\nv1.0',
+        main,
+        '',
+      ]);
   });
 
   it('have the submodules of the checkout, at the commits of the base', async () => {
-    const [inner, library, world] = [createGitWorld({ 'inner.js': '1\n' }), createGitWorld({ 'lib.js': '1\n' }), createGitWorld()];
+    const [inner, library, world] = [
+      createGitWorld({ 'inner.js': '1\n' }),
+      createGitWorld({ 'lib.js': '1\n' }),
+      createGitWorld(),
+    ];
     const { root, folder, tree, gitFolder, options, git } = world;
-    const submodule = (cwd: string, ...args: string[]) => git(cwd, '-c', 'protocol.file.allow=always', 'submodule', ...args);
+    const submodule = (cwd: string, ...args: string[]) =>
+      git(cwd, '-c', 'protocol.file.allow=always', 'submodule', ...args);
     const publish = (cwd: string) => [git(cwd, 'commit', '--all', '--message', 'Add'), git(cwd, 'push')];
     submodule(library.folder, 'add', inner.remote, 'inner');
     publish(library.folder);
@@ -90,14 +102,21 @@ describe('Git LFS', () => {
     await checkOut({ ...made, gitFolder, into }, options);
 
     expect([pointers, made.files]).toEqual([['video.bin'], 1]);
-    expect([read(tree, 'logo.bin'), read(into, 'logo.bin'), git(tree, 'status', '--short')]).toEqual(['logo', 'logo', 'M cart.js']);
+    expect([read(tree, 'logo.bin'), read(into, 'logo.bin'), git(tree, 'status', '--short')]).toEqual([
+      'logo',
+      'logo',
+      'M cart.js',
+    ]);
     expect(await listRewritten(made.commit, { tree: into, gitFolder, setUp }, options)).toEqual([]);
     await expect(change({ 'logo.bin': 'new' }, { setUp })).rejects.toThrow(/logo\.bin belongs in Git LFS/);
   });
 });
 
 it('does not blame the checks for line ends that are older than their attributes', async () => {
-  const { root, folder, gitFolder, options, git, clone } = createGitWorld({ 'run.bat': 'a\r\n', 'mixed.cmd': 'a\r\nb\n' });
+  const { root, folder, gitFolder, options, git, clone } = createGitWorld({
+    'run.bat': 'a\r\n',
+    'mixed.cmd': 'a\r\nb\n',
+  });
   writeFiles(folder, { '.gitattributes': '*.bat text\n*.cmd text eol=crlf\n' });
   git(folder, 'add', '.gitattributes');
   git(folder, 'commit', '--message', 'Add attributes');
@@ -113,10 +132,17 @@ it('does not blame the checks for line ends that are older than their attributes
 });
 
 it('reads the subfolder, the style of the log and the template for pull requests', async () => {
-  const files = { 'api/v1/a.js': '', 'docs/pull_request_template.md': 'Second', '.github/PULL_REQUEST_TEMPLATE.md': '- [ ] Tested\r\n' };
+  const files = {
+    'api/v1/a.js': '',
+    'docs/pull_request_template.md': 'Second',
+    '.github/PULL_REQUEST_TEMPLATE.md': '- [ ] Tested\r\n',
+  };
   const { folder, gitFolder, options, clone } = createGitWorld(files);
   const { base } = await clone();
 
-  expect(await readConventions(path.join(folder, 'api/v1'), gitFolder, options)).toEqual({ subfolder: 'api/v1', subjects: ['Change the shop'] });
+  expect(await readConventions(path.join(folder, 'api/v1'), gitFolder, options)).toEqual({
+    subfolder: 'api/v1',
+    subjects: ['Change the shop'],
+  });
   expect(await readTemplate(base.commit, inGitFolder(gitFolder, options))).toBe('- [ ] Tested');
 });

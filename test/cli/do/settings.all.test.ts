@@ -1,6 +1,6 @@
 import { spawnSync } from 'node:child_process';
 import path from 'node:path';
-import { describe, expect, it } from 'vitest';
+import { beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
 import { proposeCommands } from '../../../src/cli/do/propose.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
@@ -11,6 +11,8 @@ import { built } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 
 const NPM = { 'package.json': '{"scripts": {"test": "node test.js"}}', 'package-lock.json': '{}' };
+
+beforeAll(async () => void (await built()));
 
 function createRepository(files?: Files) {
   const world = createGitWorld(files);
@@ -28,10 +30,24 @@ describe('--save', () => {
     const worktree = path.join(root, 'other');
     git(folder, 'worktree', 'add', worktree);
     for (const each of [folder, worktree]) writeFiles(each, { 'api/.env': 'A=1\n' });
-    const commands = ['--setup', 'npm ci', '--check', 'npm test', '--check', 'echo "a;b" # c\ntrue', '--copy', '.env', '--env', 'TOKEN'];
+    const commands = [
+      '--setup',
+      'npm ci',
+      '--check',
+      'npm test',
+      '--check',
+      'echo "a;b" # c\ntrue',
+      '--copy',
+      '.env',
+      '--env',
+      'TOKEN',
+    ];
     const team = ['--agent', 'codex', '--model', 'o9', '--budget', '2M', '--approver', 'ana', '--signoff', '--no-plan'];
 
-    const first = await print([...commands, ...team, '--allow-host', 'example.com', '--save'], path.join(folder, 'api'));
+    const first = await print(
+      [...commands, ...team, '--allow-host', 'example.com', '--save'],
+      path.join(folder, 'api'),
+    );
     const later = await print([], worktree);
 
     expect(first.stage).toMatchObject({
@@ -50,7 +66,11 @@ describe('--save', () => {
     const { stage } = await print(['--agent', 'claude', '--check', 'c', '--plan']);
     await print(['--no-saved', '--agent', 'gemini', '--save']);
 
-    expect([stage?.agent.model, stage?.verify.map(({ name }) => name), stage?.plan?.agent]).toEqual([undefined, ['c'], true]);
+    expect([stage?.agent.model, stage?.verify.map(({ name }) => name), stage?.plan?.agent]).toEqual([
+      undefined,
+      ['c'],
+      true,
+    ]);
     expect(config().match(/^mandate.*/gm)).toEqual(['mandate.agent=gemini']);
   });
 
@@ -73,29 +93,38 @@ describe('--save', () => {
     const refusals = [await print(), await print(['--check', 'true', '--save'])];
     const confirmed = await print(['--allow-host', 'example.org', '--save']);
 
-    for (const each of refusals) expect(each).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/did not write.*example\.org/) });
+    for (const each of refusals)
+      expect(each).toMatchObject({ exitCode: 1, stderr: expect.stringMatching(/did not write.*example\.org/) });
     expect([confirmed.exitCode, (await print()).stage?.agent.sandbox]).toEqual([0, { hosts: ['example.org'] }]);
   });
 });
 
 // Only the `script` of util-linux has these options.
-it.runIf(spawnSync('script', ['--version']).status === 0)('asks once at a terminal about proposed and foreign options', async () => {
-  const program = await built();
-  const [accepting, declining] = [createRepository(NPM), createRepository(NPM)];
-  // The questions come before the budget is refused.
-  const command = [process.execPath, program, 'do', 'round', '--agent', 'codex', '--budget', 'much'].map(quoteForShell).join(' ');
-  const answer = ({ folder, env }: typeof accepting, input: string): string =>
-    spawnSync('script', ['-qec', command, '/dev/null'], { cwd: folder, env, input, encoding: 'utf8' }).stdout;
+it.runIf(spawnSync('script', ['--version']).status === 0)(
+  'asks once at a terminal about proposed and foreign options',
+  async () => {
+    const program = await built();
+    const [accepting, declining] = [createRepository(NPM), createRepository(NPM)];
+    // The questions come before the budget is refused.
+    const command = [process.execPath, program, 'do', 'round', '--agent', 'codex', '--budget', 'much']
+      .map(quoteForShell)
+      .join(' ');
+    const answer = ({ folder, env }: typeof accepting, input: string): string =>
+      spawnSync('script', ['-qec', command, '/dev/null'], { cwd: folder, env, input, encoding: 'utf8' }).stdout;
 
-  expect(answer(accepting, '\n')).toContain("suggest: --setup 'npm ci' --check 'npm test'");
-  accepting.git(accepting.folder, 'config', 'mandate.signoff', 'yes');
-  expect(answer(accepting, 'y\n')).toContain('did not write: --signoff');
-  answer(declining, 'n\n');
+    expect(answer(accepting, '\n')).toContain("suggest: --setup 'npm ci' --check 'npm test'");
+    accepting.git(accepting.folder, 'config', 'mandate.signoff', 'yes');
+    expect(answer(accepting, 'y\n')).toContain('did not write: --signoff');
+    answer(declining, 'n\n');
 
-  expect((await accepting.print(['--agent', 'codex'])).stage?.repository).toMatchObject({ setup: ['sh', '-c', 'npm ci'], signoff: true });
-  expect(answer(declining, '\n')).not.toContain('suggest');
-  expect(declining.config()).not.toMatch(/^mandate/m);
-});
+    expect((await accepting.print(['--agent', 'codex'])).stage?.repository).toMatchObject({
+      setup: ['sh', '-c', 'npm ci'],
+      signoff: true,
+    });
+    expect(answer(declining, '\n')).not.toContain('suggest');
+    expect(declining.config()).not.toMatch(/^mandate/m);
+  },
+);
 
 it('proposes commands only for a repository that has tests', () => {
   const { root } = createGitWorld();
@@ -103,7 +132,9 @@ it('proposes commands only for a repository that has tests', () => {
     writeFiles(path.join(root, name), files);
     return proposeCommands(path.join(root, name))?.check;
   };
-  const untested = { 'package.json': JSON.stringify({ scripts: { test: 'echo "Error: no test specified" && exit 1' } }) };
+  const untested = {
+    'package.json': JSON.stringify({ scripts: { test: 'echo "Error: no test specified" && exit 1' } }),
+  };
 
   expect(propose('a', { ...NPM, 'pnpm-lock.yaml': '' })).toEqual(['pnpm test']);
   expect(propose('b', { ...NPM, ...untested, 'go.mod': '' })).toEqual(['go test ./...']);

@@ -13,6 +13,8 @@ import { foldersOf, placeOf } from './clone.ts';
 
 export const MESSAGE_HOOK = 'commit-msg';
 
+// Many hooks ignore their argument and read this file. Only the sandbox touches it, because the agent can make it a link.
+const SCRIPT = 'file=.git/COMMIT_EDITMSG; mkdir -p .git && cat "$1" > $file && "$0" $file && cat $file > "$1"';
 const HOOK_SECONDS = 120;
 const MAX_MESSAGE_BYTES = 64 * 1024;
 
@@ -33,7 +35,7 @@ export async function runMessageHook(
   const scratch = await mkdtemp(path.join(workspace, 'hook-'));
   try {
     const [writable, copied] = [path.join(scratch, 'message'), path.join(scratch, 'hooks')];
-    const file = path.join(writable, 'COMMIT_EDITMSG');
+    const file = path.join(writable, 'text');
     await mkdir(writable);
     await writeFile(file, `${message}\n`);
     // The hook may run under another account.
@@ -42,8 +44,7 @@ export async function runMessageHook(
     const [folder, root] = hooks.isInGitFolder ? [copied, copied] : [hooks.folder, hooks.root];
     const { confinement, ...place } = await placeOf(tree, spec, deps);
     const opened = { ...confinement, read: [...confinement.read, root], write: [...confinement.write, writable] };
-    // Like git, the shell also starts a script that names no interpreter.
-    const command = ['sh', '-c', '"$0" "$1"', path.join(folder, MESSAGE_HOOK), file];
+    const command = ['sh', '-c', SCRIPT, path.join(folder, MESSAGE_HOOK), file];
     const check = { name: MESSAGE_HOOK, command, timeoutSeconds: HOOK_SECONDS };
     const result = await runCheck(check, { ...place, confinement: opened }, spec, deps, signal);
     return { result, message: (await readEdited(file)) || message };

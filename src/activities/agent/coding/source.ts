@@ -31,8 +31,7 @@ export async function cloneSource(
   const isPushed = actions.some(({ kind }) => kind === 'git_push');
   const found = await findBase({ folder, remote, pushRemote, branch, isPushed, base: repository.base }, options);
   const base = Base.parse(found);
-  if (isPushed)
-    await requirePushable({ folder, base, branch: branchOf(spec) }, options);
+  if (isPushed) await requirePushable({ folder, base, branch: branchOf(spec) }, options);
   await requireAuthor(folder, signoff, options);
   // An interrupted attempt may have left half a set-up. The agent has not worked yet.
   await Promise.all([tree, gitFolder].map((each) => rm(each, { recursive: true, force: true })));

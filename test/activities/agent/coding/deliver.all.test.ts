@@ -165,6 +165,10 @@ it("opens a fork's pull request in its upstream, with the task and the template"
   expect(result?.note).toMatch(/\/octo\/site\/pull\/1$/);
   expect([world.tipOf(`ana:${world.branch}`), world.tipOf(world.branch)]).toEqual([change.commit, '']);
   expect(world.github.pulls).toMatchObject([
-    { head: `ana:${world.branch}`, base: 'main', body: expect.stringMatching(/> Round the total\.\n\nI created.*\n\n- \[ \] Tested$/) },
+    {
+      head: `ana:${world.branch}`,
+      base: 'main',
+      body: expect.stringMatching(/> Round the total\.\n\nI created.*\n\n- \[ \] Tested$/),
+    },
   ]);
 });

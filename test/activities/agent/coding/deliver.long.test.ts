@@ -11,7 +11,8 @@ it.each([
   ['a follow-up', { existing: 'fix/cart' }],
 ])('looks %s up if the executor is killed during it, and pushes once', async (_, options) => {
   const world = await startDeliveryWorld({ token: 'GH_TOKEN', roles: ['worker'], ...options });
-  if ('existing' in options) world.github.pulls.push({ title: 'Round', body: '', head: world.branch, base: 'main', draft: true });
+  if ('existing' in options)
+    world.github.pulls.push({ title: 'Round', body: '', head: world.branch, base: 'main', draft: true });
   const { root, remote, mandate } = world;
   const [pushes, released] = [path.join(root, 'pushes'), path.join(root, 'released')];
   // The remote holds the push until the first look-up has found nothing, or the test is over.
