@@ -103,17 +103,18 @@ export function createCall(
 }
 
 /** Returns the request to people under the terms of a ruling. */
-export function toQuestion({ question }: Call, ruling: Ruling): CallQuestion {
+export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuestion {
   const { terms, title, lineText, offersSession, isIrreversible: irreversible } = ruling;
   const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds } = terms;
   const editable = offersSession ? [...(terms.editable ?? []), ALLOWED_FOR] : terms.editable;
   const undo = irreversible === false ? 'yes' : undefined;
   const isTitled = title !== undefined || undefined;
+  const hasFacts = given.context !== undefined || undefined;
   return {
     ...question,
     ...omitUndefined({ approvers, timeoutSeconds, editable, irreversible, title }),
     rule: { ...question.rule, quorum },
-    context: { ...question.context, ...omitUndefined({ lineText, undo, isTitled, offersSession }) },
+    context: { ...question.context, ...omitUndefined({ lineText, undo, isTitled, hasFacts, offersSession }) },
   };
 }
 

@@ -48,7 +48,7 @@ export async function applyToolGrant(call: Call, ruling: Ruling, deps: CallDeps)
   );
   if (grant === undefined) return { ...ruling, offersSession: true };
   const because = `${grant.draft.approvedBy} allowed this tool for the session in request ${grant.requestId}`;
-  return overrule(ruling, 'allow', because);
+  return { ...overrule(ruling, 'allow', because), isGranted: true };
 }
 
 function isInForce({ question, draft }: CallRequest): boolean {

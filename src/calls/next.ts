@@ -163,6 +163,8 @@ function isConflict({ draft }: CallRequest, { given }: Call): boolean {
 function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
   const { draft, question } = request;
   if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
+  // An approval for the session also answers the other calls of its tool that wait.
+  if (ruling.isGranted && draft.status === 'pending' && draft.call.offersSession) return 'granted';
   if (isUnrestricted(ruling)) return undefined;
   const isEdited = draft.edited !== undefined;
   // Without a context, the successor would be about the unedited arguments, and be edited in the same way again.

@@ -6,6 +6,7 @@ import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
 import { createCalls } from '../calls/gate.ts';
 import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
+import { omitFacts } from '../activities/omit-facts.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
 import { validateAgentUser } from '../activities/agent/agent-user.ts';
 import { listDatabaseHosts } from '../activities/agent/sandbox-ports.ts';
@@ -212,7 +213,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
           ...createRunActivities(deps),
           ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config) }),
           ...createOrderActivities(deps),
-          ...createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' }),
+          ...omitFacts(createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' })),
           ...createNotificationActivities(deps),
           ...createCheckActivities(deps),
           ...createCommitStatusActivities(deps),

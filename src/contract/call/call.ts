@@ -146,6 +146,7 @@ export const WatchedCall = z.strictObject({
   contextFailed: z.boolean().optional(),
   /** What a governed call would have reported. `unknown`: the tool threw an error that proves nothing. */
   outcome: CallOutcome.shape.outcome,
+  /** Not stored. */
   error: CallOutcome.shape.error,
 });
 export type WatchedCall = z.infer<typeof WatchedCall>;

@@ -63,10 +63,11 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
 
 type Rows = readonly (readonly [string, string | undefined])[];
 
-function codingAgentCallRequestRows({ requestId, requester, facts }: InboxItem, call: CodingAgentCallRequest): Rows {
+function codingAgentCallRequestRows({ requestId, requester, facts, context }: InboxItem, call: CodingAgentCallRequest): Rows {
+  const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
   return [
     ...codingAgentCallRows(call),
-    ...(facts === undefined ? [] : factRows(facts)),
+    ...(facts === undefined ? elsewhere : factRows(facts)),
     ['request', escapeControls(requestId)],
     ['requester', escapeControls(requester)],
   ];

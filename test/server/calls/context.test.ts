@@ -1,10 +1,13 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { readCopy, getCopyId } from '../../../src/calls/copy.ts';
+import { createReadActivities } from '../../../src/activities/read-activities.ts';
+import { getCopyId, readCopy } from '../../../src/calls/copy.ts';
+import { createReader } from '../../../src/client/reader.ts';
 import { MAX_CALL_BYTES, MAX_CONTEXT_BYTES } from '../../../src/contract/call/call.ts';
 import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
+import { readDirectly } from '../../../src/contract/read-activities.ts';
 import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
@@ -165,14 +168,15 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
   it('shows approvers the latest facts, and those that the lines read', async () => {
     const call = aCall();
     const { id = '' } = await world.call(call);
-    const first = (await world.client.request(id)).facts?.time ?? '';
+    const first = (await world.mandate.store.callLog.getFacts(id))?.time ?? '';
     await until('a later time', () => new Date().toISOString() > first);
     const context = facts({ total: 70, note: 'a gift' });
     await world.call({ ...call, context });
 
-    const item = await world.client.request(id);
+    const item = await createReader(readDirectly(createReadActivities(world.mandate))).request(id);
     expect(item.facts).toMatchObject({ context, read: ['order.user', 'user', 'order.status', 'order.total'] });
     expect(requestText(item, String)).toMatch(/order\.total: 70[^]*other facts[^]*a gift/);
+    expect(requestText(await world.client.request(id), String)).toMatch(/facts +see the request on Mandate's page/);
   });
 
   it('judges a request by its stored facts when the rules change', async () => {

@@ -60,8 +60,10 @@ async function grant(session: string, key = randomUUID()): Promise<void> {
 }
 
 it('allows a tool with any arguments for the rest of the session, under the same rule', async () => {
-  const [session, key] = [randomUUID(), randomUUID()];
+  const [session, key, parallel] = [randomUUID(), randomUUID(), { key: randomUUID() }];
+  await call(session, 'pay', { amount: 5 }, parallel);
   await grant(session, key);
+  expect(await call(session, 'pay', { amount: 5 }, parallel)).toMatchObject({ status: 'run' });
 
   const first = await call(session, 'pay', { amount: 1 }, { key });
   expect([first.status, 'edits' in first]).toEqual(['run', false]);
