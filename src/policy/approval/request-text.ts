@@ -63,7 +63,10 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
 
 type Rows = readonly (readonly [string, string | undefined])[];
 
-function codingAgentCallRequestRows({ requestId, requester, facts, context }: InboxItem, call: CodingAgentCallRequest): Rows {
+function codingAgentCallRequestRows(
+  { requestId, requester, facts, context }: InboxItem,
+  call: CodingAgentCallRequest,
+): Rows {
   const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
   return [
     ...codingAgentCallRows(call),
