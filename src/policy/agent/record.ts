@@ -168,3 +168,9 @@ export function isAgentClosed(agent: AgentRecord): boolean {
 export function isAgentWorking(agent: AgentRecord): boolean {
   return !isAgentClosed(agent) && agent.asking === undefined;
 }
+
+/** Returns the commit of the round that has just ended, if its agent asks for more rounds. */
+export function findUnfinishedChange({ asking, lastChange, round = 1 }: AgentRecord): AgentRecord['lastChange'] {
+  const isOutOfRounds = asking?.about === 'budget' && asking.budget === 'maxRounds';
+  return isOutOfRounds && lastChange?.round === round - 1 ? lastChange : undefined;
+}

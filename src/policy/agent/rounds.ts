@@ -46,12 +46,6 @@ export function applyReply(changing: AgentLifecycle, message: string, nextReques
   startRound(changing, { cause: 'review', message });
 }
 
-/** Returns the commit of the round that has just ended, if its agent asks for more rounds. */
-export function findUnfinishedChange({ asking, lastChange, round = 1 }: AgentRecord): AgentRecord['lastChange'] {
-  const isOutOfRounds = asking?.about === 'budget' && asking.budget === 'maxRounds';
-  return isOutOfRounds && lastChange?.round === round - 1 ? lastChange : undefined;
-}
-
 /** Returns the work to the agent. After the last round, people are asked whether the agent gets more. */
 export function startRound(changing: AgentLifecycle, feedback: Feedback, message = feedback.message): void {
   if (isAgentClosed(changing.agent)) return;
