@@ -12,7 +12,7 @@ import { runPhaseChecks } from './checks.ts';
 import { ensureAgent } from './agent-record.ts';
 import { checkClient } from './coding/check-client.ts';
 import { TASK_CLIENTS } from './coding/clients.ts';
-import { describeFailure, recordBaseFailures } from './coding/base-checks.ts';
+import { describeOutput, recordBaseFailures } from './coding/base-checks.ts';
 import { prepareClone } from './coding/prepare.ts';
 import type { Prepared } from './coding/prepare.ts';
 import { findProgram } from '../../lib/find-program.ts';
@@ -41,7 +41,7 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message: prepared.warning });
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
     if (failed !== undefined && prepared.coding !== undefined) {
-      const message = `${failed.name} failed:\n${describeFailure(failed, spec.runId)}`;
+      const message = `${failed.name} failed:\n${describeOutput(failed, spec.runId)}`;
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
     }
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);

@@ -47,18 +47,27 @@ const Line = z.discriminatedUnion('type', [
   }),
 ]);
 
+const Login = z.object({ claudeAiOauth: z.object({ expiresAt: z.number() }) });
 const Settings = z.object({ env: z.record(z.string(), z.coerce.string()) }).catch({ env: {} });
 
 const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-json', '--strict-mcp-config'];
 const READING = 'Read,Grep,Glob';
 const WRITING = 'Bash,Edit,Write';
+// This command asks no model. `auth status` often ends before it has renewed the login.
+const RENEW = ['--print', '/cost', '--tools', '', '--strict-mcp-config', '--no-session-persistence', '--settings', '{"disableAllHooks":true}'];
+const RENEWAL_MS = 5 * 60_000;
 const STATE_FOLDERS = ['projects', 'session-env'];
 
 export const task: TaskAdapter = {
   hasLogin: (_env, succeeds) => succeeds(['auth', 'status']),
 
-  // It needs a lock in its folder, which the sandbox keeps read-only.
-  renewArgs: ['auth', 'status'],
+  // A renewal needs a lock in the client's folder, which the sandbox keeps read-only.
+  findRenewal(env) {
+    if (env['ANTHROPIC_API_KEY'] || env['ANTHROPIC_AUTH_TOKEN'] || env['CLAUDE_CODE_OAUTH_TOKEN']) return undefined;
+    const { data } = Login.safeParse(readJsonSettings(path.join(getClientFolder('claude', env), '.credentials.json')));
+    const isDue = data === undefined ? process.platform === 'darwin' : data.claudeAiOauth.expiresAt < Date.now() + RENEWAL_MS;
+    return isDue ? RENEW : undefined;
+  },
 
   findCloud(given) {
     const file = path.join(getClientFolder('claude', given), 'settings.json');

@@ -6,8 +6,8 @@ import type { Cloud } from './clouds.ts';
 export interface TaskAdapter {
   /** Returns false if the client certainly has no login. `succeeds` runs the client with arguments. */
   hasLogin(env: Env, succeeds: (args: readonly string[]) => Promise<boolean>): Promise<boolean>;
-  /** The arguments with which the client renews its login, if it cannot do that inside the sandbox. */
-  readonly renewArgs?: readonly string[];
+  /** Returns the arguments with which the client renews a login that may be due. It cannot do that in the sandbox. */
+  findRenewal?(env: Env): readonly string[] | undefined;
   /** Returns the cloud that the user has chosen for models, and the variables with those from the client's settings. */
   findCloud?(env: Env): { readonly cloud: Cloud; readonly env: Env } | undefined;
   /** Returns why a version cannot be governed. */

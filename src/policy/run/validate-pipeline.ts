@@ -206,6 +206,7 @@ function validateAdapter({ agent, repository }: AgentStage, path: Path): Fault[]
   return [
     ...(agent.command.length === 0 ? [createFault([...path, 'agent', 'command'], 'is missing')] : []),
     ...(repository === undefined ? [] : [createFault([...path, 'repository'], onlyCoding)]),
+    ...(agent.model === undefined ? [] : [createFault([...path, 'agent', 'model'], onlyCoding)]),
     ...limits.map((name) => createFault([...path, 'agent', 'budget', name], onlyCoding)),
   ];
 }

@@ -65,7 +65,7 @@ export function recordBaseFailures(changing: AgentLifecycle, failed: readonly Ch
   const describe = (names: readonly string[]): string =>
     `${names.join(', ')} already ${names.length === 1 ? 'fails' : 'fail'} on ${coding.base.branch}`;
   for (const result of failed) {
-    const message = `${describe([result.name])}:\n${describeFailure(result, spec.runId)}`;
+    const message = `${describe([result.name])}:\n${describeOutput(result, spec.runId)}`;
     changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
   }
   if (spec.stage.repository?.onBaseFailure !== 'ask') return;
@@ -74,7 +74,7 @@ export function recordBaseFailures(changing: AgentLifecycle, failed: readonly Ch
 }
 
 /** Returns the last lines of a failed check, and where the others are. */
-export function describeFailure({ output, detail }: CheckResult, runId: string): string {
+export function describeOutput({ output, detail }: CheckResult, runId: string): string {
   const lines = listLines(output ?? detail).slice(-LAST_LINES);
   return [...lines.map((line) => `  ${line}`), `More of its output: mandate logs ${runId}`].join('\n');
 }

@@ -40,7 +40,7 @@ export async function checkClient(
     readVersion(client.package, program, folder, env).then((found) =>
       found === undefined ? run(['--version']) : { code: 0, said: found },
     ),
-    command.length > 0 || client.hasLogin(env, async (args) => (await run(args)).code === 0),
+    command.length > 0 || cloud.hosts.length > 0 || client.hasLogin(env, async (args) => (await run(args)).code === 0),
   ]);
   if (await isProgramMissing(code, program, env['PATH'])) {
     const install =
@@ -58,10 +58,11 @@ export async function checkClient(
 }
 
 /** Lets a client renew its login if that is due. A failure shows in its next turn. */
-export function renewLogin({ program, renewArgs }: Client, env: Env, folder: string): Promise<void> {
+export function renewLogin(client: Client, env: Env, folder: string): Promise<void> {
+  const args = client.findRenewal?.(env);
   return new Promise((resolve) => {
-    if (renewArgs === undefined) return resolve();
-    execFile(program, renewArgs, { env, cwd: folder, timeout: ANSWER_MS }, () => resolve()).stdin?.end();
+    if (args === undefined) return resolve();
+    execFile(client.program, args, { env, cwd: folder, timeout: ANSWER_MS }, () => resolve()).stdin?.end();
   });
 }
 

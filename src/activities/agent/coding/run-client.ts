@@ -83,7 +83,7 @@ export async function runClient(
 /** A program in place of the client may not know how to renew a login. */
 function isRenewedOutside({ adapter, agent }: CodingTurn): boolean {
   const { agent: its } = agent.spec.stage;
-  return TASK_CLIENTS[adapter].renewArgs !== undefined && isSandboxed(its) && its.command.length === 0;
+  return TASK_CLIENTS[adapter].findRenewal !== undefined && isSandboxed(its) && its.command.length === 0;
 }
 
 async function prepareLaunch(
@@ -102,7 +102,7 @@ async function prepareLaunch(
   const command = given.length > 0 ? given : [client.program];
   const cloud = await openCloud(client, deps.hostEnv);
   const env = { ...selectVariables(deps.hostEnv, client.variables), ...cloud.env, ...deps.passed?.variables };
-  if (isRenewedOutside(turn)) await renewLogin(client, env, home);
+  if (isRenewedOutside(turn) && cloud.hosts.length === 0) await renewLogin(client, env, home);
   const maxUsd = limitOf(agent, 'maxUsd');
   const isPlan = phase === 'PLAN';
   const start = await client.start({
