@@ -17,7 +17,8 @@ afterAll(async () => mandate.stop());
 
 const program = await installCodingAgent(CODING_AGENTS.claude);
 // On macOS, the client would use the keychain.
-const canRun = program !== undefined && process.platform === 'linux' && (await findSandboxFault(process.env)) === undefined;
+const canRun =
+  program !== undefined && process.platform === 'linux' && (await findSandboxFault(process.env)) === undefined;
 const DONE = [FIX, { say: 'Round the total' }];
 const SANDBOXED = { agent: { sandbox: true } };
 const LOGIN = '.claude/.credentials.json';
@@ -54,7 +55,8 @@ describe.runIf(canRun)('Claude Code in the sandbox', () => {
     const settings = { CLAUDE_CODE_USE_BEDROCK: '1' };
     const task = await create(settings, (authorization) => authorization.includes('Credential=of-work/'));
     vi.stubEnv('AWS_PROFILE', 'work');
-    const keys = (name: string): string => `[${name}]\naws_access_key_id = of-${name}\naws_secret_access_key = made-up\n`;
+    const keys = (name: string): string =>
+      `[${name}]\naws_access_key_id = of-${name}\naws_secret_access_key = made-up\n`;
     writeFiles(task.home, {
       '.aws/config': '[profile work]\nregion = eu-west-1\n',
       '.aws/credentials': keys('default') + keys('work'),

@@ -54,7 +54,16 @@ const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-jso
 const READING = 'Read,Grep,Glob';
 const WRITING = 'Bash,Edit,Write';
 // This command asks no model. `auth status` often ends before it has renewed the login.
-const RENEW = ['--print', '/cost', '--tools', '', '--strict-mcp-config', '--no-session-persistence', '--settings', '{"disableAllHooks":true}'];
+const RENEW = [
+  '--print',
+  '/cost',
+  '--tools',
+  '',
+  '--strict-mcp-config',
+  '--no-session-persistence',
+  '--settings',
+  '{"disableAllHooks":true}',
+];
 const RENEWAL_MS = 5 * 60_000;
 const STATE_FOLDERS = ['projects', 'session-env'];
 
@@ -65,7 +74,8 @@ export const task: TaskAdapter = {
   findRenewal(env) {
     if (env['ANTHROPIC_API_KEY'] || env['ANTHROPIC_AUTH_TOKEN'] || env['CLAUDE_CODE_OAUTH_TOKEN']) return undefined;
     const { data } = Login.safeParse(readJsonSettings(path.join(getClientFolder('claude', env), '.credentials.json')));
-    const isDue = data === undefined ? process.platform === 'darwin' : data.claudeAiOauth.expiresAt < Date.now() + RENEWAL_MS;
+    const isDue =
+      data === undefined ? process.platform === 'darwin' : data.claudeAiOauth.expiresAt < Date.now() + RENEWAL_MS;
     return isDue ? RENEW : undefined;
   },
 

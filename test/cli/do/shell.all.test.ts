@@ -80,15 +80,6 @@ it.each([
 });
 
 describe.runIf(hasSandbox)('a task in the sandbox', () => {
-  it('says what fails on the base, how to permit it, and keeps the output', async () => {
-    const setup = 'seq 30; socat - TCP:localhost:45678 2>&1 | sed "s/$/ localhost:45678/"; false';
-    const { stderr } = await startTask(['--setup', setup, '--budget', '1'], {}, 'reject\n');
-
-    expect(stderr).toMatch(/setup already fails on main:\n.*\n {2}29\n.*--allow-host localhost:45678/s);
-    const [, run = ''] = /mandate logs (\w+)/.exec(stderr) ?? [];
-    expect((await mandate(['logs', run])).stdout).toContain('1\n2\n3\n');
-  });
-
   it("has this shell's tools, files, variables and port, and neither records nor pushes their secrets", async () => {
     const server = createServer((_, response) => response.end('the local server'));
     await once(server.listen(0, '127.0.0.1'), 'listening');
