@@ -6,7 +6,7 @@ import type { GitCall, GitOptions, Setting } from './git.ts';
 import { withGitFolder } from './repository.ts';
 
 /** Who commits in a checkout, and how. */
-export interface Author {
+export interface CommitAuthor {
   readonly name: string;
   readonly email: string;
   /** The checkout's settings for signatures, if it signs its commits. */
@@ -25,11 +25,11 @@ export class SigningError extends GitError {
   }
 }
 
-const NOBODY: Author = { name: 'Mandate', email: 'mandate@localhost' };
+const NOBODY: CommitAuthor = { name: 'Mandate', email: 'mandate@localhost' };
 // A key agent may ask for a passphrase or a touch.
 const SIGN_SECONDS = 60;
 
-export async function readAuthor(folder: string, options: GitOptions): Promise<Author> {
+export async function readAuthor(folder: string, options: GitOptions): Promise<CommitAuthor> {
   if (!existsSync(folder)) return NOBODY;
   // Otherwise git makes up an address from the name of the machine.
   const checkout = { ...options, cwd: folder, asUser: true, config: [['user.useConfigOnly', 'true'] as const] };
@@ -69,7 +69,7 @@ export async function requireAuthor(folder: string, isSignedOff: boolean, option
 }
 
 /** Returns a message with the author's `Signed-off-by`, once. */
-export function signOff(message: string, { name, email }: Author, own: GitCall): Promise<string> {
+export function signOff(message: string, { name, email }: CommitAuthor, own: GitCall): Promise<string> {
   const trailer = `Signed-off-by: ${name} <${email}>`;
   const args = ['interpret-trailers', '--no-divider', '--if-exists=addIfDifferent', '--trailer', trailer];
   return git(args, { ...own, input: `${message}\n` });
@@ -82,7 +82,12 @@ export async function writeCommit(
     parents,
     message,
     author,
-  }: { readonly tree: string; readonly parents: readonly string[]; readonly message: string; readonly author: Author },
+  }: {
+    readonly tree: string;
+    readonly parents: readonly string[];
+    readonly message: string;
+    readonly author: CommitAuthor;
+  },
   own: GitCall,
 ): Promise<string> {
   const { name, email, signing } = author;
@@ -108,7 +113,7 @@ export async function writeCommit(
   throw new SigningError(said, describeUnlocking(author));
 }
 
-function describeUnlocking({ email, signing }: Author): string {
+function describeUnlocking({ email, signing }: CommitAuthor): string {
   const settings = new Map(signing);
   const key = settings.get('user.signingkey');
   const format = settings.get('gpg.format');

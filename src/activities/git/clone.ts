@@ -4,8 +4,8 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { readOptionalText } from '../../files/read-file.ts';
 import type { Base } from '../../contract/agent/change.ts';
-import { listFiles, SUBMODULE } from './diff.ts';
-import type { Entry } from './diff.ts';
+import { listTree, SUBMODULE } from './diff.ts';
+import type { TreeEntry } from './diff.ts';
 import { askGit, git, GitError } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
 import { removeCredentials } from './address.ts';
@@ -163,8 +163,8 @@ async function copySubmodules(
   }
 }
 
-async function listSubmodules(commit: string, call: GitCall): Promise<Entry[]> {
-  return (await listFiles(commit, call)).filter(({ mode }) => mode === SUBMODULE);
+async function listSubmodules(commit: string, call: GitCall): Promise<TreeEntry[]> {
+  return (await listTree(commit, call)).filter(({ mode }) => mode === SUBMODULE);
 }
 
 async function listTags(filters: readonly string[], call: GitCall): Promise<Ref[]> {

@@ -5,7 +5,7 @@ import type { Base } from '../../contract/agent/change.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { readAuthor, signOff, writeCommit } from './author.ts';
 import { createDiff, digestOfBytes, listChanges, SUBMODULE } from './diff.ts';
-import type { Entry } from './diff.ts';
+import type { TreeEntry } from './diff.ts';
 import { git, gitBytes, GitError } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
 import { findPlainLfsFile } from './lfs.ts';
@@ -24,7 +24,7 @@ interface Work extends Workspace {
   /** Sees the change before it is committed. Returns the final message, or throws. */
   readonly accept?: (change: {
     readonly message: string;
-    readonly files: readonly Entry[];
+    readonly files: readonly TreeEntry[];
     readonly diff: Buffer;
   }) => Promise<string>;
 }
@@ -73,7 +73,12 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   return { commit, message, isSigned: author.signing !== undefined, ...counts, ...files };
 }
 
-async function requireDeliverable(tree: string, changes: readonly Entry[], work: Work, own: GitCall): Promise<void> {
+async function requireDeliverable(
+  tree: string,
+  changes: readonly TreeEntry[],
+  work: Work,
+  own: GitCall,
+): Promise<void> {
   const nested = changes.find(({ mode }) => mode === SUBMODULE);
   if (nested !== undefined) {
     throw refuse(

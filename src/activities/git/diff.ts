@@ -3,7 +3,7 @@ import { git, gitBytes, GitError, tryGit } from './git.ts';
 import type { GitCall } from './git.ts';
 
 /** A changed file as it is afterwards. Mode and id of a deleted file consist of zeros. */
-export interface Entry {
+export interface TreeEntry {
   readonly name: string;
   readonly mode: string;
   readonly id: string;
@@ -35,7 +35,7 @@ const FORMAT = [
 ];
 
 /** Lists the files and submodules of a commit. */
-export async function listFiles(commit: string, call: GitCall): Promise<Entry[]> {
+export async function listTree(commit: string, call: GitCall): Promise<TreeEntry[]> {
   const entries = (await git(['ls-tree', '-r', '-z', '--full-tree', commit], call)).matchAll(
     /(\d+) \w+ (\w+)\t([^\0]+)\0/g,
   );
@@ -43,7 +43,7 @@ export async function listFiles(commit: string, call: GitCall): Promise<Entry[]>
 }
 
 /** Lists the files that differ between two trees or commits. */
-export async function listChanges(from: string, to: string, call: GitCall): Promise<Entry[]> {
+export async function listChanges(from: string, to: string, call: GitCall): Promise<TreeEntry[]> {
   const raw = await git(['diff-tree', '-r', '-z', '--no-renames', '--ignore-submodules=none', from, to, '--'], call);
   const entries = [...raw.matchAll(/:\d+ (\d+) \w+ (\w+) \w+\0([^\0]+)\0/g)];
   return entries.map(([, mode = '', id = '', name = '']) => ({ name, mode, id }));

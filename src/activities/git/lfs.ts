@@ -1,14 +1,14 @@
 import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, lstat, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { listFiles } from './diff.ts';
-import type { Entry } from './diff.ts';
+import { listTree } from './diff.ts';
+import type { TreeEntry } from './diff.ts';
 import { askGit, git, gitBytes, splitEntries } from './git.ts';
 import type { GitCall } from './git.ts';
 import { findGitPath } from './repository.ts';
 import { withIndex } from './tree.ts';
 
-interface LfsFile extends Entry {
+interface LfsFile extends TreeEntry {
   /** Where LFS stores the content, and its size. Undefined if the file is no pointer. */
   readonly content: { readonly place: string; readonly bytes: number } | undefined;
   readonly isEmpty: boolean;
@@ -23,7 +23,7 @@ const MAX_COPIED_MB = 500;
 /** Returns a changed file that the attributes of its tree send to LFS, but that has its content in git. */
 export async function findPlainLfsFile(
   tree: string,
-  changes: readonly Entry[],
+  changes: readonly TreeEntry[],
   own: GitCall,
 ): Promise<string | undefined> {
   return (await listLfsFiles(tree, changes, own)).find(({ content, isEmpty }) => content === undefined && !isEmpty)
@@ -32,7 +32,7 @@ export async function findPlainLfsFile(
 
 /** Copies the LFS contents of a commit from a checkout to Mandate's git folder. Returns the files that stay pointers. */
 export async function borrowLfs(commit: string, checkout: GitCall, own: GitCall): Promise<string[]> {
-  const files = await listLfsFiles(commit, await listFiles(commit, own), own);
+  const files = await listLfsFiles(commit, await listTree(commit, own), own);
   if (files.length === 0) return [];
   const store = existsSync(checkout.cwd) ? path.join(await findGitPath('objects', checkout), '..', 'lfs') : undefined;
   const missing: string[] = [];
@@ -56,7 +56,7 @@ export async function borrowLfs(commit: string, checkout: GitCall, own: GitCall)
 export async function fillLfs(commit: string, gitFolder: string, repository: GitCall): Promise<void> {
   if (!existsSync(path.join(gitFolder, 'lfs'))) return;
   const filled: string[] = [];
-  for (const { name, content } of await listLfsFiles(commit, await listFiles(commit, repository), repository)) {
+  for (const { name, content } of await listLfsFiles(commit, await listTree(commit, repository), repository)) {
     const source = content && path.join(gitFolder, 'lfs', content.place);
     if (source === undefined || !existsSync(source)) continue;
     const file = path.join(repository.cwd, name);
@@ -68,7 +68,7 @@ export async function fillLfs(commit: string, gitFolder: string, repository: Git
   await git(['update-index', '--skip-worktree', '-z', '--stdin'], { ...repository, input: filled.join('') });
 }
 
-async function listLfsFiles(tree: string, entries: readonly Entry[], call: GitCall): Promise<LfsFile[]> {
+async function listLfsFiles(tree: string, entries: readonly TreeEntry[], call: GitCall): Promise<LfsFile[]> {
   const attributes = ['.gitattributes', '*/.gitattributes'];
   if ((await askGit(['grep', '--quiet', 'filter=lfs', tree, '--', ...attributes], call)) === undefined) return [];
   const files = entries.filter(({ mode }) => mode.startsWith('100'));
@@ -78,7 +78,7 @@ async function listLfsFiles(tree: string, entries: readonly Entry[], call: GitCa
     return splitEntries(await git(['check-attr', '--cached', '-z', '--stdin', 'filter'], { ...indexed, input }));
   });
   const inLfs = files.filter((_, index) => answers[3 * index + 2] === 'lfs');
-  const toInput = (some: readonly Entry[]): string => some.map(({ id }) => `${id}\n`).join('');
+  const toInput = (some: readonly TreeEntry[]): string => some.map(({ id }) => `${id}\n`).join('');
   const sizes = (await git(['cat-file', '--batch-check=%(objectsize)'], { ...call, input: toInput(inLfs) }))
     .split('\n')
     .map(Number);

@@ -1,7 +1,7 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { listChanges, SUBMODULE } from './diff.ts';
-import type { Entry } from './diff.ts';
+import type { TreeEntry } from './diff.ts';
 import { git, gitBytes, GitError, splitEntries, tryGit } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
 import { inGitFolder } from './repository.ts';
@@ -63,7 +63,7 @@ export async function listRewritten(
 }
 
 /** Returns the id that a file gets when it is checked out and added again. Its line ends may be older than its attributes. */
-async function normalize({ name, id }: Entry, call: GitCall): Promise<string> {
+async function normalize({ name, id }: TreeEntry, call: GitCall): Promise<string> {
   const input = await gitBytes(['cat-file', '--filters', `--path=${name}`, id], call);
   return git(['hash-object', '--stdin', `--path=${name}`], { ...call, input });
 }
