@@ -216,6 +216,9 @@ describe('the API for the owner of a token', () => {
     });
     expect(await call('orderRules', {}, { order: 'undo' })).toMatchObject({ outcome: 'accepted' });
     expect(await call('seenNames', {})).toMatchObject({ people: expect.arrayContaining(['gus']) });
+    const past = { since: '2020-01-01T00:00:00Z' };
+    expect(await call('pastCalls', {}, past)).toMatchObject({ pruned: 0 });
+    await expect(checked(ana)('pastCalls', {}, past)).rejects.toThrow(/Ask gus/);
 
     const schedule = { name: 'nightly', cron: '0 2 * * *' };
     await call('setSchedule', {}, { ...schedule, run: aRunRequest([aGate()]) });
