@@ -53,7 +53,7 @@ export const SeenNames = z.object({
 export type SeenNames = z.infer<typeof SeenNames>;
 
 /** A recorded call of a governed tool or an MCP server, with the verdict of its rules. */
-export const PastCall = z.object({
+export const PastToolCall = z.object({
   id: z.string(),
   time: z.string(),
   agent: z.string(),
@@ -82,7 +82,7 @@ export const PastCall = z.object({
   rulesVersion: z.string().optional(),
   isWatched: z.boolean(),
 });
-export type PastCall = z.infer<typeof PastCall>;
+export type PastToolCall = z.infer<typeof PastToolCall>;
 
 export const PastCallsQuery = z.strictObject({
   since: z.iso.datetime({ offset: true, error: 'must be a time such as 2026-01-31T00:00:00Z' }),
@@ -93,7 +93,7 @@ export const PastCallsQuery = z.strictObject({
 export type PastCallsQuery = z.infer<typeof PastCallsQuery>;
 
 export const PastCallsPage = z.object({
-  rows: z.array(PastCall).readonly(),
+  rows: z.array(PastToolCall).readonly(),
   next: z.string().exactOptional(),
   /** On the first page, the number of calls that retention has removed from the list. */
   pruned: z.number(),

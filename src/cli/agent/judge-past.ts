@@ -1,14 +1,14 @@
 import { homedir } from 'node:os';
 import { basename } from 'node:path';
 import { readConfig } from '../../config/config.ts';
-import type { PastCall } from '../../contract/rules.ts';
+import type { PastToolCall } from '../../contract/rules.ts';
 import { toPosixPath } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { chooseSource, describeSource, findAppliedSource } from '../../policy/rule-source.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
-import type { Candidate, ReplayReport } from '../../rules/replay.ts';
+import type { Candidate, ReplayReport } from '../rules/replay.ts';
 import { usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
@@ -68,7 +68,7 @@ async function replay(days: number, options: PastOptions, judged: Judged): Promi
   const config = readConfig(process.env);
   const { sources } = await readRulesInForce(config);
   const file = options.file ?? findRulesFile(project);
-  const choose = (call: PastCall): (Candidate & { readonly source: string }) | undefined => {
+  const choose = (call: PastToolCall): (Candidate & { readonly source: string }) | undefined => {
     const here = { loaded, source: file ?? 'the built-in rules' };
     if (call.serverTool !== undefined) {
       const applied = call.followsApplied ? findAppliedSource(sources, call.agent)?.loaded : undefined;

@@ -3,14 +3,14 @@ import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { loadCodingAgentRules, loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import type { Candidate } from '../../rules/replay.ts';
+import type { Candidate } from './replay.ts';
 import { readConfig } from '../../config/config.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
 import type { OrderFields } from '../../contract/orders.ts';
 import { ALL_AGENTS, MAX_RULES_BYTES } from '../../contract/rules.ts';
-import type { PastCall } from '../../contract/rules.ts';
+import type { PastToolCall } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { readUserFile, RefusedFile } from '../../files/read-file.ts';
 import { findProjectFolder } from '../../judge/project.ts';
@@ -103,7 +103,7 @@ function createChoice(
   { sources }: RulesInForce,
   only: string | undefined,
   loaded: LoadedRules,
-): (call: PastCall) => Candidate | undefined {
+): (call: PastToolCall) => Candidate | undefined {
   const projects = new Map<string, LoadedRules>();
   return ({ agent, serverTool, followsApplied, folder }) => {
     if (only === undefined && findSource(sources, { owner: agent, kind: 'applied' }) !== undefined) return undefined;

@@ -1,12 +1,12 @@
 import { APPROVAL_TOOL } from '../../calls/entrances/mcp.ts';
 import type { Config } from '../../config/config.ts';
-import type { PastCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
+import type { PastToolCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import { createReplay } from '../../rules/replay.ts';
-import type { Candidate, ReplayReport } from '../../rules/replay.ts';
+import { createReplay } from './replay.ts';
+import type { Candidate, ReplayReport } from './replay.ts';
 import { readPastCalls } from '../../rules/view.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withOptionalStore } from '../access/store.ts';
@@ -16,7 +16,7 @@ interface ReplayOptions {
   /** Default: all agents. */
   readonly agent: string | undefined;
   /** Returns undefined for a call that the rules do not reach. */
-  readonly choose: (call: PastCall) => Candidate | undefined;
+  readonly choose: (call: PastToolCall) => Candidate | undefined;
 }
 
 export const MS_PER_DAY = 24 * 3600 * 1000;

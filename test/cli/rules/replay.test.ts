@@ -1,21 +1,24 @@
 import { expect, it } from 'vitest';
-import { replayText } from '../../src/cli/rules/past.ts';
-import { omitUndefined } from '../../src/contract/omit-undefined.ts';
-import type { PastCall } from '../../src/contract/rules.ts';
-import { judgeTool } from '../../src/judge/tool-rules.ts';
-import { loadRulesText } from '../../src/rules/file.ts';
-import { createReplay } from '../../src/rules/replay.ts';
-import type { ReplayReport } from '../../src/rules/replay.ts';
-import { createFolder } from '../judge/project.ts';
+import { replayText } from '../../../src/cli/rules/past.ts';
+import { omitUndefined } from '../../../src/contract/omit-undefined.ts';
+import type { PastToolCall } from '../../../src/contract/rules.ts';
+import { judgeTool } from '../../../src/judge/tool-rules.ts';
+import { loadRulesText } from '../../../src/rules/file.ts';
+import { createReplay } from '../../../src/cli/rules/replay.ts';
+import type { ReplayReport } from '../../../src/cli/rules/replay.ts';
+import { createFolder } from '../../judge/project.ts';
 
 const load = (text: string) => loadRulesText('rules.yaml', text);
-const refund = (amount: number, more: Partial<PastCall> = {}): Partial<PastCall> => ({ input: { amount }, ...more });
+const refund = (amount: number, more: Partial<PastToolCall> = {}): Partial<PastToolCall> => ({
+  input: { amount },
+  ...more,
+});
 
 /** Records calls under one file, an hour apart, and judges them by another. */
 async function replay(
   before: string,
   after: string,
-  calls: readonly Partial<PastCall>[],
+  calls: readonly Partial<PastToolCall>[],
   applied?: string,
 ): Promise<ReplayReport> {
   const [recorded, replaying] = [load(before), createReplay()];

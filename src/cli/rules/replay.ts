@@ -1,14 +1,14 @@
-import { summarizeCall } from '../activities/kinds/tool-call.ts';
-import { createServerToolEntrance } from '../calls/entrances/mcp.ts';
-import type { Ruling } from '../calls/ruling.ts';
-import type { PastCall } from '../contract/rules.ts';
-import { toBudgetKey } from '../judge/budget-name.ts';
-import { evaluateCondition } from '../judge/conditions.ts';
-import { citeLine, citeWithNumber, findMissingFact, measureBudget, namesTool } from '../judge/rule-line.ts';
-import type { BudgetUse } from '../judge/rule-line.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
-import type { Permission } from '../judge/rules.ts';
-import { judgeTool, listFacts } from '../judge/tool-rules.ts';
+import { summarizeCall } from '../../activities/kinds/tool-call.ts';
+import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
+import type { Ruling } from '../../calls/ruling.ts';
+import type { PastToolCall } from '../../contract/rules.ts';
+import { toBudgetKey } from '../../judge/budget-name.ts';
+import { evaluateCondition } from '../../judge/conditions.ts';
+import { citeLine, citeWithNumber, findMissingFact, measureBudget, namesTool } from '../../judge/rule-line.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { Permission } from '../../judge/rules.ts';
+import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 
 /** The rules by which a recorded call is judged again. */
 export interface Candidate {
@@ -41,7 +41,7 @@ export interface ReplayReport {
 /** Compares the verdicts of recorded calls with those of other rules. Give it the calls in the order of their time. */
 export interface Replay {
   /** `recorded` are the rules that have judged the call, if they are known. */
-  add(call: PastCall, recorded: LoadedRules | undefined, candidate: Candidate): Promise<void>;
+  add(call: PastToolCall, recorded: LoadedRules | undefined, candidate: Candidate): Promise<void>;
   report(pruned: number): ReplayReport;
 }
 
@@ -81,7 +81,7 @@ export function createReplay(): Replay {
 
 /** Returns the recorded verdict and that of the candidate. */
 async function judgeBoth(
-  call: PastCall,
+  call: PastToolCall,
   recorded: LoadedRules | undefined,
   { loaded, applied }: Candidate,
 ): Promise<[Verdict, Verdict]> {
@@ -97,7 +97,7 @@ async function judgeBoth(
   return [was, await createServerToolEntrance(session, serverTool, input).judge(input)];
 }
 
-function findRecordedBudget(call: PastCall, recorded: LoadedRules | undefined): BudgetUse | undefined {
+function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUse | undefined {
   const line = recorded?.rules.lines.find((each) => each.line === call.line && citeLine(each).rule === call.rule);
   const use = line?.budget && measureBudget(line, line.budget, call, evaluateCondition);
   return typeof use === 'string' ? undefined : use;
@@ -105,7 +105,7 @@ function findRecordedBudget(call: PastCall, recorded: LoadedRules | undefined): 
 
 /** Returns a fact that the call lacks, that its verdict depends on, and that its program had no reason to send. */
 function findNewFact(
-  call: PastCall,
+  call: PastToolCall,
   decided: Verdict,
   recorded: LoadedRules | undefined,
   { rules }: LoadedRules,
@@ -124,7 +124,7 @@ function findNewFact(
 }
 
 /** Returns a function that makes an allowed call ask once the calls before it have spent its budget. */
-function createBudgets(): (call: PastCall, verdict: Verdict) => Verdict {
+function createBudgets(): (call: PastToolCall, verdict: Verdict) => Verdict {
   const budgets = new Map<string, { readonly timeMs: number; readonly amount: number }[]>();
   return ({ agent, time }, judged) => {
     const { verdict, budget } = judged;
