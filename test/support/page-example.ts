@@ -62,6 +62,7 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     agents: '/agents',
     agent: '/agents/support-triage',
     mandates: '/mandates',
+    rules: '/rules',
     limits: '/limits',
     unknown: '/unknown',
     ledger: '/ledger',
