@@ -1,5 +1,6 @@
 import { setImmediate } from 'node:timers/promises';
 import { diffWordsWithSpace } from 'diff';
+import pLimit from 'p-limit';
 import { ownValue } from '../../contract/own-value.ts';
 import type { DiffLine } from '../../policy/review/diff.ts';
 import { isPlainAscii } from '../../policy/review/file-flags.ts';
@@ -48,6 +49,9 @@ const COLOURS: Readonly<Record<string, string>> = Object.fromEntries(
   }).flatMap(([colour, scopes]) => scopes.split(' ').map((scope) => [`hljs-${scope}`, `code-${colour}`])),
 );
 
+// A page starts all its files at once, which would leave no gaps for other requests.
+const oneAtATime = pLimit(1);
+
 let highlighter: Promise<Highlighter> | undefined;
 
 async function loadHighlighter(): Promise<Highlighter> {
@@ -59,7 +63,11 @@ async function loadHighlighter(): Promise<Highlighter> {
  * Splits the lines of a file by syntax and by changed words. Leaves out notes, long lines and those with characters
  * outside ASCII, which must be escaped as a whole.
  */
-export async function splitLines(path: string, lines: readonly DiffLine[]): Promise<Map<DiffLine, LinePiece[]>> {
+export function splitLines(path: string, lines: readonly DiffLine[]): Promise<Map<DiffLine, LinePiece[]>> {
+  return oneAtATime(splitFile, path, lines);
+}
+
+async function splitFile(path: string, lines: readonly DiffLine[]): Promise<Map<DiffLine, LinePiece[]>> {
   const pieces = new Map(
     lines.filter(isSplittable).map((line): [DiffLine, LinePiece[]] => [line, [{ text: line.text }]]),
   );

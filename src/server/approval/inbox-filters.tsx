@@ -54,7 +54,7 @@ function listFilters(tab: InboxSelection['tab']): readonly InboxFilter[] {
 const FEW = 10;
 
 /** Offers the projects and agents of `rows`, if there is a choice. */
-export function InboxFilters({ selection, rows }: { selection: InboxSelection; rows: readonly InboxRow[] }): Html {
+export function FilterMenus({ selection, rows }: { selection: InboxSelection; rows: readonly InboxRow[] }): Html {
   const listNames = (field: 'project' | 'agent'): string[] => {
     const names = new Set([selection, ...rows].map((each) => each[field]).filter((name) => name !== undefined));
     const isUseful = selection[field] !== undefined || names.size > 1 || rows.some((row) => row[field] === undefined);

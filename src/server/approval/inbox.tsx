@@ -11,7 +11,7 @@ import { AlarmList } from './alarms.tsx';
 import type { Alarms } from './alarms.tsx';
 import { DecidedRow } from './decided-row.tsx';
 import type { Decided } from './decided-row.tsx';
-import { InboxFilters, inboxPath, listSelected } from './inbox-filters.tsx';
+import { FilterMenus, inboxPath, listSelected } from './inbox-filters.tsx';
 import type { InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
 
@@ -84,7 +84,7 @@ export function InboxPage(props: InboxProps): Html {
           <a href={inboxPath(selection)} hidden></a>
         </p>
       )}
-      <InboxFilters selection={selection} rows={unfiltered} />
+      <FilterMenus selection={selection} rows={unfiltered} />
       <div data-live="rows">
         <BlockingCalls calls={props.blocking} viewer={viewer} back="inbox" />
         {rows.length + decided.length + props.blocking.length === 0 ? (
