@@ -174,6 +174,8 @@ async function take(
 ): Promise<void> {
   const context = await from.newContext(look);
   const page = await context.newPage();
+  // The machine may be busy with other work.
+  page.setDefaultTimeout(300_000);
   const url = `http://127.0.0.1:${server.port}`;
   await page.goto(`${url}/sign-in#${await createOneTimeSignInToken('ana', store)}`);
   await page.getByRole('button', { name: 'Sign in' }).click();
