@@ -42,9 +42,8 @@ export function listOwnHosts({ dataFolder, ownHosts = [] }: OwnAddresses): strin
 export async function findPortFault(hosts: readonly string[], own: OwnAddresses): Promise<string | undefined> {
   const named = hosts.map((host) => ({ host, ...parseHost(host) })).filter(({ port }) => port !== undefined);
   const closed = listOwnHosts(own);
-  const siblings = named.some(({ isLocal }) => isLocal) ? await listTemporalPorts(closed) : [];
   for (const { host, name, port = 0, isLocal } of named) {
-    if (closed.includes(`${isLocal ? 'localhost' : name}:${port}`) || (isLocal && siblings.includes(port)))
+    if (closed.includes(`${isLocal ? 'localhost' : name}:${port}`) || (isLocal && (await listTemporalPorts(closed)).includes(port)))
       return `${host} belongs to Mandate, its Temporal server or its database, so the agent could approve its own work there. Run the server for the tests on another port.`;
     if (isLocal && !(await isListening(name, port)))
       return `Nothing listens on ${host}. Start that server first, or leave the host out: tests can start servers of their own without it.`;
@@ -77,8 +76,9 @@ async function listTemporalPorts(hosts: readonly string[]): Promise<number[]> {
       .filter((row) => row[3] === '0A')
       .map((row) => [`socket:[${row[9]}]`, Number.parseInt(row[1]?.split(':')[1] ?? '', 16)]),
   );
-  for (const pid of await readdir('/proc').catch(() => [])) {
-    if (!/^\d+$/.test(pid) || !readOptionalText(`/proc/${pid}/comm`).startsWith('temporal')) continue;
+  const pids = (await readdir('/proc').catch(() => [])).filter((name) => /^\d+$/.test(name));
+  const programs = await Promise.all(pids.map((pid) => readlink(`/proc/${pid}/exe`).catch(() => '')));
+  for (const pid of pids.filter((_, index) => path.basename(programs[index] ?? '').startsWith('temporal'))) {
     const names = await readdir(`/proc/${pid}/fd`).catch(() => []);
     const links = await Promise.all(names.map((name) => readlink(`/proc/${pid}/fd/${name}`).catch(() => '')));
     const ports = links.flatMap((link) => listening.get(link) ?? []);
