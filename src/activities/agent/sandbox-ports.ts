@@ -43,7 +43,10 @@ export async function findPortFault(hosts: readonly string[], own: OwnAddresses)
   const named = hosts.map((host) => ({ host, ...parseHost(host) })).filter(({ port }) => port !== undefined);
   const closed = listOwnHosts(own);
   for (const { host, name, port = 0, isLocal } of named) {
-    if (closed.includes(`${isLocal ? 'localhost' : name}:${port}`) || (isLocal && (await listTemporalPorts(closed)).includes(port)))
+    if (
+      closed.includes(`${isLocal ? 'localhost' : name}:${port}`) ||
+      (isLocal && (await listTemporalPorts(closed)).includes(port))
+    )
       return `${host} belongs to Mandate, its Temporal server or its database, so the agent could approve its own work there. Run the server for the tests on another port.`;
     if (isLocal && !(await isListening(name, port)))
       return `Nothing listens on ${host}. Start that server first, or leave the host out: tests can start servers of their own without it.`;

@@ -81,7 +81,8 @@ function findApprovers({ spec }: AgentRecord, question: PendingQuestion): Asked 
   const { plan, agent } = spec.stage;
   if (question.about === 'plan') return plan?.approval;
   if (question.about === 'budget' || question.about === 'login' || question.about === 'answer') return overseerOf(spec);
-  return approvalForFinding(agent.budget, question.about === 'finding' ? question.category : undefined);
+  const category = question.about === 'finding' ? question.category : undefined;
+  return approvalForFinding(agent.budget, category) ?? (category === 'base' ? overseerOf(spec) : undefined);
 }
 
 type Asked = Pick<ApprovalRequestInput, 'approvers' | 'rule'> & { readonly title?: string | undefined };

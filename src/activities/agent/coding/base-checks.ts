@@ -114,7 +114,9 @@ export function withProgress<T>(
     store,
     (step) => step(),
     async (onLog) => {
-      onLog(() => started.map(({ title, readOutput }) => `$ ${title}\n${stripVTControlCharacters(readOutput())}`).join('\n'));
+      onLog(() =>
+        started.map(({ title, readOutput }) => `$ ${title}\n${stripVTControlCharacters(readOutput())}`).join('\n'),
+      );
       try {
         return await run(({ title, name }: Check, readOutput) => {
           started.push({ title: title ?? name, readOutput });
