@@ -9,7 +9,7 @@ import { readOptionalText } from '../../files/read-file.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
 
 /** The values of settings by their names after `mandate.`, in lower case. */
-export type Values = Readonly<Record<string, readonly string[]>>;
+export type SavedValues = Readonly<Record<string, readonly string[]>>;
 
 /** Kept in the data folder, because an agent that works in the checkout can write git's configuration. */
 const Known = z.object({
@@ -24,12 +24,12 @@ const SECTION = 'mandate';
 /** The settings for tasks in the git configuration of a checkout. */
 export class Saved {
   readonly root: string;
-  readonly values: Values;
+  readonly values: SavedValues;
   readonly #checkout: GitCall;
   readonly #file: string;
   #known: Known;
 
-  private constructor(checkout: GitCall, gitFolder: string, values: Values) {
+  private constructor(checkout: GitCall, gitFolder: string, values: SavedValues) {
     this.root = checkout.cwd;
     this.values = values;
     this.#checkout = checkout;
@@ -65,7 +65,7 @@ export class Saved {
   }
 
   /** Replaces settings. An empty list removes one. */
-  async write(values: Values): Promise<void> {
+  async write(values: SavedValues): Promise<void> {
     await this.confirm(values);
     for (const [name, list] of Object.entries(values)) {
       const key = `${SECTION}.${name}`;
@@ -75,7 +75,7 @@ export class Saved {
     }
   }
 
-  confirm(values: Values): Promise<void> {
+  confirm(values: SavedValues): Promise<void> {
     const named = Object.entries(values).map(([name, list]) => [name.toLowerCase(), list]);
     return this.#remember({ confirmed: { ...this.#known.confirmed, ...Object.fromEntries(named) } });
   }

@@ -10,7 +10,7 @@ import { isInteractive } from './options.ts';
 import type { DoOptions } from './options.ts';
 import { proposeCommands } from './propose.ts';
 import { Saved } from './saved.ts';
-import type { Values } from './saved.ts';
+import type { SavedValues } from './saved.ts';
 import type { Task } from './task-pipeline.ts';
 
 /** The options that git's configuration can hold, as `mandate.NAME`. */
@@ -88,7 +88,7 @@ export async function applySettings(given: DoOptions, isGiven: IsGiven): Promise
   return { options, save };
 }
 
-function selectValues(names: readonly Name[], read: (name: Name) => readonly string[]): Values {
+function selectValues(names: readonly Name[], read: (name: Name) => readonly string[]): SavedValues {
   return Object.fromEntries(names.map((name) => [name, read(name)] as const).filter(([, values]) => values.length > 0));
 }
 
@@ -101,7 +101,7 @@ function toSavedValue(name: Name, value: string): string {
   return name === 'program' ? path.resolve(expandHome(value)) : value;
 }
 
-async function requireConfirmed(taken: Values, saved: Saved, given: DoOptions): Promise<void> {
+async function requireConfirmed(taken: SavedValues, saved: Saved, given: DoOptions): Promise<void> {
   const foreign = selectValues(NAMES, (name) =>
     taken[name]?.every((value) => saved.isConfirmed(name, value)) === false ? taken[name] : [],
   );
@@ -117,7 +117,7 @@ async function requireConfirmed(taken: Values, saved: Saved, given: DoOptions): 
   });
 }
 
-function toOptions(taken: Values, root: string): Partial<DoOptions> {
+function toOptions(taken: SavedValues, root: string): Partial<DoOptions> {
   const entries = NAMES.flatMap((name) => {
     const values = taken[name]?.map((value) =>
       name === 'copy' && !value.startsWith('~') ? path.resolve(root, value) : value,
@@ -160,7 +160,7 @@ async function askAboutCommands(options: DoOptions, saved: Saved): Promise<Parti
   return {};
 }
 
-function formatOptions(values: Values): string {
+function formatOptions(values: SavedValues): string {
   return NAMES.flatMap((name) => (values[name] ?? []).map((value) => formatOption(name, value))).join(' ');
 }
 
