@@ -8,10 +8,10 @@ import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
-import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
+import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
 import { requestSessionText } from '../run/sessions.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
@@ -21,6 +21,7 @@ import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
+import { formatBlocking, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 
 const MAX_DIFF_ROWS = 2_000;
@@ -110,16 +111,17 @@ function ignoreUnknownSession(error: unknown): undefined {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const list = (own = {}): Promise<InboxRow[]> =>
-    withReader((mandate) => mandate.inbox({ ...filters, ...own, limit: limit + 1 }));
-  const exact = await list();
+  const list = (mandate: Reader, own = {}): Promise<InboxRow[]> => mandate.inbox({ ...filters, ...own, limit: limit + 1 });
+  const isWhole = !json && Object.keys(filters).every((name) => name === 'who');
+  const [exact, unknowns] = await withReader((mandate) => Promise.all([list(mandate), isWhole ? mandate.unknowns() : []]));
   // Requests can name a run that only their program knows, so the exact name comes first.
   const run = exact.length === 0 && filters.run !== undefined ? await resolveId(filters.run, 'run') : filters.run;
-  const found = run === filters.run ? exact : await list({ run });
+  const found = run === filters.run ? exact : await withReader((mandate) => list(mandate, { run }));
   const rows = found.slice(0, limit);
-  printAnswer(json, rows, () =>
-    rows.length === 0 ? explainEmptyInbox(filters) : formatInbox(rows, process.stdout.columns || PIPE_WIDTH),
-  );
+  printAnswer(json, rows, () => {
+    const table = rows.length === 0 ? '' : formatInbox(rows, process.stdout.columns || PIPE_WIDTH);
+    return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
+  });
   if (found.length > limit) {
     printToStderr(
       `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run or --priority.`,
@@ -137,23 +139,8 @@ function explainEmptyInbox(filters: InboxFilters): string {
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
   const drafts = await withReader((mandate) => mandate.unknowns());
-  printAnswer(json, drafts, () =>
-    formatTable(
-      ['action', 'kind', 'target', 'run', 'agent', 'reason'],
-      drafts.map(({ draftId, kind, target, run, agent, error = '' }) => [
-        draftId,
-        kind,
-        target === undefined ? '' : toEscapedJson(target),
-        run,
-        agent,
-        error,
-      ]),
-      'No unknown outcomes.',
-    ),
-  );
+  printAnswer(json, drafts, () => formatUnknowns(drafts));
   if (!json && drafts.length > 0) {
-    printToStderr(
-      'Check at the receiver of each action whether the action happened. Record "happened" or "did-not-happen" with: mandate reconcile ACTION OUTCOME',
-    );
+    printToStderr('Check at the receiver whether each action happened, before you settle it.');
   }
 }
