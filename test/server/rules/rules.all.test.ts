@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
 import { CallWorld } from '../../support/call-world.ts';
-import { describeOnEachDatabase } from '../../support/databases.ts';
+import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { until } from '../../support/until.ts';
 
@@ -19,7 +19,7 @@ const ZOE = { order: { user: 'zoe' } };
 const textOf = (html: string): string =>
   html.replace(/^.*<main/s, '<').replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
 
-describeOnEachDatabase('after a day of calls', (fresh) => {
+describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   let world: CallWorld;
   let page: PageWorld;
   let cookie: string;
@@ -44,7 +44,7 @@ describeOnEachDatabase('after a day of calls', (fresh) => {
   }
 
   beforeAll(async () => {
-    world = await CallWorld.start({ store: (await fresh()).location });
+    world = await CallWorld.start({ env: await useDatabase() });
     file = join(world.mandate.folder, 'applied.yaml');
     page = new PageWorld(world.mandate.store, { operators: [{ id: 'gus' }] });
     await page.people('ana', 'ben');
