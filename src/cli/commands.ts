@@ -30,6 +30,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     approve: async () => (await import('./approval/decide.ts')).addApproveCommand,
     reject: async () => (await import('./approval/decide.ts')).addRejectCommand,
     'ask-again': async () => (await import('./approval/ask-again.ts')).addAllowAnotherRequestCommand,
+    'take-back': async () => (await import('./approval/take-back.ts')).addTakeBackCommand,
     reconcile: async () => (await import('./dispatch/reconcile.ts')).addReconcileCommand,
     prove: async () => (await import('./approval/prove.ts')).addProveCommands,
   },

@@ -26,7 +26,7 @@ import { batchDecisionKey } from './similar-requests.ts';
 const ROWS_FOR_FILTERS = 500;
 
 /** Adds the inbox, where people can also decide several similar requests together. */
-export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): void {
+export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOptions): void {
   app.get('/inbox', (context) => showInboxTab(context));
 
   app.post('/inbox', async (context) => {
@@ -128,7 +128,7 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
         items={await loadItems(store.requests, rows)}
         blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
-        alarms={await loadAlarmsExceptGlobalStop(store)}
+        alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
         pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}
         isFirst={after === undefined}
         next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}

@@ -17,7 +17,7 @@ import type { Tried } from './trial-form.tsx';
 
 const GROUPS: readonly (readonly [title: string, icon: IconName, sorts: readonly ShownRules['sort'][]])[] = [
   ['Agents with a key', 'agent', ['agent']],
-  ['Coding agents and MCP servers, by project', 'file', ['project', 'built-in']],
+  ['Coding agents and MCP servers, by project', 'rules', ['project', 'built-in']],
 ];
 
 export function RulesPage({ viewer, all }: { viewer: Viewer; all: readonly ShownRules[] }): Html {

@@ -1,7 +1,8 @@
 import { randomUUID } from 'node:crypto';
-import { writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
 import { createSource, readInto } from '../../../src/rules/source-file.ts';
 import { CallWorld } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
@@ -117,4 +118,26 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     expect(JSON.parse(lines)).toMatchObject({ type: 'call.denied' });
     expect(await rowsOf('person=ben&type=data.exported')).toHaveLength(2);
   });
+});
+
+it('shows an open circuit breaker and a revocation as alarms', async () => {
+  const folder = mkdtempSync(join(tmpdir(), 'mandate-alarms-'));
+  const file = join(folder, 'mandate.yaml');
+  writeFileSync(file, 'hardening: { alerts: [log], cooldown: null, hourlyCap: null, breaker: { threshold: 1 } }');
+  const world = await CallWorld.start({ rules: 'allow:\n  - tool: pay\n', env: { MANDATE_CONFIG: file } });
+  onTestFinished(() => world.stop().then(() => rmSync(folder, { recursive: true })));
+  const page = new PageWorld(world.mandate.store, { limits: world.mandate.config.hardening });
+  await page.people('ana');
+  const cookie = await page.signIn('ana');
+  const read = async (path: string): Promise<string> => textOf(await (await page.get(path, cookie)).text());
+  const attempt = randomUUID();
+  const { id = '' } = await world.call({ session: 's', tool: 'pay', input: {}, attempt });
+  expect(await read('/overview')).toContain('Everything is all right');
+
+  await world.report(id, { attempt, outcome: 'failed', error: 'down' });
+  await world.client.orderAgent({ agent: 'support', order: 'revoke', by: 'ana', reason: 'astray' });
+
+  for (const path of ['/overview', '/inbox'])
+    expect(await read(path)).toMatch(/Circuit breaker open: \S*pay .* Revoked: support , by ana/);
+  expect(await read('/overview')).not.toContain('Everything is all right');
 });
