@@ -133,7 +133,8 @@ function sqlIsEcho({ text }: LedgerSearchQuery): Condition {
     sql`type = 'effect.settled' and ${sqlHas('"kind":"tool_call"')} and ${sqlHas('"status":"completed"')}`,
     sql`type = 'draft.ended' and ${sqlHasNeighbour(['approval.ended'])}`,
     // A decision lacks the title, so a search finds it only through the end of its request.
-    text === undefined && sql`type = 'approval.ended' and ${sqlHasNeighbour(['approval.decision', 'approval.superseded'])}`,
+    text === undefined &&
+      sql`type = 'approval.ended' and ${sqlHasNeighbour(['approval.decision', 'approval.superseded'])}`,
   ].filter((echo) => echo !== false);
   return sql.join(
     echoes.map((echo) => sql`(${echo})`),

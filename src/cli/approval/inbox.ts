@@ -111,9 +111,12 @@ function ignoreUnknownSession(error: unknown): undefined {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const list = (mandate: Reader, own = {}): Promise<InboxRow[]> => mandate.inbox({ ...filters, ...own, limit: limit + 1 });
+  const list = (mandate: Reader, own = {}): Promise<InboxRow[]> =>
+    mandate.inbox({ ...filters, ...own, limit: limit + 1 });
   const isWhole = !json && Object.keys(filters).every((name) => name === 'who');
-  const [exact, unknowns] = await withReader((mandate) => Promise.all([list(mandate), isWhole ? mandate.unknowns() : []]));
+  const [exact, unknowns] = await withReader((mandate) =>
+    Promise.all([list(mandate), isWhole ? mandate.unknowns() : []]),
+  );
   // Requests can name a run that only their program knows, so the exact name comes first.
   const run = exact.length === 0 && filters.run !== undefined ? await resolveId(filters.run, 'run') : filters.run;
   const found = run === filters.run ? exact : await withReader((mandate) => list(mandate, { run }));

@@ -32,7 +32,9 @@ function formatGroup({ agent, tool, error, ids, advice }: UnknownGroup, rows: re
   const alike = ids.length > 1 ? ` --alike ${ids.length}` : '';
   return formatBlock(`${tool} of ${agent}`, [
     ['error', error || undefined],
-    ...members.map((row) => [row.draftId, `${describeAction(row)}${row.tool === undefined ? ` in ${row.run}` : ''}`] as const),
+    ...members.map(
+      (row) => [row.draftId, `${describeAction(row)}${row.tool === undefined ? ` in ${row.run}` : ''}`] as const,
+    ),
     ['settle', `mandate reconcile ${shortenId(ids[0] ?? '')} ${OUTCOMES}${alike}`],
     ['avoid', advice],
   ]);
@@ -43,6 +45,8 @@ function describeAction({ title, kind, target }: DispatchOutcome): string {
 }
 
 function formatBlock(heading: string, rows: readonly (readonly [string, string | undefined])[]): string {
-  const lines = formatTwoColumns(rows.map(([label, text]) => [`  ${escapeControls(label)}`, text && escapeControls(text)]));
+  const lines = formatTwoColumns(
+    rows.map(([label, text]) => [`  ${escapeControls(label)}`, text && escapeControls(text)]),
+  );
   return `${colors.bold(escapeControls(heading))}\n${lines}`;
 }

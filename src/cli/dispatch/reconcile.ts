@@ -30,7 +30,12 @@ export function addReconcileCommand(program: Command): void {
     .addArgument(
       new Argument('<outcome>', 'outcome that you found at the receiver of the action').choices(Object.keys(OUTCOMES)),
     )
-    .addOption(new Option('--alike <count>', 'settle all this many with the same agent, tool and error (default: only this one)').conflicts('url'))
+    .addOption(
+      new Option(
+        '--alike <count>',
+        'settle all this many with the same agent, tool and error (default: only this one)',
+      ).conflicts('url'),
+    )
     .option('--url <url>', 'record the address where the effect can be seen (default: none)')
     .option('--reason <text>', 'record in the audit log how you know the outcome (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
@@ -73,9 +78,12 @@ async function reconcileAction(
 async function requireAlike(id: string, count: string, mandate: Pick<Mandate, 'unknowns'>): Promise<readonly string[]> {
   const ids = groupUnknowns(await mandate.unknowns()).find((group) => group.ids.includes(id))?.ids ?? [id];
   if (String(ids.length) === count) return ids;
-  throw usageError(`The number of such unknown outcomes is ${ids.length}, not ${escapeControls(count)}. Nothing was recorded.`, {
-    field: 'alike',
-    given: count,
-    hint: 'List them with: mandate inbox --unknown',
-  });
+  throw usageError(
+    `The number of such unknown outcomes is ${ids.length}, not ${escapeControls(count)}. Nothing was recorded.`,
+    {
+      field: 'alike',
+      given: count,
+      hint: 'List them with: mandate inbox --unknown',
+    },
+  );
 }

@@ -31,7 +31,10 @@ const MAX_SHOWN = 3;
 // A revocation lasts, but it is news only at first.
 const REVOKED_MS = 86_400_000;
 
-export async function loadAlarmsExceptGlobalStop({ store, limits }: Pick<ServerOptions, 'store' | 'limits'>): Promise<Alarms> {
+export async function loadAlarmsExceptGlobalStop({
+  store,
+  limits,
+}: Pick<ServerOptions, 'store' | 'limits'>): Promise<Alarms> {
   const now = new Date().toISOString();
   const [gap, pauses, layers, revoked, ids] = await Promise.all([
     store.gaps.get(),
@@ -53,7 +56,9 @@ export async function loadAlarmsExceptGlobalStop({ store, limits }: Pick<ServerO
 }
 
 export function countAlarms({ gap, pauses, breakers, revoked, undelivered }: Alarms, { counts }: Viewer): number {
-  return Number(gap !== undefined) + counts.unknown + pauses.length + breakers.length + revoked.length + undelivered.length;
+  return (
+    Number(gap !== undefined) + counts.unknown + pauses.length + breakers.length + revoked.length + undelivered.length
+  );
 }
 
 export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }): Html {
@@ -92,7 +97,8 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
             )}
             {breakers.slice(0, MAX_SHOWN).map(({ tool }) => (
               <Alarm>
-                <b>Circuit breaker open: {escapeMisleadingCharacters(tool ?? 'all tools')}</b>, after repeated failures. <a href="/limits">Show</a>
+                <b>Circuit breaker open: {escapeMisleadingCharacters(tool ?? 'all tools')}</b>, after repeated failures.{' '}
+                <a href="/limits">Show</a>
               </Alarm>
             ))}
             {revoked.slice(0, MAX_SHOWN).map(({ agent, revocation }) => (

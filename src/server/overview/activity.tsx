@@ -63,9 +63,27 @@ const TIME: Scale = {
 };
 
 const METRICS: readonly Metric[] = [
-  { title: 'Calls allowed', kind: 'done', href: '/ledger?calls=allowed', scale: COUNT, measure: (all) => sum(all, 'allowed') },
-  { title: 'Calls that asked', kind: 'open', href: '/ledger?calls=asked', scale: COUNT, measure: (all) => sum(all, 'asked') },
-  { title: 'Calls denied', kind: 'rejected', href: '/ledger?calls=denied', scale: COUNT, measure: (all) => sum(all, 'denied') },
+  {
+    title: 'Calls allowed',
+    kind: 'done',
+    href: '/ledger?calls=allowed',
+    scale: COUNT,
+    measure: (all) => sum(all, 'allowed'),
+  },
+  {
+    title: 'Calls that asked',
+    kind: 'open',
+    href: '/ledger?calls=asked',
+    scale: COUNT,
+    measure: (all) => sum(all, 'asked'),
+  },
+  {
+    title: 'Calls denied',
+    kind: 'rejected',
+    href: '/ledger?calls=denied',
+    scale: COUNT,
+    measure: (all) => sum(all, 'denied'),
+  },
   {
     title: 'Time to a decision',
     kind: 'running',
@@ -111,7 +129,9 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
           const top = scale.findTop(Math.max(...bars.map(({ value = 0 }) => value)));
           return (
             <section class={`card metric is-${kind}`}>
-              <h3><a href={href.startsWith('/ledger') ? `${href}&${buckets.query}` : href}>{title}</a></h3>
+              <h3>
+                <a href={href.startsWith('/ledger') ? `${href}&${buckets.query}` : href}>{title}</a>
+              </h3>
               <p class="metric-total">
                 <b>{format(metric, total)}</b>
                 {before !== undefined && before > 0 && <small>{scale.format(before)} in the period before</small>}

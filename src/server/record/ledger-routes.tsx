@@ -6,7 +6,14 @@ import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines } from '../streams.ts';
 import { streamCsvFile } from './csv.ts';
 import { EntryPage } from './ledger-entry.tsx';
-import { LEDGER_CSV_HEAD, listLedgerCsvRows, loadEntryNames, parseLedgerSearch, streamFound, toEntryQuery } from './ledger-rows.ts';
+import {
+  LEDGER_CSV_HEAD,
+  listLedgerCsvRows,
+  loadEntryNames,
+  parseLedgerSearch,
+  streamFound,
+  toEntryQuery,
+} from './ledger-rows.ts';
 import { LedgerPage, VerificationNotice } from './ledger.tsx';
 import { parsePeriodQuery } from './period.tsx';
 import { createLedgerVerifier } from './verification.ts';

@@ -70,8 +70,11 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
         </a>
       </div>
       <p class="small hint">
-        Each entry holds the hash of the previous one, so that later changes show. To verify that without this
-        server,{' '}<a href={download} download="ledger.jsonl">download {run === '' ? 'the whole ledger' : 'this whole run'}</a> and run <code>mandate ledger verify ledger.jsonl</code>.
+        Each entry holds the hash of the previous one, so that later changes show. To verify that without this server,{' '}
+        <a href={download} download="ledger.jsonl">
+          download {run === '' ? 'the whole ledger' : 'this whole run'}
+        </a>{' '}
+        and run <code>mandate ledger verify ledger.jsonl</code>.
       </p>
     </Frame>
   );
@@ -86,7 +89,15 @@ function Filters({ search, shown, people }: Pick<LedgerProps, 'search' | 'shown'
     <form class="ledger-search" role="search" action="/ledger">
       <input type="hidden" name="period" value={shown.query.period} />
       <input type="hidden" name="calls" value={calls} />
-      <input type="search" name="q" value={q} data-key="/" autocomplete="off" aria-label="Search the ledger" placeholder="Search for an order, a tool or a reason" />
+      <input
+        type="search"
+        name="q"
+        value={q}
+        data-key="/"
+        autocomplete="off"
+        aria-label="Search the ledger"
+        placeholder="Search for an order, a tool or a reason"
+      />
       <details class="filter-fold">
         <summary>
           <span class="button">
@@ -187,7 +198,11 @@ interface RowsProps {
 }
 
 /** Shows each entry as a sentence that opens to its fields. */
-export function LedgerRows({ rows, names = { pipelines: new Map(), titles: findTitles(rows) }, clock }: RowsProps): Html {
+export function LedgerRows({
+  rows,
+  names = { pipelines: new Map(), titles: findTitles(rows) },
+  clock,
+}: RowsProps): Html {
   return (
     <ul class="rows">
       {rows.map((entry) => {

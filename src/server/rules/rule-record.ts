@@ -82,7 +82,11 @@ function isOfProject({ folder, rulesVersion }: LineCount, { sort, id }: ShownRul
 }
 
 /** A line keeps its count when other lines change, or when it moves. */
-async function identifyCounted({ rule, line, rulesVersion }: LineCount, shown: ShownRules, store: Store): Promise<string> {
+async function identifyCounted(
+  { rule, line, rulesVersion }: LineCount,
+  shown: ShownRules,
+  store: Store,
+): Promise<string> {
   const isCurrent = rulesVersion === undefined || rulesVersion === shown.loaded.version;
   const { lines } = (isCurrent ? shown.loaded : await loadVersion(rulesVersion, store)).rules;
   const candidates = line === undefined ? DEFAULT_RULES.lines : lines.filter((each) => each.line === line);

@@ -58,7 +58,10 @@ function load(text: string | undefined): LoadedRules {
 }
 
 /** A project's file is stored when a call first asks, so the sessions of this machine's user name further ones. */
-async function listProjects({ store, agentCalls }: Pick<ServerOptions, 'store' | 'agentCalls'>): Promise<SourceChange[]> {
+async function listProjects({
+  store,
+  agentCalls,
+}: Pick<ServerOptions, 'store' | 'agentCalls'>): Promise<SourceChange[]> {
   const stored = await store.overview.listProjectSources();
   const sessions = agentCalls?.user === undefined ? [] : await store.agentSessions.list({ limit: RECENT_SESSIONS });
   const folders = new Set(sessions.flatMap(({ folder }) => (folder === '' ? [] : folder)));

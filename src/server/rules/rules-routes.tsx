@@ -29,7 +29,8 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
     const all = await listShownRules(options);
     const shown = all.find(({ sort, id }) => sort === context.req.param('sort') && id === wanted);
     if (shown === undefined) {
-      const text = 'These rules are not in force. Only agents with a key, and projects with a rules file, have their own.';
+      const text =
+        'These rules are not in force. Only agents with a key, and projects with a rules file, have their own.';
       return context.html(<MessagePage title="Not found" text={text} />, 404);
     }
     const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');

@@ -74,7 +74,9 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
         <Notice isBad>
           <>
             <b>The file has {countText(source.faults.split('\n').length, 'mistake')}.</b>{' '}
-            {sort === 'agent' ? 'Every call is denied' : 'Coding agents keep the lines below, and MCP servers run no tool'}{' '}
+            {sort === 'agent'
+              ? 'Every call is denied'
+              : 'Coding agents keep the lines below, and MCP servers run no tool'}{' '}
             until it is corrected. {escapeMisleadingCharacters(source.faults)}
           </>
         </Notice>

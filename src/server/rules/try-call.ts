@@ -33,14 +33,18 @@ export function tryCall(shown: ShownRules, trial: Trial, mayReadFiles: boolean):
   if (typeof context === 'string') return { problem: context };
   const { sort, id, source, loaded } = shown;
   if (sort === 'agent')
-    return toVerdict(judgeTool({ tool, input: input ?? {}, context }, { ...loaded, faults: source?.faults ?? undefined }));
+    return toVerdict(
+      judgeTool({ tool, input: input ?? {}, context }, { ...loaded, faults: source?.faults ?? undefined }),
+    );
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
   if (input === undefined) return toVerdict(judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules));
   const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
   if (server === undefined || name === undefined) return toVerdict(judgeCall({ tool, input }, place, loaded.rules));
-  return toVerdict(judgeServerCall({ server, name, isReading: false, folder }, { given: input, input }, loaded, () => place));
+  return toVerdict(
+    judgeServerCall({ server, name, isReading: false, folder }, { given: input, input }, loaded, () => place),
+  );
 }
 
 /** Returns undefined for an empty field, and a text for a mistake. */
@@ -48,7 +52,9 @@ function parseField(text: string, name: string): JsonObject | string | undefined
   if (text.trim() === '') return undefined;
   if (text.length > MAX_CALL_BYTES) return `The ${name} are too long. Enter at most ${MAX_CALL_BYTES} characters.`;
   try {
-    return JsonObject.safeParse(parseStrictJsonInput(text)).data ?? `The ${name} must be an object, such as {"amount": 50}.`;
+    return (
+      JsonObject.safeParse(parseStrictJsonInput(text)).data ?? `The ${name} must be an object, such as {"amount": 50}.`
+    );
   } catch (error) {
     if (!(error instanceof InvalidJson)) throw error;
     return `The ${name} are not valid JSON: ${error.message}`;

@@ -14,11 +14,16 @@ it('asks about an outcome that blocks an agent, and settles alike ones together'
     if (error !== undefined) await world.report(id, { attempt, outcome: 'unknown', error });
     return { id, status };
   };
-  const [first, , blocking] = [await pay(1, 'no balance for 1'), await pay(2, 'no balance for 2'), await pay(3, 'timeout')];
+  const [first, , blocking] = [
+    await pay(1, 'no balance for 1'),
+    await pay(2, 'no balance for 2'),
+    await pay(3, 'timeout'),
+  ];
   await pay(4, 'timeout');
   await pay(3);
   await until('all outcomes', async () => (await world.client.unknowns()).length === 4);
-  const settle = (id: string, ...more: string[]) => cli.run(['reconcile', id, 'did-not-happen', '--as', 'ana', ...more]);
+  const settle = (id: string, ...more: string[]) =>
+    cli.run(['reconcile', id, 'did-not-happen', '--as', 'ana', ...more]);
 
   expect((await cli.run(['status'])).stdout).toMatch(/^unknown outcomes +4 to settle/m);
   expect((await cli.run(['inbox'])).stdout).toMatch(/^Did it happen\? pay.*3.*\n.*\n +error +timeout\n +answer .*$/);

@@ -18,7 +18,10 @@ const RULES = `approvers: [ana]\n${LINES}`;
 const ZOE = { order: { user: 'zoe' } };
 
 const textOf = (html: string): string =>
-  html.replace(/^.*<main/s, '<').replaceAll(/<[^>]*>/g, ' ').replaceAll(/\s+/g, ' ');
+  html
+    .replace(/^.*<main/s, '<')
+    .replaceAll(/<[^>]*>/g, ' ')
+    .replaceAll(/\s+/g, ' ');
 
 describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   let world: CallWorld;
@@ -34,7 +37,10 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   async function apply(text: string, reason: string): Promise<void> {
     writeFileSync(file, text);
     world.writeRules(text);
-    await world.mandate.store.rules.save(readInto(createSource('support', 'applied', file), file), { by: 'ana', reason });
+    await world.mandate.store.rules.save(readInto(createSource('support', 'applied', file), file), {
+      by: 'ana',
+      reason,
+    });
   }
 
   async function refund(order: string, amount: number, context = ZOE): Promise<string> {
@@ -76,7 +82,11 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
   });
 
   it.each([
-    ['agent?id=support', { tool: 'refund', input: '{"amount": 5}', facts: JSON.stringify(ZOE) }, /Allow Line 6\. Within/],
+    [
+      'agent?id=support',
+      { tool: 'refund', input: '{"amount": 5}', facts: JSON.stringify(ZOE) },
+      /Allow Line 6\. Within/,
+    ],
     ['agent?id=support', { tool: 'refund', input: '{"amount": 5}' }, /Deny Line 4\. .*context.order is missing/],
     ['agent?id=support', { tool: 'other' }, /Ask No line/],
     ['agent?id=support', { tool: 'refund', input: '{amount' }, /The arguments are not valid JSON/],
