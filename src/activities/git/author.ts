@@ -6,7 +6,7 @@ import type { GitCall, GitOptions, Setting } from './git.ts';
 import { withGitFolder } from './repository.ts';
 
 /** Who commits in a checkout, and how. */
-export interface CommitAuthor {
+interface CommitAuthor {
   readonly name: string;
   readonly email: string;
   /** The checkout's settings for signatures, if it signs its commits. */

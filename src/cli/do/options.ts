@@ -65,7 +65,7 @@ export function requireText(text: string, field: string): string {
 
 /** Returns whether a person follows the task at a terminal, and can be asked. */
 export function isInteractive({ detach, json, printPipeline }: DoOptions): boolean {
-  return process.stdin.isTTY === true && !detach && !json && !printPipeline;
+  return process.stdin.isTTY && !detach && !json && !printPipeline;
 }
 
 /** Returns the value of an option if a schema accepts it. */
