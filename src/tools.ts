@@ -45,7 +45,10 @@ export interface ContextCall {
   readonly tool: string;
   /** Aborts when the facts are no longer needed. */
   readonly signal: AbortSignal;
-  /** What the framework passes to the tool besides its input. For a plain function, the options of the call. */
+  /**
+   * What the framework passes to the tool besides its input. For a plain function, the options of the call.
+   * Undefined in `pauseHook`.
+   */
   readonly runtime: unknown;
 }
 
@@ -178,10 +181,12 @@ export async function toolApproval(step: {
   readonly toolCall: { readonly toolName: string; readonly toolCallId: string; readonly input: unknown };
   readonly tools: object | undefined;
   readonly messages: readonly unknown[];
+  readonly toolsContext?: unknown;
 }): Promise<'user-approval' | undefined> {
   const { toolName, toolCallId, input } = step.toolCall;
   const needsApproval = (step.tools as Record<string, Fields> | undefined)?.[toolName]?.['needsApproval'];
-  return (await evaluate(needsApproval, input, { ...step, toolCallId })) ? 'user-approval' : undefined;
+  const runtime = { toolCallId, messages: step.messages, context: field(step.toolsContext, toolName) };
+  return (await evaluate(needsApproval, input, runtime)) ? 'user-approval' : undefined;
 }
 
 interface Deferral {
