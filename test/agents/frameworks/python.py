@@ -31,7 +31,7 @@ governed = govern(
     context=lambda _: {"isShipped": scenario.get("isShipped", False)},
     wait_seconds=600,
     retry_seconds=200,
-    timeout_seconds=5,
+    timeout_seconds=5 if scenario.get("fault") == "kill" else 600,
 )
 
 

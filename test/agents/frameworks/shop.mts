@@ -24,8 +24,8 @@ export const Refund = z.object({
   currency: z.string().default('EUR'),
 });
 export const Receipt = z.object({ refunded: z.number() });
-// A killed tool's outcome becomes unknown after this time. A report that comes later still counts.
-const timeoutSeconds = 5;
+// A killed tool's outcome becomes unknown after this time. It also shortens the permission to start.
+const timeoutSeconds = scenario.fault === 'kill' ? 5 : 600;
 export const options = {
   session: scenario.session,
   pause: scenario.pause,

@@ -190,7 +190,8 @@ async function checkWatching(agent: RefundAgent, { client }: World): Promise<voi
 
   expect({ isPaused, told }).toEqual({ isPaused: false, told: expect.stringMatching(receiptOf(250)) });
   expect(told).not.toContain('already');
-  expect(failed.error ?? failed.told).toContain('socket hang up');
+  // OpenAI Agents hides the text of an error from the model.
+  expect(failed.error ?? failed.told).toMatch(/socket hang up|An error occurred while running/);
   expect(failed.error ?? failed.told).not.toContain(UNKNOWN);
   expect(amountsOf(agent)).toEqual([250, 250, 250]);
   expect(await client.inbox({ run: `session/support/${agent.session}` })).toEqual([]);
