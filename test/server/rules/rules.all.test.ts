@@ -91,7 +91,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     ['agent?id=support', { tool: 'other' }, /Ask No line/],
     ['agent?id=support', { tool: 'refund', input: '{amount' }, /The arguments are not valid JSON/],
     ['built-in', { tool: 'git push --force origin main' }, /Deny Rule rewrite-shared-branch\./],
-    ['built-in', { tool: 'bank/pay', input: '{}' }, /Ask Rule changing-tool\./],
+    ['built-in', { tool: 'wiki/edit', input: '{}' }, /Ask Rule changing-tool\./],
   ])('lets an approver try a call at %s: %o', async (path, fields, expected) => {
     const form = /name="form" value="([^"]+)"/.exec(await read(`/rules/${path}`))?.[1] ?? '';
 
