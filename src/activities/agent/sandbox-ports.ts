@@ -96,7 +96,7 @@ export function isRelayable(host: string): boolean {
   return process.platform === 'linux' && isLocal && port >= 1024 && !PROXY_PORTS.includes(port);
 }
 
-export interface PortRelays {
+interface PortRelays {
   /** Shell commands that open the ports inside the sandbox. */
   readonly script: string;
   close(): void;

@@ -92,8 +92,10 @@ it.each([
   ['dial tcp [::1]:4222: connect: connection refused', '--allow-host localhost:4222'],
   ['connection to server on socket "/var/run/postgresql/.s.PGSQL.5432" failed', '--env PGHOST=localhost'],
   ["EROFS: read-only file system, mkdir '/opt/tool/cache'", 'write /opt/tool/cache.'],
-  ['Error: connect ECONNREFUSED 127.0.0.1:5432', undefined],
-  ['expected 2 to equal 3', undefined],
 ])('explains the output %s', (output, advice) => {
-  expect(explainRefusals(output, [], ['localhost:5432'])).toEqual(advice ? [expect.stringContaining(advice)] : []);
+  expect(explainRefusals(output, [], ['localhost:5432'])).toEqual([expect.stringContaining(advice)]);
+});
+
+it('gives no advice about a port that is open, or about a failed assertion', () => {
+  expect(explainRefusals('ECONNREFUSED 127.0.0.1:5432\nexpected 2 to be 3', [], ['localhost:5432'])).toEqual([]);
 });
