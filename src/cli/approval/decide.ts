@@ -105,7 +105,8 @@ async function runDecision(
     const counted = decider.hasToken && decided.outcome === 'accepted';
     const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
     // The decision counts even if the request cannot be read.
-    const shown = item ?? (json ? undefined : await mandate.request(requestId).catch(() => undefined));
+    const isShown = !json && decided.outcome === 'accepted';
+    const shown = item ?? (isShown ? await mandate.request(requestId).catch(() => undefined) : undefined);
     return { shown, digest, edited, by, decided, isAlone: source === 'embedded' };
   });
   const message = 'message' in decided ? decided.message : undefined;

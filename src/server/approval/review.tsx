@@ -12,6 +12,9 @@ import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import { requestPath } from './request-summary.ts';
 
+// A phone cuts a longer title off.
+const SHORT_TITLE = 80;
+
 interface EvidenceProps {
   readonly review: Review;
   readonly title: string;
@@ -23,8 +26,8 @@ interface EvidenceProps {
 export function EvidenceSections({ review: { stages, leftOut, task }, title, isBrief }: EvidenceProps): Html {
   return (
     <section class="review">
-      {task !== undefined && task.trim() !== title && (
-        <details class="strip">
+      {task !== undefined && (task.trim() !== title || title.length > SHORT_TITLE) && (
+        <details class="strip task">
           <summary>
             <Icon name="right" tone="arrow" /> <b>Task</b>{' '}
             <span class="strip-text">{escapeMisleadingCharacters(truncate(task, 200))}</span>
