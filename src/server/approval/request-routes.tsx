@@ -25,6 +25,7 @@ import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } fro
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
+import { addLineText } from './rule-line.ts';
 import { FilePage, listRequestFiles } from './files.tsx';
 import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
@@ -200,7 +201,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     return context.html(
       <RequestPage
         viewer={viewer}
-        item={{ ...item, ...omitUndefined({ review, facts }) }}
+        item={{ ...item, context: await addLineText(item, store), ...omitUndefined({ review, facts }) }}
         state={state}
         earlier={earlier}
         pipeline={pipelines.get(item.runId ?? '')}

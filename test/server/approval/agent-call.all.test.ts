@@ -126,6 +126,19 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
     expect(await read()).toContain(shown);
   });
 
+  it('shows the deciding line from the version of the rules that asked', async () => {
+    const world = new PageWorld(await openFresh(fresh));
+    await world.people('ana');
+    const text = 'ask:\n  - run: npm publish\n    irreversible: true\n  - run: make deploy\n';
+    const source = { owner: '/srv/shop', kind: 'project', file: 'rules', folder: null, faults: null } as const;
+    await world.store.rules.save({ ...source, version: 'v1', text }, { by: null });
+    const id = await world.ask(anAgentCall({ context: { line: 2, rulesVersion: 'v1' } }));
+
+    const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
+
+    expect(page).toContain('Line 2 of the rules</small><code>- run: npm publish\n  irreversible: true</code>');
+  });
+
   it('does not mark the file names of a unified diff', async () => {
     const world = new PageWorld(await openFresh(fresh));
     await world.people('ana');
