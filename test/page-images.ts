@@ -39,7 +39,7 @@ const LOOKS: readonly Look[] = [
 /** The pictures in the documents. */
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
   ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
-  ['inbox', { name: '', viewport: { width: 1280, height: 720 } }, 'inbox.png'],
+  ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
   ['titled', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],

@@ -76,7 +76,7 @@ function Why({ why, context }: { why: string; context: InboxItem['context'] }): 
   return (
     <>
       {typeof because === 'string' && escapeMisleadingCharacters(capitalizeFirstLetter(because))}
-      <pre class="rule-line">
+      <pre class="excerpt">
         {typeof line === 'number' && <small>Line {line} of the rules</small>}
         <code>{escapeMisleadingCharacters(lineText)}</code>
       </pre>

@@ -2,7 +2,10 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Returns the context of a call with its deciding line. Hooks name only its number, so it is read from their rules. */
-export async function addLineText({ context }: InboxItem, { rules }: Pick<Store, 'rules'>): Promise<InboxItem['context']> {
+export async function addLineText(
+  { context }: InboxItem,
+  { rules }: Pick<Store, 'rules'>,
+): Promise<InboxItem['context']> {
   const { line, rulesVersion, lineText } = context;
   if (lineText !== undefined || typeof line !== 'number' || typeof rulesVersion !== 'string') return context;
   // The rules of a hook on another machine may not be stored.

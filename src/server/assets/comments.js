@@ -45,6 +45,8 @@ function openComment(row) {
     sessionStorage.setItem(commentsKey, JSON.stringify([...lineComments]));
     showComments();
   });
+  // On a phone, the fixed buttons may cover it.
+  field.addEventListener('focus', () => box.scrollIntoView({ block: 'nearest' }));
   field.addEventListener('keydown', ({ key }) => key === 'Escape' && focusRow(row));
   // Later, so that the lines do not move under the press that took the focus.
   field.addEventListener('blur', () =>

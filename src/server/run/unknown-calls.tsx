@@ -114,7 +114,7 @@ export function UnknownGroupForm({ group: { agent, tool, error, advice }, action
 
 function ErrorText({ error }: { error: string }): Html {
   return (
-    <pre class="rule-line">
+    <pre class="excerpt">
       <small>Error</small>
       <code>{escapeMisleadingCharacters(error)}</code>
     </pre>
