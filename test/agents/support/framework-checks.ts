@@ -249,10 +249,10 @@ export const CI_CHECKS: Readonly<Record<Framework, Check>> = {
 };
 
 /** Further checks that CI runs, with their titles. */
-export const MORE_CI_CHECKS: readonly (readonly [Framework, string | undefined, Check])[] = [
-  ['ai7', CHECKS.get(checkWatching), checkWatching],
+export const MORE_CI_CHECKS: readonly (readonly [Framework, string, Check])[] = [
+  ['ai7', 'runs untouched while it is watched', checkWatching],
   ['langgraph', 'executes the repeatable calls of a retried node once', checkNode],
   ['mastra', 'pays once if a sub-agent gets its job twice', checkDelegation],
-  ['python', CHECKS.get(checkNeighbours), checkNeighbours],
+  ['python', 'executes each repeatable call once beside a call that pauses', checkNeighbours],
   ['python', 'keeps the commands of stored results', checkCommands],
 ];
