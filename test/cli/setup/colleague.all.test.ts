@@ -70,7 +70,10 @@ it('lets an invited colleague approve at the shared address, also after a restar
 
   expect(await json(home, 'inbox', id)).toMatchObject({ status: 'approved', votes: [{ by: 'ada' }] });
   expect((await refund()).status).toBe('run');
-  const pause = await home.mandate(['pause', 'support'], { env: { ...env, MANDATE_TOKEN: token }, all: true });
+  const pause = await home.mandate(['pause', '--agent', 'support'], {
+    env: { ...env, MANDATE_TOKEN: token },
+    all: true,
+  });
   expect(pause).toContain('Only operators');
 
   const { authorization = '' } = findRunningHookServer(home.path('data/judge')) ?? {};
