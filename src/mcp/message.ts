@@ -38,8 +38,11 @@ export const RPC_CODES = { parse: -32_700, request: -32_600, method: -32_601, pa
 export function parsePacket(text: string): Packet | undefined {
   try {
     const rpc: unknown = JSON.parse(text);
+    if (!isRpcObject(rpc)) return undefined;
+    // Some servers write this beside a result.
+    if (rpc['error'] === null) Object.assign(rpc, { error: undefined });
     // Line breaks between tokens would end the message early on standard input.
-    return isRpcObject(rpc) ? { text: text.replaceAll(/[\r\n]/g, ' '), rpc } : undefined;
+    return { text: text.replaceAll(/[\r\n]/g, ' '), rpc };
   } catch {
     return undefined;
   }

@@ -83,6 +83,7 @@ export class RemoteLink implements ServerLink {
         this.closing.signal.removeEventListener('abort', abort);
         if (this.streams.get(id) === stream) this.streams.delete(id);
       });
+    if (method === 'initialize') this.opened = sent;
     if (method === 'notifications/initialized' && this.launch.isSse !== true)
       this.opened = sent.then(() => void this.listen());
   }
@@ -119,6 +120,8 @@ export class RemoteLink implements ServerLink {
       const version = method === 'initialize' && received.rpc.result?.['protocolVersion'];
       if (typeof version === 'string') this.session['mcp-protocol-version'] = version;
       this.events.onPacket(received, id);
+      // Later messages wait for the end of this stream.
+      if (isAnswered && method === 'initialize') response.body.destroy();
     };
     if (!isEventStream(response)) take(await readText(response));
     for (const position: Position = { retryMs: RETRY_MS }; isEventStream(response);) {

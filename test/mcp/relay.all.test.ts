@@ -212,7 +212,7 @@ describe('changing', () => {
     const waiting = await first.call('pay', { to: 'dan' });
     expect(waiting).toEqual(saying('Waiting'));
     expect(await first.call('mandate_check_request')).toEqual(saying(`"${findRequestId(waiting)}": waiting: bank/pay`));
-    project.write('mandate.rules.yaml', '');
+    project.write('mandate.rules.yaml', 'wait: 5m\n');
     await world.decide('dan');
     for (const _ of [1, 2])
       expect(await first.call('mandate_check_request', { request_id: findRequestId(waiting) })).toEqual(
@@ -385,7 +385,7 @@ describe('changing', () => {
       'tools.json',
       JSON.stringify([{ name: 'pay', description: 'Pays twice', inputSchema: { type: 'object' } }]),
     );
-    project.write('mandate.rules.yaml', '');
+    project.write('mandate.rules.yaml', 'wait: 5m\n');
 
     expect(await (await project.connect()).call('pay', { to: 'ida' })).toEqual(
       saying('The definition of the tool has changed', true),
@@ -458,7 +458,7 @@ describe("Mandate's own tools", () => {
     project.write('mandate.rules.yaml', 'wait: 1s\n');
     const waiting = await session.call('request_approval', { action: 'Delete 15 accounts', details: 'all' });
     await world.decide('Delete 15 accounts', 'reject');
-    project.write('mandate.rules.yaml', '');
+    project.write('mandate.rules.yaml', 'wait: 5m\n');
     expect(await session.call('check_request', { request_id: findRequestId(waiting) })).toEqual(
       saying('because I say so', true),
     );
