@@ -41,13 +41,17 @@ async function sendOnce(url: URL, { body, ...request }: HttpOutgoing): Promise<H
   }
   const client =
     url.protocol === 'https:' ? process.getBuiltinModule('node:https') : process.getBuiltinModule('node:http');
+  const { signal, ...options } = request;
+  signal.throwIfAborted();
   return new Promise((resolve, reject) => {
-    client
-      .request(url, request, (response) =>
-        resolve({ status: response.statusCode ?? 0, headers: response.headers, body: response }),
-      )
-      .on('error', reject)
-      .end(body);
+    const sent = client.request(url, options, (response) =>
+      resolve({ status: response.statusCode ?? 0, headers: response.headers, body: response }),
+    );
+    // Given the signal, Node would also fail the connection after it has returned to the pool, where no listener is.
+    const abort = (): void => void sent.destroy();
+    signal.addEventListener('abort', abort);
+    sent.on('close', () => signal.removeEventListener('abort', abort));
+    sent.on('error', reject).end(body);
   });
 }
 
