@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
+import path from 'node:path';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
 
@@ -130,6 +131,11 @@ function createEnvironment({ env, asUser = false, config = [], variables }: GitC
   return {
     GIT_ASKPASS: '',
     ...Object.fromEntries([...kept, ...numbered]),
+    // In an agent's clone, an entry such as node_modules/.bin would find a git that the agent has written.
+    PATH: env['PATH']
+      ?.split(path.delimiter)
+      .map((folder) => path.resolve(folder))
+      .join(path.delimiter),
     ...(asUser ? {} : { GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1', GIT_ATTR_NOSYSTEM: '1' }),
     GIT_CONFIG_COUNT: String(settings.length),
     GIT_TERMINAL_PROMPT: '0',

@@ -143,6 +143,17 @@ describe('commitTree', () => {
     expect(existsSync(path.join(root, 'ran'))).toBe(false);
   });
 
+  it("starts no git of the agent's, though the PATH has a relative folder", async () => {
+    const { root, tree, options, clone } = createGitWorld();
+    const { work } = await clone();
+    writeFiles(tree, { 'tools/git': `#!/bin/sh\ntouch '${root}/started'\n` }, 0o755);
+    const env = { ...options.env, PATH: `tools${path.delimiter}${options.env['PATH']}` };
+
+    const made = await commitTree(work, { env }).catch(() => undefined);
+
+    expect([existsSync(path.join(root, 'started')), made?.files]).toEqual([false, 1]);
+  });
+
   it('handles 200 files, and shows a binary of 20 MB by size and digest', async () => {
     const { change } = await createGitWorld().clone();
     const binary = Buffer.concat([Buffer.of(0), randomBytes(20 * 2 ** 20 - 1)]);
