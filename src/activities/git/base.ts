@@ -139,7 +139,7 @@ async function findUpstream(
 
 /** Returns the remote that the user or git's settings name for pushes. */
 async function choosePushRemote(
-  { pushRemote, branch }: Wanted,
+  { remote, pushRemote, branch }: Wanted,
   current: string | undefined,
   names: readonly string[],
   checkout: GitCall,
@@ -149,10 +149,20 @@ async function choosePushRemote(
     [...ofBranches, 'remote.pushDefault'].map((each) => askGit(['config', each], checkout)),
   );
   const name = pushRemote ?? values.find(Boolean);
-  if (name === undefined || names.includes(name)) return name;
+  if (name === undefined)
+    return remote === undefined && branch !== undefined ? findOwnRemote(branch, names, checkout) : undefined;
+  if (names.includes(name)) return name;
   throw new GitError(
     `The repository has no remote ${removeCredentials(name)} to push to; it has ${names.join(', ')}. Correct "repository.pushRemote", or git's setting: git config --get-regexp 'pushremote|pushdefault'`,
   );
+}
+
+/** Returns the remote to which a branch of the checkout was pushed. It may also track another branch, its base. */
+async function findOwnRemote(branch: string, names: readonly string[], checkout: GitCall): Promise<string | undefined> {
+  const [name, tracked] = await Promise.all(
+    ['remote', 'merge'].map((each) => askGit(['config', `branch.${branch}.${each}`], checkout)),
+  );
+  return tracked === `refs/heads/${branch}` ? names.find((each) => each === name) : undefined;
 }
 
 async function requireCheckout(checkout: GitCall): Promise<void> {

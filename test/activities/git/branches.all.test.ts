@@ -123,6 +123,23 @@ describe('in a fork', () => {
     });
   });
 
+  it('a follow-up goes where its branch was pushed, also from another branch', async () => {
+    const { git, folder, remote, fork, options, commit } = createFork();
+    git(folder, 'switch', '--create', branch);
+    const tip = commit({ 'first.js': '1\n' });
+    git(folder, 'push', '--set-upstream', 'origin', branch);
+    git(folder, 'switch', 'main');
+    git(folder, 'branch', '--track', 'new', 'origin/main');
+
+    expect(await findBase({ folder, branch }, options)).toMatchObject({
+      remote: fork,
+      commit: tip,
+      mergesInto: { remote },
+      pushName: 'origin',
+    });
+    expect(pushRemoteOf(await findBase({ folder, branch: 'new' }, options))).toBe(remote);
+  });
+
   it('a disabled push address is not bypassed', async () => {
     const world = createFork();
     world.git(world.folder, 'config', 'remote.upstream.pushurl', 'DISABLED');
