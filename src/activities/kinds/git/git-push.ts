@@ -121,7 +121,9 @@ function describeRescue({ target: { remote, branch }, payload }: PushContext, { 
   // The base's branch may be gone, or no longer have it.
   const fetch = toFetchCommand({ base: { ...base, branch: base.commit }, commit }, payload.bundle);
   const from = quoteForShell(remote);
+  // A pull would bring back the commits that a colleague has removed from the branch.
+  const rebase = `git fetch ${from} ${branch} && git rebase --onto FETCH_HEAD HEAD~`;
   return payload.isFollowUp
-    ? `To add the commit yourself: ${fetch} && git pull --rebase ${from} ${branch} && git push ${from} HEAD:refs/heads/${branch}`
+    ? `To add the commit yourself: ${fetch} && ${rebase} && git push ${from} HEAD:refs/heads/${branch}`
     : `To get the commit into your checkout: ${fetch}`;
 }

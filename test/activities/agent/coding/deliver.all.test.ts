@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { renameSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -142,16 +143,25 @@ describe('a follow-up', () => {
     expect([world.tipOf(existing), world.github.pulls.length]).toEqual([change.commit, count]);
   });
 
-  it("keeps a colleague's commit, and says how to add its own", async () => {
+  it("keeps a colleague's rewritten branch, and prints a command that adds only its own commit", async () => {
     const world = await startDeliveryWorld({ token: 'GH_TOKEN', existing });
-    const delivery = (await world.work(FIX)).deliver();
+    const { git, folder, remote, options } = world;
+    const work = await world.work(FIX);
+    const delivery = work.deliver();
     await world.requestOf('push-1');
-    const theirs = world.pushElsewhere({ 'theirs.js': '1\n' }, existing);
+    git(folder, 'mv', 'cart.js', 'total.js');
+    git(folder, 'commit', '--amend', '--message', 'Theirs');
+    git(folder, 'push', '--force', remote, `HEAD:${existing}`);
+    const theirs = world.tipOf(existing);
 
     const result = await approved(world, delivery);
 
-    expect(result?.push.reason).toMatch(/was moved.*mandate artifact.*git pull --rebase.*HEAD:refs\/heads\/fix\/cart/);
     expect([world.tipOf(existing), world.github.requests]).toEqual([theirs, []]);
+    const command = /was moved.*To add the commit yourself: (.*)/.exec(result?.push.reason ?? '')?.[1];
+    const script = `mandate() { cat '${work.bundle.path}'; }; ${command}`;
+    execFileSync('sh', ['-c', script], { ...options, cwd: folder, stdio: 'pipe' });
+    expect(git(remote, 'log', '--format=%s', existing)).toBe('Round to cents\nTheirs');
+    expect(git(remote, 'ls-tree', '--name-only', existing)).toBe('total.js');
   });
 });
 
