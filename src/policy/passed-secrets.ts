@@ -11,6 +11,14 @@ const SECRET_NAME = /pass|pwd|secret|token|credential|auth|key/i;
 const COMMON = /^(?:.{0,7}|[A-Za-z]{0,15})$/;
 const RANDOM = /^(?=.*\d)(?=.*[A-Za-z])[\w+/=-]{20,}$/;
 const SETTING = /^\s*(?:export\s+)?["']?([^\s="']+?)["']?\s*(?:=|:\s)\s*(.*)$/;
+// Credentials outside settings: in XML, JSON without blanks, .netrc, .pgpass and .git-credentials.
+const EMBEDDED = [
+  /<(?:password|passphrase|token)>([^<]+)</gi,
+  /"\w{0,40}(?:password|secret|token|auth|key)":"([^"]+)"/gi,
+  /(?:^\s*|\blogin\s+\S+\s+)password\s+([^\s=:]\S*)/g,
+  /^[^\s:]+:(?:\d+|\*):[^\s:]+:[^\s:]+:(.+)$/g,
+  /^\w+:\/\/[^\s/:@]*:([^\s/]+)@/g,
+];
 const MIN_LENGTH = 6;
 
 /** Returns the values to keep out of records and commits: those of variables, and the credentials in files. */
@@ -37,11 +45,10 @@ export function listPassedSecrets(
 function listCredentials(line: string): string[] {
   const [, key = '', rest = ''] = SETTING.exec(line) ?? [];
   const value = /^(["'])(.*?)\1/.exec(rest)?.[2] ?? rest.replace(/\s+#.*/, '').trim();
-  const tagged = /<(?:password|passphrase|token)>([^<]+)</i.exec(line)?.[1];
   const isSecret = SECRET_NAME.test(key) || RANDOM.test(value) || redactSecrets(value) !== value;
   return [
     ...(isSecret ? [value] : []),
-    ...(tagged === undefined ? [] : [tagged]),
+    ...EMBEDDED.flatMap((pattern) => [...line.matchAll(pattern)].map(([, found = '']) => found)),
     ...(RANDOM.test(line) && !/=[^=]/.test(line) ? [line] : []),
   ];
 }

@@ -17,6 +17,12 @@ it.each([
   ['//registry.example/:_authToken=abcdefgh', ['abcdefgh']],
   ['  "client_secret": "abcdefgh",', ['abcdefgh']],
   ['<password>abcdefgh</password>', ['abcdefgh']],
+  ['{"url":"https://shop.example","apiKey":"abcdefgh"}', ['abcdefgh']],
+  ['machine registry.example login ana password abcdefgh', ['abcdefgh']],
+  ['  password abcdefgh', ['abcdefgh']],
+  ['localhost:5432:*:app:abcdefgh', ['abcdefgh']],
+  ['https://ana:abcdefgh@git.example', ['abcdefgh']],
+  ['# the password belongs to Ana', []],
   ['SHOP=a1b2c3d4e5f6a7b8c9d0e1f2', ['a1b2c3d4e5f6a7b8c9d0e1f2']],
   ['API_URL=http://localhost:3000', []],
 ])('finds the credentials in the line %s of a file', (line, values) => {

@@ -75,7 +75,8 @@ export class TurnCalls {
     // The judge reads the call as it will run. People and records get it without the user's secrets.
     const { secrets } = this.options.deps.passed ?? {};
     const call = { ...whole, input: maskSecrets(whole.input, secrets) };
-    const decision = { ...judged, because: maskSecrets(judged.because, secrets) };
+    const texts = omitUndefined({ because: judged.because, reason: judged.reason });
+    const decision = { ...judged, ...maskSecrets(texts, secrets) };
     const after = await this.options.events.updateAgent((changing) => {
       if (isAgentWorking(changing.agent) && !askAboutBudget(changing))
         recordCall(changing, call, decision, this.version);
