@@ -24,6 +24,13 @@ export interface ScriptedTask {
   pushed(file: string): string | undefined;
 }
 
+interface Options {
+  readonly checks?: readonly string[];
+  readonly maxRounds?: number;
+  /** The variables of this process that the agent gets. */
+  readonly environment?: readonly string[];
+}
+
 export const TASK = 'Round the total\n\nUse whole cents.';
 const BRANCH = 'mandate/round';
 const APPROVAL = { approvers: [{ id: 'ana' }] };
@@ -47,7 +54,7 @@ echo '{"type":"system","subtype":"init","session_id":"first"}'
 export async function startScriptedTask(
   mandate: Mandate,
   turns: readonly string[],
-  { checks = [], maxRounds = 3 }: { readonly checks?: readonly string[]; readonly maxRounds?: number } = {},
+  { checks = [], maxRounds = 3, environment = [] }: Options = {},
 ): Promise<ScriptedTask> {
   const root = realpathSync(mkdtempSync(path.join(mandate.folder, 'task-')));
   const [folder, remote] = [path.join(root, 'shop'), path.join(root, 'shop.git')];
@@ -72,6 +79,7 @@ export async function startScriptedTask(
     command: ['sh', path.join(root, 'client.sh')],
     sandbox: false,
     objective: TASK,
+    ...(environment.length > 0 && { environment: [...environment] }),
     budget: { maxRounds, overseer: APPROVAL },
   };
   const stage = {

@@ -21,6 +21,8 @@ interface Work extends Workspace {
   /** The folder for the bundle and the diff. */
   readonly into: string;
   readonly isSignedOff?: boolean | undefined;
+  /** The commit of the previous round. The new one gets another id, because a refused push is not proposed again. */
+  readonly replaces?: string | undefined;
   /** Sees the change before it is committed. Returns the final message, or throws. */
   readonly accept?: (change: {
     readonly message: string;
@@ -49,7 +51,7 @@ const MAX_MB = 100;
  * changed. The same files and message give the same commit again.
  */
 export async function commitTree(work: Work, options: GitOptions): Promise<Committed | undefined> {
-  const { base, into } = work;
+  const { base, into, replaces } = work;
   const own = inGitFolder(work.gitFolder, options);
   const tree = await treeDigest(work, options);
   if (tree === (await git(['rev-parse', `${base.commit}^{tree}`], own))) return undefined;
@@ -63,8 +65,8 @@ export async function commitTree(work: Work, options: GitOptions): Promise<Commi
   const given = work.message.replaceAll('\0', '').trim();
   const complete = work.isSignedOff ? await signOff(given, author, own) : given;
   const message = (await work.accept?.({ message: complete, files: changes, diff: bytes })) ?? complete;
-  const commit = await recallCommit(`${tree}\n${message}`, work.gitFolder, () =>
-    writeCommit({ tree, parents: [base.commit], message, author }, own),
+  const commit = await recallCommit(`${tree} ${replaces ?? ''}\n${message}`, work.gitFolder, async () =>
+    writeCommit({ tree, parents: [base.commit], message, author }, await dateAfter(replaces, own)),
   );
   const files = { bundleFile: path.join(into, 'change.bundle'), diffFile: path.join(into, 'change.diff') };
   await mkdir(into, { recursive: true });
@@ -116,6 +118,14 @@ async function requireDeliverable(
 
 function refuse(reason: string, { tree }: Work): GitError {
   return new GitError(`${reason} The work is in ${tree}.`);
+}
+
+/** Returns a call whose commits are later than this one, also within the same second. */
+async function dateAfter(commit: string | undefined, own: GitCall): Promise<GitCall> {
+  if (commit === undefined) return own;
+  const earlier = Number(await git(['log', '-1', '--format=%ct', commit, '--'], own));
+  const seconds = Math.max(earlier + 1, Math.floor(Date.now() / 1_000));
+  return { ...own, variables: { ...own.variables, GIT_COMMITTER_DATE: `@${seconds}` } };
 }
 
 /** Makes the commit of a content once. Its date and its signature would give another id each time. */

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
 import { viewRequest } from '../../../src/cli/approval/request-view.ts';
 import { promptText } from '../../../src/cli/run/prompt.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
@@ -14,6 +14,7 @@ import { reset } from '../../support/resets.ts';
 import { startScriptedTask, TASK } from '../../support/scripted-task.ts';
 import type { ScriptedTask } from '../../support/scripted-task.ts';
 import { gitIn } from '../../support/shop.ts';
+import { until } from '../../support/until.ts';
 
 const write = (total: number): string => `echo ${total} > cart.js; say Round`;
 
@@ -70,6 +71,18 @@ describe('a review', () => {
     await approve(item);
     await task.result();
     expect([task.pushed('cart.js'), (await client.show(task.runId)).isWaiting]).toEqual(['3', undefined]);
+  });
+
+  it('is asked again, with the same message, if the agent only answers the reviewer', async () => {
+    const marked = "echo 2 > cart.js; say '<commit-message>fix: round</commit-message>'";
+    const task = await startScriptedTask(mandate, [marked, 'say "Because banks do."']);
+    await task.decideNext('Request changes: why up?');
+    const item = await task.nextRequest();
+
+    expect(await promptOf(item)).toContain('Because banks do.');
+    await approve(item);
+    await task.result();
+    expect(gitIn(`${task.folder}.git`, 'log', '--format=%B', 'main..mandate/round')).toBe('fix: round');
   });
 
   it('is withdrawn when its run is cancelled', async () => {
@@ -158,4 +171,29 @@ it('shows the diff, the failed check and the command after the last round', asyn
   await approve(item);
   await task.decideNext();
   expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);
+});
+
+it('says that new instructions restart a coding agent, and restarts it', async () => {
+  const task = await startScriptedTask(mandate, ['touch "$here/working"; sleep 600', write(2)]);
+  await until('the first turn', () => existsSync(path.join(task.folder, '../working')));
+
+  const answer = await client.operate(task.runId, { order: 'redirect', by: 'gus', adjustments: 'Round down.' });
+  await task.decideNext();
+
+  expect(answer).toMatchObject({ message: expect.stringContaining('ends its turn') });
+  expect([(await task.result()).status, task.turn(2)]).toEqual(['completed', expect.stringContaining('Round down.')]);
+});
+
+it("removes a passed secret from the agent's reason for a call", async () => {
+  vi.stubEnv('SHOP_KEY', 'plum-of-the-shell');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const call = `{"session_id":"s","cwd":"%s","tool_name":"Bash","tool_input":{"command":"git commit --no-verify # ask: it needs %s"}}`;
+  const script = `printf '${call}' "$PWD" "$SHOP_KEY" | sh ../home/hook.sh > /dev/null; say Done`;
+  const task = await startScriptedTask(mandate, [script], { environment: ['SHOP_KEY'] });
+
+  const item = await task.decideNext();
+  await task.decideNext();
+
+  expect(item.context['reason']).toBe('it needs [removed]');
+  expect((await task.result()).status).toBe('completed');
 });

@@ -9,12 +9,13 @@ import { maskSecrets } from '../../../policy/passed-secrets.ts';
 import { SigningError } from '../../git/author.ts';
 import { commitTree } from '../../git/commit.ts';
 import { readTemplate } from '../../git/conventions.ts';
-import { GitError } from '../../git/git.ts';
+import { digestOfBytes } from '../../git/diff.ts';
+import { git, GitError } from '../../git/git.ts';
 import { findHooks } from '../../git/hooks.ts';
 import { inGitFolder } from '../../git/repository.ts';
 import { isSandboxed } from '../sandbox.ts';
 import { foldersOf } from './clone.ts';
-import { readCommitMessage } from './commit-message.ts';
+import { marksCommitMessage, readCommitMessage } from './commit-message.ts';
 import { findLeak } from './leaks.ts';
 import { MESSAGE_HOOK, runMessageHook, runsMessageHook } from './message-hook.ts';
 import type { CodingTurn } from './run-client.ts';
@@ -67,11 +68,12 @@ export async function storeChange(text: string, turn: CodingTurn): Promise<boole
 
 async function makeChange(
   lastMessage: string,
-  { program: { signal }, agent: { spec }, coding: { base, startDigest }, deps }: CodingTurn,
+  { program: { signal }, agent: { spec, lastChange }, coding: { base, startDigest }, deps }: CodingTurn,
 ): Promise<{ readonly change: Change; readonly bundleFile: string; readonly diffFile: string } | undefined> {
   const { agent, repository } = spec.stage;
   const { checkout: folder, workspace, tree, gitFolder } = foldersOf(spec, deps);
   const options = { env: deps.hostEnv, signal };
+  const own = inGitFolder(gitFolder, options);
   const hooks = await findHooks(folder, options);
   const { message: proposed, summary } = readCommitMessage(lastMessage, agent.objective);
   const made = await commitTree(
@@ -84,9 +86,13 @@ async function makeChange(
       into: path.join(workspace, 'outputs'),
       message: proposed,
       isSignedOff: repository?.signoff,
-      async accept({ message, files }) {
+      replaces: lastChange?.commit,
+      async accept({ message, files, diff }) {
         const leak = await findLeak(files, spec, deps);
         if (leak !== undefined) throw new GitError(leak);
+        // The agent has only answered the reviewer, and that answer is no message for the commit.
+        if (lastChange?.diff.digest === digestOfBytes(diff) && !marksCommitMessage(lastMessage))
+          return (await git(['log', '-1', '--format=%B', lastChange.commit, '--'], own)).trim();
         if (!runsMessageHook(hooks, spec)) return message;
         const { result, message: edited } = await runMessageHook(message, hooks, spec, deps, signal);
         if (result.passed) return maskSecrets(edited, deps.passed?.secrets);
@@ -107,7 +113,7 @@ async function makeChange(
     summary,
     isSandboxed: isSandboxed(agent),
     hooks: { passed, skipped: hooks?.names.filter((name) => !passed.includes(name)) ?? [] },
-    ...omitUndefined({ template: await readTemplate(base.commit, inGitFolder(gitFolder, options)) }),
+    ...omitUndefined({ template: await readTemplate(base.commit, own) }),
   };
   return { change, bundleFile, diffFile };
 }

@@ -23,6 +23,10 @@ export function describeSubfolder({ subfolder = '' }: Partial<Conventions> = {})
   );
 }
 
+export function marksCommitMessage(text: string): boolean {
+  return text.search(MARKED) >= 0;
+}
+
 /**
  * Splits an agent's last message into the commit's message and a summary for the reviewer. If the agent marked no
  * message, all of it is one, and the task replaces a first line that is no subject.
