@@ -315,19 +315,25 @@ class _Call:
 
         def to_claim():
             """Called for each try, because facts from before an outage are stale."""
-            nonlocal look_up, sent_at
+            nonlocal look_up, sent_at, tries
             if answer.get("status") != "run":
                 look_up = _LookUp(self, answer.get("edits"))
             claim = {**self.body, **look_up.wait(self.cancelled.is_set), "attempt": self.attempt}
-            sent_at = time.time()
+            sent_at, tries = time.time(), tries + 1
             return claim
 
-        answer, look_up, sent_at, announced, is_first = {}, None, 0, None, True
+        answer, look_up, sent_at, tries, announced, is_first = {}, None, 0, 0, None, True
         while not self.cancelled.is_set():
             answer = self.server.post("", to_claim, 0 if is_first or pause else until, self.cancelled)
             # The permission may have run out on its way. The same attempt can ask how much of it is left.
             if answer["status"] == "run" and 0 < answer["startWithinMs"] < (time.time() - sent_at) * 1000:
                 continue
+            # The unknown outcome may be that of an earlier try, whose answer was lost. If not, the report is refused.
+            if answer["status"] == "unknown" and tries > 1:
+                tries, path = 0, f"/{urllib.parse.quote(answer['id'], safe='')}/outcome"
+                unstarted = {"attempt": self.attempt, "outcome": "failed", "unstarted": True}
+                if self.server.post(path, unstarted)["status"] == "recorded":
+                    continue
             if answer["status"] == "failed" and look_up.error and not self.cancelled.is_set():
                 _warn(look_up.explain())
                 raise CallError("failed", answer["message"], answer.get("id")) from look_up.error

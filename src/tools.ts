@@ -450,6 +450,8 @@ function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknow
 
 const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });
 const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+// The first of the three ids can be that of the application.
+const NESTED_DELEGATION = /(?:-?[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}){3}$/;
 
 /**
  * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
@@ -484,7 +486,9 @@ async function findMastraThread(
   // A supervisor that is not registered shows only in the settings that it gives to the memory of its sub-agent.
   const memory = tryTo(() => invoke(requestContext as Fields, 'get', 'MastraMemory'));
   const isDelegated = tryTo(() => JSON.stringify(field(memory, 'memoryConfig'))) === SUB_AGENT_MEMORY;
-  return thread === threadId && isDelegated ? threadId.replace(DELEGATION, '') : thread;
+  if (thread !== threadId || !isDelegated) return thread;
+  // After nested delegations, the conversation is not known, and a repeated job would run again.
+  return NESTED_DELEGATION.test(threadId) ? undefined : threadId.replace(DELEGATION, '');
 }
 
 function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
@@ -702,11 +706,11 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
     status === 'waiting' && (!pause || isRunning === true) && Date.now() < until;
   const described = await describe(options, { ...call, callId: call.callId ?? attempt });
   let [answer, announced] = [] as [Answer?, (string | undefined)?];
-  let [found, sentAt]: [Found, number] = [{ fields: {} }, 0];
+  let [found, sentAt, tries]: [Found, number, number] = [{ fields: {} }, 0, 0];
   // Called for each try, because facts from before an outage are stale.
   const toClaim = async (): Promise<Fields> => {
     if (answer?.status !== 'run') found = await findContext(options, call, answer?.edits);
-    sentAt = Date.now();
+    [sentAt, tries] = [Date.now(), tries + 1];
     return { ...described, ...found.fields, attempt };
   };
   for (let round = 0; ; round += 1) {
@@ -715,6 +719,12 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
     const { status, startWithinMs = 0 } = answer;
     // The permission may have run out on its way. The same attempt can ask how much of it is left.
     if (status === 'run' && startWithinMs > 0 && Date.now() - sentAt > startWithinMs && !signal?.aborted) continue;
+    // The unknown outcome may be that of an earlier try, whose answer was lost. Mandate refuses the report otherwise.
+    if (status === 'unknown' && tries > 1) {
+      tries = 0;
+      const path = `/${encodeURIComponent(answer.id ?? '')}/outcome`;
+      if ((await post(options, path, { attempt, outcome: 'failed', unstarted: true })).status === 'recorded') continue;
+    }
     if (status === 'failed' && 'cause' in found) {
       signal?.throwIfAborted();
       warn(`the context of ${call.tool} is missing: ${toText(found.cause)}`);

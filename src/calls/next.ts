@@ -89,6 +89,8 @@ export type CallStep =
   | { readonly do: 'wait'; readonly action: StoredCall; readonly ruling?: Ruling }
   | { readonly do: 'repeat claim' | 'mark overdue' | 'tell outcome' | 'block'; readonly action: StoredCall };
 
+const IRREVERSIBLE = 'irreversible';
+
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallStep {
   const { stop, action, ruling, approval } = facts;
@@ -106,7 +108,7 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   const terms = findNewTerms(call, action.state, ruling);
   // Two callers with different rules would otherwise withdraw each other's requests without end.
   if (terms !== undefined && (approval !== undefined || terms !== facts.withdrawnFor))
-    return { do: 'withdraw', action, terms, edits: call.given.context && findEdits(action.state.draft) };
+    return { do: 'withdraw', action, terms, edits: findCarriedEdits(call, action.state, terms) };
   if (approval === undefined || isDeferred(action.state, facts, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
@@ -134,13 +136,15 @@ function toReady(id: string, edits: JsonObject | undefined): CallStep {
 }
 
 function toCreation({ holder }: Call, { latest, grant, mustSave, carriedEdits }: CallFacts, ruling: Ruling): CallStep {
+  // The action must outlast this request if the caller has to look up the context of inherited edits.
+  const mayInheritEdits = latest !== undefined && findEdits(latest.state.draft) !== undefined;
   return {
     do: 'create',
     latest,
     grant,
     ruling,
     edits: carriedEdits,
-    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave,
+    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave && !mayInheritEdits,
   };
 }
 
@@ -166,15 +170,18 @@ function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string 
   // An approval for the session also answers the other calls of its tool that wait.
   if (ruling.isGranted && draft.status === 'pending' && draft.call.offersSession) return 'granted';
   if (isUnrestricted(ruling)) return undefined;
+  if (ruling.isIrreversible === true && draft.call.question.irreversible !== true) return IRREVERSIBLE;
   const isEdited = draft.edited !== undefined;
-  // Without a context, the successor would be about the unedited arguments, and be edited in the same way again.
-  const canAskAgain = !isEdited || call.given.context !== undefined;
-  if (canAskAgain && ruling.isIrreversible === true && draft.call.question.irreversible !== true) return 'irreversible';
   // The same test has accepted the edit. Approval rules are checked before the claim.
   if (isEdited && isFreeEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
   // The line of the edited arguments need not permit edits itself.
   const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
+}
+
+/** Returns the edits of a withdrawn request, if they can be the cause of its new terms. */
+function findCarriedEdits({ given }: Call, { draft }: CallRequest, terms: string): JsonObject | undefined {
+  return given.context !== undefined || terms === IRREVERSIBLE ? findEdits(draft) : undefined;
 }
 
 function isDeferred({ requestId, draft: { deferred } }: CallRequest, { triedId }: Progress, nowMs: number): boolean {

@@ -156,24 +156,26 @@ const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not lo
 
 /**
  * Returns the line if its condition holds. A condition that cannot be evaluated never allows and always denies or asks,
- * with the cause as the line's reason.
+ * with the cause as the line's reason. It makes no call reversible.
  */
 export function applyCondition(line: RuleLine, call: ClientToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
   if (line.when === undefined) return line;
   const result = evaluate(line.when, call.input, call.context);
   if (result.ok && typeof result.value === 'boolean') return result.value ? line : undefined;
   if (line.verdict === 'allow') return undefined;
+  const { isIrreversible, ...unmarked } = line;
+  const met = isIrreversible === true ? line : unmarked;
   const fault = result.ok ? 'it returns neither true nor false' : result.message.replace(/\.$/, '');
   if (line.facts === undefined) {
     const cause = fault.length > 2 * MAX_QUOTED ? fault.replace(/, in: .*/s, '') : fault;
     const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
-    return { ...line, because };
+    return { ...met, because };
   }
   const missing = findMissingFact(line, call);
   const cause =
     missing === undefined ? 'an argument or a fact is missing or has another type' : `${missing} is missing`;
   const purpose = line.because === undefined ? '' : `, so it counts as met: ${line.because}`;
-  return { ...line, because: `the condition cannot be evaluated (${cause})${purpose}`, fault };
+  return { ...met, because: `the condition cannot be evaluated (${cause})${purpose}`, fault };
 }
 
 /** Returns the name of the first fact that a line reads and a call lacks, such as `context.order`. */

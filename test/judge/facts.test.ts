@@ -37,6 +37,13 @@ allow:
     expect(refund({ ...FACTS, order: { user: 'u-7', status: 'lost' } }).verdict).toBe('ask');
   });
 
+  it('make no call reversible if they are missing', () => {
+    const rules = load('ask: [{ tool: send, when: context.isDraft, irreversible: false }]');
+    const send = (context: Record<string, unknown>) => judgeTool({ tool: 'send', input: {}, context }, rules);
+
+    expect([send({ isDraft: true }).isIrreversible, send({}).isIrreversible]).toEqual([false, undefined]);
+  });
+
   it('are not quoted by an evaluation error', () => {
     const { fault, ...judgement } = refund({ ...FACTS, limits: {} });
     expect(judgement).toMatchObject({ verdict: 'deny', line: 3 });

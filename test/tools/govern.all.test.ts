@@ -184,6 +184,40 @@ describe('waiting', () => {
     expect([await call({}), await call({})]).toEqual(['ok', 'ok']);
     expect(spy).toHaveBeenCalledOnce();
   });
+
+  it('leaves no unknown outcome of a claim whose answer was lost for too long', async () => {
+    const lost = new Set<string>();
+    const url = await startProxy(async (_, body, answer) => {
+      const { attempt } = JSON.parse(body) as { attempt: string };
+      if (lost.has(attempt)) return false;
+      lost.add(attempt);
+      await world.report((JSON.parse(answer) as { id: string }).id, { attempt, outcome: 'unknown', error: 'overdue' });
+      return true;
+    });
+    const script = `import mandate_tools
+print(mandate_tools.govern(session="${randomUUID()}", name="ping", retry_seconds=200)(lambda: "ok")())`;
+    const env = {
+      ...environment(),
+      MANDATE_URL: url,
+      PYTHONPATH: fileURLToPath(new URL('../../src', import.meta.url)),
+    };
+
+    expect(await aTool('ping', { url }).call({})).toBe('ok');
+    expect((await execa('python3', ['-B', '-c', script], { env })).stdout).toBe('ok');
+  });
+});
+
+it('refuses the call of a Mastra sub-agent whose conversation is not known', async () => {
+  const execute = vi.fn<(input: Input, context: object) => string>(() => 'ok');
+  const tool = govern({ id: 'ping', requireApproval: false, execute }, { ...access(), session: undefined });
+  const requestContext = new Map([['MastraMemory', { memoryConfig: { lastMessages: false, generateTitle: false } }]]);
+  const thread = `chat-${randomUUID()}-${randomUUID()}`;
+  const call = async (threadId: string): Promise<unknown> =>
+    tool.execute({}, { agent: { threadId, resourceId: 'kim-helper' }, requestContext });
+
+  expect(await call(thread)).toBe('ok');
+  expect((await errorOf(call(`${thread}-${randomUUID()}`))).message).toContain('as session');
+  expect(execute).toHaveBeenCalledOnce();
 });
 
 describe('errors of the tool', () => {

@@ -32,6 +32,10 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
   let world: CallWorld;
   beforeAll(async () => {
     world = await CallWorld.start({ env: await useDatabase() });
+    for (const route of ['calls_denied', 'approval_required'] as const) {
+      const change = { route, channels: ['log'], draftId: route, time: new Date().toISOString() };
+      await world.mandate.store.routes.changeRoute(change, () => []);
+    }
   });
   beforeEach(() => world.writeRules(RULES));
   afterAll(() => world.stop());
@@ -111,6 +115,17 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     expect(await world.call({ ...call, input: edits })).toMatchObject({ status: 'done', id });
   });
 
+  it('runs the edit of a claim that was given back, if a line allows the call by now', async () => {
+    const [call, edits, attempt] = [aCall(), { order: 'B' }, randomUUID()];
+    const first = await approve(call, { edits });
+    await world.call({ ...call, edits, attempt });
+    await world.report(first, { attempt, outcome: 'failed', unstarted: true });
+    const allowed = { ...call, context: facts({ total: 1 }) };
+
+    expect(await world.call(allowed)).toMatchObject({ status: 'ready', edits });
+    expect(await world.call({ ...allowed, edits })).toMatchObject({ status: 'run', edits });
+  });
+
   it('asks for a new look-up if the facts are about the edits of an ended request', async () => {
     const answer = await world.call({ ...aCall(facts({ total: 1 })), edits: { order: 'B' } });
 
@@ -188,15 +203,15 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     expect(await world.client.draft(large.id ?? '')).toMatchObject({ status: 'cancelled' });
   });
 
-  it('keeps facts out of answers, Temporal and other tables, until retention removes them', async () => {
+  it('keeps facts out of answers, notifications, Temporal and other tables, until retention removes them', async () => {
     const secret = randomUUID();
     const { client, store } = world.mandate;
-    const call = aCall(facts({ note: secret }));
+    const [call, denied] = [aCall(facts({ note: secret })), aCall(facts({ user: secret }))];
     const id = await approve(call);
     const answers = [
       await execute(call),
       await execute(aCall(facts({ note: secret, total: 1 }))),
-      await execute(aCall(facts({ user: secret }))),
+      await execute(denied),
       await execute(aCall(facts({ total: secret }))),
     ];
     await world.client.decide(answers[3]?.id ?? '', { by: 'ben', verdict: 'reject', reason: 'no' });
@@ -208,6 +223,11 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
 
     expect(answers.map(({ status }) => status)).toEqual(['run', 'run', 'denied', 'waiting']);
     expect(history).toContain(call.session);
+    for (const subject of [answers[3]?.id ?? '', `support/${denied.session}`]) {
+      const notifications = await store.notifications.listAbout(subject);
+      expect(JSON.stringify(notifications)).toContain('cancel');
+      expect(JSON.stringify(notifications)).not.toContain(secret);
+    }
     expect(JSON.stringify([answers, history, await readCopy(client, await getCopyId(id, store))])).not.toContain(
       secret,
     );

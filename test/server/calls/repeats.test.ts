@@ -20,6 +20,7 @@ allow:
   - { tool: book }
   - { tool: note, irreversible: false }
 ask:
+  - { tool: refund, when: input.amount > 1000, irreversible: true }
   - { tool: refund, editable: [amount] }
   - { tool: tag, irreversible: false }
   - { tool: wipe, irreversible: true }
@@ -167,6 +168,18 @@ describeOnSharedDatabases('errors and repeats of calls', (useDatabase) => {
   it('tells the caller if a line declares its tool reversible', async () => {
     expect(await execute(aCall('note'))).toMatchObject({ status: 'run', reversible: true });
     expect(await execute(aCall('book'))).not.toHaveProperty('reversible');
+  });
+
+  it('asks again about an edit into irreversible arguments', async () => {
+    const [call, edits] = [aCall('refund', HIGH), { amount: 5_000 }];
+    const { id: first = '' } = await world.call(call);
+    await world.client.decide(first, { by: 'ana', verdict: 'approve', edits });
+
+    const { id = '', status } = await world.call(call);
+    expect(status).toBe('waiting');
+    expect(await world.client.request(id)).toMatchObject({ irreversible: true, action: { payload: edits } });
+    await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+    expect(await execute(call)).toMatchObject({ status: 'run', id, edits });
   });
 
   it('asks again if an approved call has become irreversible', async () => {
