@@ -2,7 +2,7 @@ import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { Client } from '@modelcontextprotocol/client';
-import type { CallToolResult, JSONRPCMessage } from '@modelcontextprotocol/client';
+import type { JSONRPCMessage } from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { GATEWAY_CHECK } from '../../src/contract/mcp.ts';
@@ -73,7 +73,7 @@ async function compare(
     try {
       await client.connect(transport, PATIENT);
       const call = async (name: string, input = {}): Promise<string> =>
-        JSON.stringify((await client.callTool({ name, arguments: input }, PATIENT)) as CallToolResult);
+        JSON.stringify(await client.callTool({ name, arguments: input }, PATIENT));
       await job({ client, folder, call, forget: () => (received = []) });
     } finally {
       await client.close();

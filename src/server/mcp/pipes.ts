@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { RelayGate, RunPermit } from '../../mcp/gate.ts';
+import type { AskedCall, PermitReport, RelayGate, RunPermit } from '../../mcp/gate.ts';
 import { onEachLine, parsePacket, RPC_CODES } from '../../mcp/message.ts';
 import type { Rpc } from '../../mcp/message.ts';
 
@@ -18,14 +18,15 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
   const permits = new Map<string, RunPermit>();
   const working = new Set<Promise<unknown>>();
   const perform = async ({ method, params }: Rpc): Promise<unknown> => {
-    const given = <Name extends keyof RelayGate>(_: Name): Parameters<RelayGate[Name]>[0] => params as never;
+    // Only the pipes of this user can open the socket.
+    const given = params as never;
     switch (method) {
       case 'ask': {
-        const { attempt } = given(method);
+        const { attempt }: AskedCall = given;
         const wait = new AbortController();
         setMaxListeners(0, wait.signal);
         waits.set(attempt, wait);
-        const step = await gate.ask(given(method), { signal: wait.signal });
+        const step = await gate.ask(given, { signal: wait.signal });
         if (step.do !== 'run') waits.delete(attempt);
         else if (socket.writable) permits.set(attempt, step.permit);
         else await gate.report({ outcome: 'unsent', error: LEFT, permit: step.permit, isDelivered: false });
@@ -34,14 +35,14 @@ export async function servePipe(socket: Socket, gate: RelayGate, isEnding: () =>
       case 'leave':
         return waits.get(String(params?.['attempt']))?.abort();
       case 'report':
-        for (const each of [waits, permits]) each.delete(given(method).permit.attempt);
-        return gate.report(given(method));
+        for (const each of [waits, permits]) each.delete((given as PermitReport).permit.attempt);
+        return gate.report(given);
       case 'admit':
-        return gate.admit(given(method));
+        return gate.admit(given);
       case 'endRead':
-        return gate.endRead(given(method));
+        return gate.endRead(given);
       case 'listDenied':
-        return gate.listDenied(given(method));
+        return gate.listDenied(given);
       default:
         throw new Error(OUTDATED);
     }

@@ -17,7 +17,7 @@ export async function startConformant(): Promise<string> {
 
 /** Serves HTTP until the test ends. */
 export async function listenForTest(
-  handle: (request: IncomingMessage, response: ServerResponse) => void,
+  handle: (request: IncomingMessage, response: ServerResponse) => unknown,
 ): Promise<{ url: string; server: Server }> {
   const server = createServer(handle).listen(0, '127.0.0.1');
   await once(server, 'listening');
