@@ -16,6 +16,7 @@ export async function probeServer(server: McpServer, folder: string, dataFolder:
   const upstream: Upstream = new Upstream({
     server,
     folder,
+    dataFolder,
     onPacket(packet) {
       if (!isRequest(packet)) return;
       const error = { code: RPC_CODES.method, message: 'Mandate only reads the tools.' };

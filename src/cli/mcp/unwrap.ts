@@ -1,5 +1,5 @@
-import { existsSync, writeFileSync } from 'node:fs';
-import { relative } from 'node:path';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { removeWrappedFile } from '../../config/mcp/wrapped.ts';
 import type { WrappedFile } from '../../config/mcp/wrapped.ts';
@@ -14,6 +14,9 @@ export function unwrapFiles(files: readonly WrappedFile[], dataFolder: string, p
     const { file, before } = wrapped;
     const name = project === undefined ? file : relative(project, file);
     attempt(`${name} was not restored`, () => {
+      if (!existsSync(wrapped.project))
+        throw new Error('its project is gone. If you have moved it, run there: mandate mcp wrap --undo');
+      mkdirSync(dirname(file), { recursive: true });
       // A deleted file comes back, because Mandate has the only copy of its credentials.
       writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
       removeWrappedFile(dataFolder, wrapped);
