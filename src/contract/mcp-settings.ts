@@ -2,8 +2,8 @@ import { CODING_CLIENTS, listClientsWith } from './coding-clients.ts';
 
 /** The editors whose servers `mandate mcp wrap` knows, beside those of coding clients. */
 export const MCP_EDITORS = [
-  { client: 'cursor', title: 'Cursor', files: ['.cursor/mcp.json'], field: 'mcpServers' },
-  { client: 'vscode', title: 'VS Code', files: ['.vscode/mcp.json'], field: 'servers' },
+  { client: 'cursor', files: ['.cursor/mcp.json'], field: 'mcpServers' },
+  { client: 'vscode', files: ['.vscode/mcp.json'], field: 'servers' },
 ] as const;
 
 /** The files of a project that may have wrapped servers. */

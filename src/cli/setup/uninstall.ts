@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { readConfig } from '../../config/config.ts';
-import { listWrappedFiles } from '../../config/mcp/wrapped.ts';
+import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { saveSharing } from '../../dev/sharing.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
@@ -44,7 +44,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
     isShared: hasTeamHook(project),
   }));
   const hooks = listFilesWithHooks(projects);
-  const wrapped = listWrappedFiles(dataFolder);
+  const wrapped = followWrappedFiles(dataFolder, projects.map(({ project }) => project));
   const isRunning =
     (await findRunningPageServer(dataFolder)) !== undefined ||
     findStartingServerPid(join(dataFolder, HOOK_FOLDER)) !== undefined;
