@@ -10,10 +10,18 @@ export const SERVER_NAME = /^\w[\w.-]{0,63}$/;
 
 type Texts = Readonly<Record<string, string>>;
 
+/** Without a `clientId`, Mandate registers itself. */
+export interface OAuthSettings {
+  readonly clientId?: string;
+  readonly clientSecret?: string;
+  readonly scope?: string;
+  readonly redirectUrl?: string;
+}
+
 /** How to start or reach an MCP server. */
 export type Launch =
-  | { readonly command: string; readonly args: readonly string[]; readonly env: Texts; readonly cwd?: string }
-  | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean };
+  | { readonly command: string; readonly args: readonly string[]; readonly env: Texts; readonly cwd?: string; readonly envFile?: string }
+  | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean; readonly oauth?: OAuthSettings };
 
 /** Applies a function to each text of a server's settings. */
 export function mapTexts(launch: Launch, change: (text: string) => string): Launch {
@@ -31,6 +39,8 @@ export interface McpServer {
   readonly launch: Launch;
   /** The variables that a local server gets beside its own. */
   readonly baseEnv: Texts;
+  /** Set if its name alone does not find it. */
+  readonly isUnwrapped?: true;
   /** How long a call may stay silent. Default: as long as the client waits. */
   readonly timeoutSeconds?: number;
 }

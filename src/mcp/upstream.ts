@@ -1,11 +1,12 @@
 import { randomUUID } from 'node:crypto';
-import type { McpServer } from '../contract/mcp.ts';
+import type { Launch, McpServer } from '../contract/mcp.ts';
 import { createRedactor, LONG_SECRET } from './credentials.ts';
 import type { Redact } from './credentials.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
 import { CANCELLED, changePacket, createPacket, isRequest, PROGRESS } from './message.ts';
 import type { Packet, Rpc } from './message.ts';
+import { createStoredAuth } from './oauth/stored-auth.ts';
 import { RemoteLink } from './remote.ts';
 
 /** A server may first have to be downloaded. */
@@ -24,6 +25,7 @@ const LEFT: NoAnswer = { why: 'was not asked, because the client has left', isSe
 export interface UpstreamOptions {
   readonly server: McpServer;
   readonly folder: string;
+  readonly dataFolder: string;
   /** Receives all messages but answers. `about` is the id of the request that one belongs to, if that is known. */
   readonly onPacket: (packet: Packet, about?: unknown) => void;
   readonly onOutput?: ((text: string) => void) | undefined;
@@ -58,7 +60,7 @@ interface Waiting {
 /** The server of one session. It starts with the first request, and again after it has ended. */
 export class Upstream {
   readonly server: McpServer;
-  readonly redact: Redact;
+  redact: Redact;
   private readonly options: UpstreamOptions;
   private readonly setUp = new Map<string, Packet>();
   private readonly all = new Set<Connection>();
@@ -138,11 +140,16 @@ export class Upstream {
     };
     const { launch } = server;
     const link =
-      'url' in launch ? new RemoteLink(launch, events) : startLocal({ ...server, launch }, folder, this.redact, events);
+      'url' in launch ? new RemoteLink(launch, events, createStoredAuth(server, this.options, (header) => this.hide(launch, header))) : startLocal({ ...server, launch }, folder, this.redact, events);
     const connection: Connection = { link, waiting, ready: Promise.resolve(undefined) };
     this.all.add(connection);
     if (!isFirst && this.setUp.has('"initialize"')) connection.ready = this.restore(connection);
     return connection;
+  }
+
+  private hide(launch: Extract<Launch, { url: string }>, Authorization: string): void {
+    const headers = { ...launch.headers, Authorization };
+    this.redact = createRedactor({ ...launch, headers }, this.server.baseEnv, LONG_SECRET);
   }
 
   private async restore(connection: Connection): Promise<NoAnswer | undefined> {

@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { classifyInboundRequest } from '@modelcontextprotocol/server';
-import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
+import { followWrappedFiles } from '../../config/mcp/moved.ts';
+import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient } from '../../contract/mcp.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -166,7 +167,7 @@ function createHandshake(client: string | undefined, headers: Headers): Packet[]
 /** Finds a wrapped server by its name. If several projects have one, that of Mandate's own folder counts. */
 function findTarget({ agent, name }: HttpCall, { dataFolder, calls }: McpShared): HttpTarget | Response {
   if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
-  const all = listWrappedFiles(dataFolder).flatMap(({ project, servers }) =>
+  const all = followWrappedFiles(dataFolder, []).flatMap(({ project, servers }) =>
     servers.filter((each) => each.name === name).map((server) => ({ project, server })),
   );
   const here = findProjectFolder(process.cwd());

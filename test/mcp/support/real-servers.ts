@@ -26,6 +26,12 @@ export async function installConformanceSuite(): Promise<string> {
   return join(modules, '@modelcontextprotocol', 'conformance', 'dist', 'index.js');
 }
 
+/** Returns the script of the SDK's example server, which starts its own authorization server. */
+export async function installOAuthExample(): Promise<string> {
+  const modules = await installOnce('sdk-1.25.3', ['@modelcontextprotocol/sdk@1.25.3']);
+  return join(modules, '@modelcontextprotocol', 'sdk', 'dist', 'esm', 'examples', 'server', 'simpleStreamableHttp.js');
+}
+
 /** Installs packages from the npm registry into the cache, and returns their `node_modules`. */
 async function installOnce(name: string, packages: readonly string[]): Promise<string> {
   const cache = join(getCacheFolder(process.env), 'mcp-servers');
