@@ -20,7 +20,13 @@ export interface OAuthSettings {
 
 /** How to start or reach an MCP server. */
 export type Launch =
-  | { readonly command: string; readonly args: readonly string[]; readonly env: Texts; readonly cwd?: string; readonly envFile?: string }
+  | {
+      readonly command: string;
+      readonly args: readonly string[];
+      readonly env: Texts;
+      readonly cwd?: string;
+      readonly envFile?: string;
+    }
   | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean; readonly oauth?: OAuthSettings };
 
 /** Applies a function to each text of a server's settings. */

@@ -73,7 +73,8 @@ export class Relay {
     const { server, folder, dataFolder, gate, onOutput } = options;
     const onPacket = (packet: Packet, about?: unknown): void => this.fromServer(packet, about);
     const upstream =
-      server && new Upstream({ server, folder, dataFolder, onPacket, onOutput, onReset: () => this.served?.catalog.reset() });
+      server &&
+      new Upstream({ server, folder, dataFolder, onPacket, onOutput, onReset: () => this.served?.catalog.reset() });
     this.served = upstream && { upstream, catalog: new ToolCatalog(upstream, dataFolder) };
     this.caller = new ToolCaller(gate, this.served);
   }

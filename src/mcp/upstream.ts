@@ -140,7 +140,13 @@ export class Upstream {
     };
     const { launch } = server;
     const link =
-      'url' in launch ? new RemoteLink(launch, events, createStoredAuth(server, this.options, (header) => this.hide(launch, header))) : startLocal({ ...server, launch }, folder, this.redact, events);
+      'url' in launch
+        ? new RemoteLink(
+            launch,
+            events,
+            createStoredAuth(server, this.options, (header) => this.hide(launch, header)),
+          )
+        : startLocal({ ...server, launch }, folder, this.redact, events);
     const connection: Connection = { link, waiting, ready: Promise.resolve(undefined) };
     this.all.add(connection);
     if (!isFirst && this.setUp.has('"initialize"')) connection.ready = this.restore(connection);

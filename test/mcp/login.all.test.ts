@@ -35,7 +35,10 @@ async function startHostedServer(): Promise<Hosted> {
       response.writeHead(status, { 'Content-Type': 'application/json', ...headers }).end(JSON.stringify(value));
     if (pathname === '/about') return send(200, { resource: `${url}/mcp`, authorization_servers: [url] });
     if (pathname.startsWith('/.well-known/oauth-authorization-server')) {
-      const endpoints = ['authorization', 'token', 'registration'].map((name) => [`${name}_endpoint`, `${url}/${name}`]);
+      const endpoints = ['authorization', 'token', 'registration'].map((name) => [
+        `${name}_endpoint`,
+        `${url}/${name}`,
+      ]);
       return send(200, { issuer: url, response_types_supported: ['code'], ...Object.fromEntries(endpoints) });
     }
     if (pathname === '/registration') return send(201, { ...(JSON.parse(body) as object), client_id: 'client' });

@@ -117,37 +117,40 @@ describe('mandate mcp wrap', () => {
   });
 
   // Only the `script` of util-linux has these options.
-  it.runIf(spawnSync('script', ['--version']).status === 0)('offers at a terminal to allow tools as reversible', async () => {
-    const project = world.addProject();
-    const bank = { command: 'node', args: [BANK] };
-    rmSync(join(project.folder, 'mandate.rules.yaml'));
-    const command = `'${process.execPath}' '${await built()}' mcp wrap`;
-    const env = { PATH: process.env['PATH'], HOME: project.folder, MANDATE_DATA: world.cli.folder };
-    const wrap = async (servers: object, answers: readonly string[]): Promise<void> => {
-      project.write('.mcp.json', JSON.stringify({ mcpServers: servers }));
-      const terminal = spawn('script', ['-qec', command, '/dev/null'], { cwd: project.folder, env });
-      onTestFinished(() => void terminal.kill());
-      const ended = once(terminal, 'close');
-      let output = '';
-      terminal.stdout.on('data', (part: Buffer) => (output += part.toString()));
-      for (const answer of ['', ...answers]) {
-        await until('a question', () => /Y\/n\]|keeps asking:/.test(output));
-        output = '';
-        terminal.stdin.write(`${answer}\n`);
-      }
-      expect(await ended).toEqual([0, null]);
-    };
+  it.runIf(spawnSync('script', ['--version']).status === 0)(
+    'offers at a terminal to allow tools as reversible',
+    async () => {
+      const project = world.addProject();
+      const bank = { command: 'node', args: [BANK] };
+      rmSync(join(project.folder, 'mandate.rules.yaml'));
+      const command = `'${process.execPath}' '${await built()}' mcp wrap`;
+      const env = { PATH: process.env['PATH'], HOME: project.folder, MANDATE_DATA: world.cli.folder };
+      const wrap = async (servers: object, answers: readonly string[]): Promise<void> => {
+        project.write('.mcp.json', JSON.stringify({ mcpServers: servers }));
+        const terminal = spawn('script', ['-qec', command, '/dev/null'], { cwd: project.folder, env });
+        onTestFinished(() => void terminal.kill());
+        const ended = once(terminal, 'close');
+        let output = '';
+        terminal.stdout.on('data', (part: Buffer) => (output += part.toString()));
+        for (const answer of ['', ...answers]) {
+          await until('a question', () => /Y\/n\]|keeps asking:/.test(output));
+          output = '';
+          terminal.stdin.write(`${answer}\n`);
+        }
+        expect(await ended).toEqual([0, null]);
+      };
 
-    await wrap({ bank, other: bank }, ['nothing', 'note', '']);
-    const created = project.read('mandate.rules.yaml') ?? '';
-    expect(created.match(/^ *[^#\s].*/gm)?.join('\n')).toMatch(
-      /^extends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}$/s,
-    );
+      await wrap({ bank, other: bank }, ['nothing', 'note', '']);
+      const created = project.read('mandate.rules.yaml') ?? '';
+      expect(created.match(/^ *[^#\s].*/gm)?.join('\n')).toMatch(
+        /^extends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}$/s,
+      );
 
-    project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
-    await wrap({ third: bank }, ['all']);
-    expect(project.read('mandate.rules.yaml')).toContain("[{ tool: 'third/pay|third/note', irreversible: false }]");
-  });
+      project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
+      await wrap({ third: bank }, ['all']);
+      expect(project.read('mandate.rules.yaml')).toContain("[{ tool: 'third/pay|third/note', irreversible: false }]");
+    },
+  );
 
   it.each([
     ['', 'allow:\n  - LINE\n'],

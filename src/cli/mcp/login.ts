@@ -88,7 +88,10 @@ function waitForRedirect(listener: Server, state: string): Promise<URLSearchPara
       if (parameters.get('state') === state) resolve(parameters);
       return parameters.get('state') === state;
     };
-    timer = setTimeout(() => reject(new Error(`nobody signed in within ${WAIT_MINUTES} minutes`)), WAIT_MINUTES * 60_000);
+    timer = setTimeout(
+      () => reject(new Error(`nobody signed in within ${WAIT_MINUTES} minutes`)),
+      WAIT_MINUTES * 60_000,
+    );
     reader.on('line', (line) => {
       if (!take(line)) print('This is not the address of this sign-in. Paste all of it, with code= and state=.');
     });

@@ -36,7 +36,9 @@ export async function offerReversible(server: string, changing: readonly string[
 
 async function chooseTools(open: readonly string[]): Promise<readonly string[]> {
   for (;;) {
-    const answer = await askLine('Allow those whose changes you can undo? Type their names or "all". Enter keeps asking:');
+    const answer = await askLine(
+      'Allow those whose changes you can undo? Type their names or "all". Enter keeps asking:',
+    );
     if (/^(?:no?|none|ask)?$/i.test(answer)) return [];
     if (/^all$/i.test(answer)) return open;
     const names = answer.split(/[\s,]+/).filter(Boolean);
@@ -63,11 +65,11 @@ function insertItem(text: string, item: string): string {
   const lineEnd = text.includes('\r\n') ? '\r\n' : '\n';
   const { contents } = parseDocument(text);
   const pair = isMap(contents) ? contents.items.find(({ key }) => isScalar(key) && key.value === 'allow') : undefined;
-  if (pair === undefined)
-    return `${text}${/^$|\n$/.test(text) ? '' : lineEnd}allow:${lineEnd}  - ${item}${lineEnd}`;
+  if (pair === undefined) return `${text}${/^$|\n$/.test(text) ? '' : lineEnd}allow:${lineEnd}  - ${item}${lineEnd}`;
   const insert = (at: number, part: string): string => text.slice(0, at) + part + text.slice(at);
   const { key, value } = pair;
-  if (isSeq(value) && value.flow === true) return insert(value.range[0] + 1, item + (value.items.length > 0 ? ', ' : ''));
+  if (isSeq(value) && value.flow === true)
+    return insert(value.range[0] + 1, item + (value.items.length > 0 ? ', ' : ''));
   const indent = isSeq(value) ? value.range[0] - text.lastIndexOf('\n', value.range[0]) - 1 : 2;
   const endOfKeyLine = key.range[1] + text.slice(key.range[1]).search(/\r?\n|$/);
   return insert(endOfKeyLine, `${lineEnd}${' '.repeat(indent)}- ${item}`);

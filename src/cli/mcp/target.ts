@@ -61,13 +61,12 @@ function findWrapped(
     .flatMap((each) =>
       each.servers.filter((server) => server.name === name).map((server) => ({ ...server, project: each.project })),
     );
-  const found = folders
-    .map((folder) => all.find((each) => each.project === folder))
-    .find(Boolean);
+  const found = folders.map((folder) => all.find((each) => each.project === folder)).find(Boolean);
   if (found !== undefined || client === undefined) return found;
   const [moved] = listLookalikes(files, project);
-  const hint = moved ? `If this project was ${moved.project}, run: mandate mcp wrap` :
-    all[0] === undefined
+  const hint = moved
+    ? `If this project was ${moved.project}, run: mandate mcp wrap`
+    : all[0] === undefined
       ? 'Put its original settings back, and run: mandate mcp wrap'
       : `It is wrapped in ${all[0].project}.`;
   throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in ${project}.`, { field: 'for', hint });

@@ -19,7 +19,9 @@ export function printUngoverned(project: string): void {
   if (lines.length === 0) return;
   print('These servers are not behind Mandate:');
   for (const line of new Set(lines)) print(line);
-  print("To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'");
+  print(
+    "To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'",
+  );
 }
 
 function listNames(place: ServersPlace): string[] {

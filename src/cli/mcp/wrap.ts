@@ -6,7 +6,13 @@ import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { omitOwnSecrets } from '../../config/mcp/environment.ts';
 import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
-import { identifyFolder, listReferences, listWrappedFiles, resolveServer, saveWrappedFile } from '../../config/mcp/wrapped.ts';
+import {
+  identifyFolder,
+  listReferences,
+  listWrappedFiles,
+  resolveServer,
+  saveWrappedFile,
+} from '../../config/mcp/wrapped.ts';
 import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
 import type { McpServer } from '../../contract/mcp.ts';
@@ -78,7 +84,10 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
   }
   if (!yes && !(await confirmChanges('Start these servers to read their tools, and put them behind Mandate?'))) return;
   await prepareDataFolder(dataFolder, () => undefined);
-  const changing = await probeAll(plans.flatMap(({ servers }) => servers), folders);
+  const changing = await probeAll(
+    plans.flatMap(({ servers }) => servers),
+    folders,
+  );
   let isChanged = false;
   for (const plan of plans) {
     const servers = plan.servers.filter((server) => changing.has(server));
@@ -116,7 +125,10 @@ async function findWrappedFiles({ project, dataFolder }: Folders, yes: boolean):
   for (const origin of origins) {
     if (yes && origins.length > 1)
       throw usageError(`This project may have been ${origins.join(' or ')}.`, { hint: 'Choose one without --yes.' });
-    if (!yes && !(await confirmChanges(`Was this project ${origin}? It then gets the servers that were wrapped there.`)))
+    if (
+      !yes &&
+      !(await confirmChanges(`Was this project ${origin}? It then gets the servers that were wrapped there.`))
+    )
       continue;
     for (const each of lookalikes) if (each.project === origin) moveWrappedFile(dataFolder, each, project);
     print(`The servers of ${origin} now belong to this project.`);

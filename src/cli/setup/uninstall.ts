@@ -44,7 +44,10 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
     isShared: hasTeamHook(project),
   }));
   const hooks = listFilesWithHooks(projects);
-  const wrapped = followWrappedFiles(dataFolder, projects.map(({ project }) => project));
+  const wrapped = followWrappedFiles(
+    dataFolder,
+    projects.map(({ project }) => project),
+  );
   const isRunning =
     (await findRunningPageServer(dataFolder)) !== undefined ||
     findStartingServerPid(join(dataFolder, HOOK_FOLDER)) !== undefined;

@@ -53,7 +53,10 @@ export function listWrappedFiles(dataFolder: string): WrappedFile[] {
   return all.filter((each) => !isReplaced(each)).sort((a, b) => a.client.localeCompare(b.client));
 }
 
-export function saveWrappedFile(dataFolder: string, { record = `${randomUUID()}.json`, ...wrapped }: WrappedFile): void {
+export function saveWrappedFile(
+  dataFolder: string,
+  { record = `${randomUUID()}.json`, ...wrapped }: WrappedFile,
+): void {
   saveJson(getMcpPath(dataFolder, 'wrapped', record), wrapped);
 }
 
@@ -80,10 +83,13 @@ export function listReferences(launch: Launch): string[] {
 export function resolveServer(wrapped: WrappedServer, project: string, env: NodeJS.ProcessEnv): McpServer {
   const { name, launch, origin = project } = wrapped;
   const expand = (text: string): string =>
-    text.replaceAll(PROJECT_PATH, () => project).replaceAll(PROJECT_NAME, () => basename(project)).replaceAll(
-      REFERENCE,
-      (reference, variable: string, fallback?: string) => env[variable] || (fallback ?? env[variable] ?? reference),
-    );
+    text
+      .replaceAll(PROJECT_PATH, () => project)
+      .replaceAll(PROJECT_NAME, () => basename(project))
+      .replaceAll(
+        REFERENCE,
+        (reference, variable: string, fallback?: string) => env[variable] || (fallback ?? env[variable] ?? reference),
+      );
   const expanded = addEnvFile(mapTexts(launch, expand), project);
   const base = Object.entries(env).filter(([variable]) => BASE_VARIABLE.test(variable));
   return {

@@ -26,7 +26,8 @@ export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promi
   const { url, oauth: { clientId, clientSecret, scope: ownScope } = {} } = launch;
   const state = randomUUID();
   const kept: { -readonly [Key in keyof McpLogin]?: McpLogin[Key] } & { link?: URL; verifier?: string } = {};
-  if (clientId !== undefined) kept.client = { client_id: clientId, ...(clientSecret && { client_secret: clientSecret }) };
+  if (clientId !== undefined)
+    kept.client = { client_id: clientId, ...(clientSecret && { client_secret: clientSecret }) };
   const provider: OAuthClientProvider = {
     redirectUrl: consent.redirectUrl,
     clientMetadata: {
