@@ -113,7 +113,10 @@ export class Relay {
         this.open.delete(id);
         this.working.delete(work);
         return open.cancelled.signal.aborted ? undefined : this.options.deliver(answer, id);
-      });
+      })
+      .catch(({ message }: Error) =>
+        this.options.deliver(failWith(packet, `The answer cannot be passed on: ${message}`), id),
+      );
     this.working.add(work);
   }
 

@@ -127,7 +127,15 @@ export class Upstream {
     const { server, folder, onOutput } = this.options;
     const waiting = new Map<unknown, Waiting>();
     const events: LinkEvents = {
-      onPacket: (packet, about) => this.receive(waiting, packet, about),
+      onPacket: (packet, about) => {
+        try {
+          this.receive(waiting, packet, about);
+        } catch (error) {
+          // JSON can be nested too deeply for the stack.
+          const why = `has sent a message that cannot be passed on: ${(error as Error).message}`;
+          if (packet.rpc.method === undefined) waiting.get(packet.rpc.id)?.end({ why, isSent: true, isFinal: true });
+        }
+      },
       onOutput: (text) => onOutput?.(text),
       onFailure(failure, id) {
         for (const [key, { end }] of waiting) if (id === undefined || key === id) end(failure);

@@ -106,7 +106,7 @@ it('signs in while wrapping, renews once for two sessions, and names the command
   hosted.isDown = false;
   await listInBoth(SIGNED_IN);
 
-  [hosted.access, hosted.refresh] = [];
+  hosted.access = hosted.refresh = undefined;
   await listInBoth(`The login has expired. A person must run in ${project.folder}: mandate mcp login shop.`);
   expect(await runSignIn(world, project, ['login', 'shop'], { isPasted: true })).toMatchObject({
     exitCode: 0,

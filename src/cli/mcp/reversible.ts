@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { isMap, isScalar, isSeq, parseDocument } from 'yaml';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findRulesFile, RULES_FILE } from '../../judge/project.ts';
-import { loadCodingAgentRules, loadRulesText } from '../../judge/rule-set.ts';
+import { loadCodingAgentRules, loadRulesText } from '../../rules/file.ts';
 import { namesTool } from '../../judge/rule-line.ts';
 import { createDefaultRulesText } from '../agent/setup/default-rules.ts';
 import { askLine } from '../confirm.ts';
