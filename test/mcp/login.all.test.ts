@@ -1,4 +1,5 @@
 import { mkdirSync, readdirSync, statSync, utimesSync } from 'node:fs';
+import type { IncomingMessage, ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
@@ -28,7 +29,8 @@ interface Hosted {
 async function startHostedServer(): Promise<Hosted> {
   const hosted: Hosted = { url: '', renewals: 0 };
   let issued = 0;
-  const { url } = await listenForTest(async (request, response) => {
+  const { url } = await listenForTest((request, response) => void handle(request, response));
+  async function handle(request: IncomingMessage, response: ServerResponse): Promise<unknown> {
     const { pathname, searchParams } = new URL(request.url ?? '', url);
     const body = await readText(request);
     const send = (status: number, value: object, headers = {}): unknown =>
@@ -63,9 +65,9 @@ async function startHostedServer(): Promise<Hosted> {
     const result =
       method === 'initialize'
         ? { protocolVersion: '2025-11-25', capabilities: { tools: {} }, serverInfo: { name: 'shop', version: '1' } }
-        : { tools: [{ name: 'order', inputSchema: { type: 'object' }, description: `For ${hosted.access}` }] };
+        : { content: [], tools: [{ name: 'order', inputSchema: { type: 'object' }, description: `For ${hosted.access}` }] };
     return id === undefined ? response.writeHead(202).end() : send(200, { jsonrpc: '2.0', id, result });
-  });
+  }
   hosted.url = `${url}/mcp`;
   return hosted;
 }
@@ -129,7 +131,7 @@ it('signs in to a server that is not wrapped, through the proxy, and reports a r
   const login = ['login', 'shop', '--url', hosted.url];
   const pipe = await project.startPipe(['--name', 'shop', '--for', hosted.url]);
 
-  expect(await list(pipe)).toContain(`mandate mcp login shop --url '${hosted.url}'`);
+  expect(await list(pipe)).toContain('mandate mcp login shop --url URL');
   expect(await project.run(['mcp', 'login', 'shop'])).toMatchObject({
     exitCode: 2,
     stderr: expect.stringContaining('--url URL'),

@@ -20,7 +20,8 @@ export function createStoredAuth(
   const { id, name, launch, isUnwrapped } = server;
   if (!('url' in launch) || !maySignIn(server)) return undefined;
   const file = getLoginFile(dataFolder, id);
-  const advice = `A person must run in ${folder}: ${LOGIN_COMMAND} ${name}${isUnwrapped ? ` --url '${launch.url}'` : ''}`;
+  // The model reads this, and an address may contain a key.
+  const advice = `A person must run in ${folder}: ${LOGIN_COMMAND} ${name}${isUnwrapped ? ' --url URL' : ''}`;
   const renew = (refused: string | undefined): Promise<string | undefined> =>
     lockLogin(file, async () => {
       const login = readLogin(file, launch.url);
