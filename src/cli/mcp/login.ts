@@ -10,7 +10,7 @@ import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { obtainLogin } from '../../mcp/oauth/flows.ts';
-import { LOGIN_COMMAND, maySignIn } from '../../mcp/oauth/stored-auth.ts';
+import { MCP_LOGIN_COMMAND, maySignIn } from '../../mcp/oauth/stored-auth.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { print } from './report.ts';
@@ -31,7 +31,7 @@ export async function logInToServer(name: string, { url, client }: LoginOptions)
   const server = findTarget(options, dataFolder, process.env);
   if (url === undefined && server.isUnwrapped === true)
     throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in this project.`, {
-      hint: `Run mandate mcp wrap, or name its address: ${LOGIN_COMMAND} NAME --url URL`,
+      hint: `Run mandate mcp wrap, or name its address: ${MCP_LOGIN_COMMAND} NAME --url URL`,
     });
   await prepareDataFolder(dataFolder, () => undefined);
   await signInToServer(server, dataFolder);

@@ -22,7 +22,7 @@ import { readRegularFile } from '../../files/read-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
 import { createRedactor } from '../../mcp/credentials.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
-import { LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
+import { MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
 import { probeServer } from '../../mcp/probe.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
@@ -167,7 +167,7 @@ async function probeAll(
   let signedIn: Promise<unknown> = Promise.resolve();
   const probe = async (server: McpServer): Promise<readonly string[]> => {
     const tools = await probeServer(server, project, dataFolder).catch(async (error: unknown) => {
-      if (!errorMessage(error).includes(LOGIN_COMMAND)) throw error;
+      if (!errorMessage(error).includes(MCP_LOGIN_COMMAND)) throw error;
       const signIn = (): Promise<void> => signInToServer(server, dataFolder);
       await (signedIn = signedIn.then(signIn, signIn));
       return probeServer(server, project, dataFolder);

@@ -25,7 +25,7 @@ export function getLoginFile(dataFolder: string, serverId: string): string {
   return getMcpPath(dataFolder, 'logins', `${serverId}.json`);
 }
 
-export function readLogin(file: string, url: string): McpLogin | undefined {
+export function readMcpLogin(file: string, url: string): McpLogin | undefined {
   const login = readJson(file) as McpLogin | undefined;
   return login?.url === url ? login : undefined;
 }

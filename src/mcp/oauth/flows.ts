@@ -72,7 +72,7 @@ export async function obtainLogin(launch: RemoteLaunch, consent: Consent): Promi
 }
 
 /** Returns the login with new tokens, or with none if the server has ended it. Rejects if a later try may work. */
-export async function renewLogin(login: McpLogin, refreshToken: string): Promise<McpLogin> {
+export async function renewMcpLogin(login: McpLogin, refreshToken: string): Promise<McpLogin> {
   const { discovery, client, resource } = login;
   try {
     const tokens = await refreshAuthorization(discovery.authorizationServerUrl, {
