@@ -199,7 +199,9 @@ export class Relay {
     const added = result['nextCursor'] ? [] : [GATEWAY_CHECK];
     this.options.onTools?.(client, [...names, GATEWAY_CHECK.name]);
     return changePacket(answer, (rpc) => {
-      const tools = ((rpc.result?.['tools'] ?? []) as (RpcFields | null)[]).filter((tool) => !hidden.includes(tool?.['name']));
+      const tools = ((rpc.result?.['tools'] ?? []) as (RpcFields | null)[]).filter(
+        (tool) => !hidden.includes(tool?.['name']),
+      );
       return { ...rpc, result: { ...rpc.result, tools: [...tools, ...added] } };
     });
   }

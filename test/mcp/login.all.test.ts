@@ -65,7 +65,10 @@ async function startHostedServer(): Promise<Hosted> {
     const result =
       method === 'initialize'
         ? { protocolVersion: '2025-11-25', capabilities: { tools: {} }, serverInfo: { name: 'shop', version: '1' } }
-        : { content: [], tools: [{ name: 'order', inputSchema: { type: 'object' }, description: `For ${hosted.access}` }] };
+        : {
+            content: [],
+            tools: [{ name: 'order', inputSchema: { type: 'object' }, description: `For ${hosted.access}` }],
+          };
     return id === undefined ? response.writeHead(202).end() : send(200, { jsonrpc: '2.0', id, result });
   }
   hosted.url = `${url}/mcp`;

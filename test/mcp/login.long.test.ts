@@ -24,7 +24,7 @@ it("signs in at the SDK's example authorization server, with a browser and witho
   let output = '';
   example.stdout.on('data', (part: Buffer) => (output += part.toString()));
   await until('both servers', () => output.match(/listening/g)?.length === 2);
-  const project = world.addProject();
+  const project = world.addProject('allow:\n  - tool: demo/greet\n');
   project.write('.cursor/mcp.json', JSON.stringify({ mcpServers: { demo: { url: `http://localhost:${port}/mcp` } } }));
 
   expect(await runSignIn(world, project, ['wrap', '--yes'])).toMatchObject({
@@ -33,8 +33,7 @@ it("signs in at the SDK's example authorization server, with a browser and witho
   });
   expect(await runSignIn(world, project, ['login', 'demo'], { isPasted: true })).toMatchObject({ exitCode: 0 });
 
-  const { client } = await project.connect(['--for', 'demo', '--client', 'cursor']);
-  expect(JSON.stringify(await client.getPrompt({ name: 'greeting-template', arguments: { name: 'Ana' } }))).toContain(
-    'greet Ana',
-  );
+  await world.start();
+  const session = await project.connect(['--for', 'demo', '--client', 'cursor']);
+  expect(await session.call('greet', { name: 'Ana' })).toEqual({ text: 'Hello, Ana!', isError: false });
 });
