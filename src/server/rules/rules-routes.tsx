@@ -6,7 +6,7 @@ import { readRulesRecord } from './rule-record.ts';
 import { listShownRules } from './rule-sets.ts';
 import { RuleSetPage, RulesPage } from './rules.tsx';
 import { tryCall } from './try-call.ts';
-import type { Trial } from './try-call.ts';
+import type { TrialCall } from './try-call.ts';
 
 /** Adds the list of the rules in force, and a page for each set, where people can try a call. */
 export function addRulesRoutes(app: Page, options: ServerOptions): void {
@@ -23,7 +23,7 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
     return showRules(context, { tool: read('tool'), input: read('input'), facts: read('facts') });
   });
 
-  async function showRules(context: Context<PageEnv>, trial?: Trial): Promise<Response> {
+  async function showRules(context: Context<PageEnv>, trial?: TrialCall): Promise<Response> {
     const viewer = context.get('viewer');
     const { id: wanted = '', period: length } = context.req.query();
     const all = await listShownRules(options);

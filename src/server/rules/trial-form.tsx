@@ -6,10 +6,10 @@ import type { Html } from '../frame/icon.tsx';
 import { VerdictBadge } from './rule-lines.tsx';
 import { rulesPath } from './rule-sets.ts';
 import type { ShownRules } from './rule-sets.ts';
-import type { Trial, TrialResult } from './try-call.ts';
+import type { TrialCall, TrialResult } from './try-call.ts';
 
 export interface Tried {
-  readonly trial: Trial;
+  readonly trial: TrialCall;
   readonly result: TrialResult;
 }
 

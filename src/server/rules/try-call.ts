@@ -12,7 +12,7 @@ import type { ToolJudgement } from '../../judge/tool-rules.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 /** The fields of the form, as typed. */
-export type Trial = Readonly<Record<'tool' | 'input' | 'facts', string>>;
+export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
 
 export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because'> {
   readonly verdict: Permission;
@@ -25,7 +25,7 @@ export type TrialResult = TrialVerdict | { readonly problem: string };
 const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
 
 /** Judges a call, and executes nothing. Only with `mayReadFiles` does the judge read the scripts that a command names. */
-export function tryCall(shown: ShownRules, trial: Trial, mayReadFiles: boolean): TrialResult {
+export function tryCall(shown: ShownRules, trial: TrialCall, mayReadFiles: boolean): TrialResult {
   const tool = trial.tool.trim();
   const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
   if (tool === '') return { problem: 'Enter the call that you want to try.' };
