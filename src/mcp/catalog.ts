@@ -41,12 +41,12 @@ export class ToolCatalog {
   async find(name: string, request: Packet): Promise<Tool | NoAnswer | undefined> {
     const known = this.tools?.find((tool) => tool.name === name);
     if (known !== undefined) return known;
-    const tools = await this.list(request.rpc.params?._meta);
+    const tools = await this.list(request.rpc.params?._meta ?? {});
     return 'why' in tools ? tools : tools.find((tool) => tool.name === name);
   }
 
   /** Reads all pages. The protocol of 2026 needs the `_meta` of a client's request. */
-  list(meta: RpcFields = {}): Promise<readonly Tool[] | NoAnswer> {
+  list(meta: RpcFields): Promise<readonly Tool[] | NoAnswer> {
     const fields = ['protocolVersion', 'clientInfo', 'clientCapabilities'].map((name) => META + name);
     const own = Object.entries(meta).filter(([name]) => fields.includes(name));
     return (this.listing ??= this.readPages(own.length === 0 ? {} : { _meta: Object.fromEntries(own) }).finally(

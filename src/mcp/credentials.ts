@@ -83,10 +83,10 @@ function listValues(launch: Launch): Named[] {
   return [...withoutScheme, ...webhooks, ...[...words, ...named.map(([, value]) => value)].flatMap(listUrlParts)];
 }
 
-/** A proxy may be written without a scheme. */
+/** The other variables of a client are no settings of its server. A proxy may be written without a scheme. */
 function listProxyParts(env: McpServer['baseEnv']): Named[] {
   return Object.entries(env).flatMap(([name, value]) =>
-    listUrlParts(/_proxy$/i.test(name) && !value.includes('://') ? `http://${value}` : value),
+    /_proxy$|^npm_config_registry$/i.test(name) ? listUrlParts(value.includes('://') ? value : `http://${value}`) : [],
   );
 }
 

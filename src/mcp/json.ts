@@ -6,8 +6,8 @@ const MARK = randomUUID();
 const MARKED = new RegExp(`"${MARK}([^"]+)"`, 'g');
 
 /** Changes the value of a valid JSON text. Its numbers keep their spelling. */
-export function rewriteJson<Value>(text: string, change: (value: Value) => unknown): string {
-  return JSON.stringify(change(parseMarked(text) as Value)).replaceAll(MARKED, '$1');
+export function rewriteJson(text: string, change: (value: never) => unknown): string {
+  return JSON.stringify(change(parseMarked(text) as never)).replaceAll(MARKED, '$1');
 }
 
 /** Returns a value for {@link rewriteJson}, in which texts stand for the numbers that would change. */
@@ -17,9 +17,10 @@ export function parseMarked(text: string): unknown {
   );
 }
 
-/** Parses a valid JSON text. Integers that a number cannot hold become texts. */
+/** Parses a valid JSON text. Integers that a number cannot hold, such as 1e400, become texts. */
 export function parseExactly(text: string): unknown {
-  const isLarge = (number: string): boolean => /^-?\d{16,}$/.test(number) && !Number.isSafeInteger(Number(number));
+  const isLarge = (number: string): boolean =>
+    !(/^-?\d{16,}$/.test(number) ? Number.isSafeInteger : Number.isFinite)(Number(number));
   return JSON.parse(replaceNumbers(text, (number) => (isLarge(number) ? `"${number}"` : number)));
 }
 

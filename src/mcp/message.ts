@@ -65,8 +65,8 @@ function findAmbiguity({ text, rpc }: Packet): string | undefined {
   const isCall = rpc.method === 'tools/call';
   const key =
     findDuplicateKey(text) ??
-    findVariant(rpc, ['id', 'method', 'params']) ??
-    (isCall ? findVariant(rpc.params ?? {}, ['name', 'arguments']) : undefined);
+    findVariant(rpc, ['id', 'method', 'params', 'result']) ??
+    (isCall ? findVariant(rpc.params ?? {}, ['name', 'arguments', 'inputResponses']) : undefined);
   if (key !== undefined) return `has the ambiguous key ${JSON.stringify(key.slice(0, 100))}`;
   if (rpc.method !== undefined && typeof rpc.method !== 'string') return 'has a method that is not a text';
   if (isCall && !['string', 'number'].includes(typeof rpc.id)) return 'calls a tool without an id';
@@ -75,7 +75,8 @@ function findAmbiguity({ text, rpc }: Packet): string | undefined {
 
 /** Go's parser ignores the case of keys. */
 function findVariant(object: object, names: readonly string[]): string | undefined {
-  return Object.keys(object).find((key) => !names.includes(key) && names.includes(key.toUpperCase().toLowerCase()));
+  const folded = names.map((name) => name.toUpperCase());
+  return Object.keys(object).find((key) => !names.includes(key) && folded.includes(key.toUpperCase()));
 }
 
 export function isRpcObject(value: unknown): value is RpcFields {

@@ -17,6 +17,8 @@ const REFUSALS: readonly unknown[] = [
   -32_021,
   -32_022,
 ];
+// With others, such as 303, 424 or 499, a gateway may speak for a server that has run the tool.
+const REFUSING_STATUSES = [301, 302, 307, 308, 400, 401, 402, 403, 404, 405, 406, 407, 410, 413, 415, 422, 429, 431];
 // Some servers send these refusals as the result of the tool.
 const REFUSING_TEXT =
   /^(?:Error: )?(?:MCP error -3260[12]: )?(?:unknown tool|tool \S+ not found|input validation error|invalid arguments for )/i;
@@ -29,15 +31,20 @@ const LOST_ANSWER =
 const AWAITED_ELEMENT = /waiting for (?:element|locator|selector|getBy)/i;
 const TOUCHED_ELEMENT = /performing \w+ action|action done/i;
 
+/** Returns whether an HTTP status shows that a request was not executed. */
+export function isRefusingStatus(status: number): boolean {
+  return REFUSING_STATUSES.includes(status);
+}
+
 /** Returns what the answer of a server says about the effect of a call. */
 export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: boolean): RunOutcome {
   const error = readError(rpc);
   if (error !== undefined) {
     const isInvalid = INVALID_OUTPUT.test(error);
-    const isRefused = (status >= 400 && status < 500) || REFUSALS.includes(rpc.error?.code);
+    const isRefused = isRefusingStatus(status) || REFUSALS.includes(rpc.error?.code);
     if (REFUSING_TEXT.test(error) || (isRefused && !isInvalid)) return { outcome: 'failed', error };
     const isUntouched = AWAITED_ELEMENT.test(error) && !TOUCHED_ELEMENT.test(error);
-    if (isInvalid || status > 500 || (LOST_ANSWER.test(error) && !isUntouched))
+    if (isInvalid || (status !== 200 && status !== 500) || (LOST_ANSWER.test(error) && !isUntouched))
       return { outcome: isReversible ? 'failed' : 'unknown', error };
   }
   // After another error, the tool has run, and only its server knows how far it got.
@@ -47,7 +54,7 @@ export function readOutcome({ text, rpc, status = 200 }: Packet, isReversible: b
 }
 
 function readError({ error, result }: Rpc): string | undefined {
-  if (error) return String(error.message as unknown);
+  if (error) return typeof error.message === 'string' ? error.message : JSON.stringify(error);
   if (result?.['isError'] !== true) return undefined;
   const parts = [result['content']].flat() as ({ readonly text?: unknown } | undefined)[];
   return parts.flatMap((part) => (typeof part?.text === 'string' ? [part.text] : [])).join('\n');

@@ -12,6 +12,7 @@ import { TOO_LARGE } from './link.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket } from './message.ts';
 import type { Packet } from './message.ts';
+import { isRefusingStatus } from './outcome.ts';
 
 const EVENTS = 'text/event-stream';
 const RETRY_MS = 1_000;
@@ -54,6 +55,7 @@ export class RemoteLink implements ServerLink {
   private readonly streams = new Map<unknown, AbortController>();
   private readonly session: Record<string, string> = {};
   private endpoint: string;
+  private authorization: string | undefined;
   /** Later messages must not overtake those that open the session. */
   private opened: Promise<unknown> = Promise.resolve();
 
@@ -146,7 +148,7 @@ export class RemoteLink implements ServerLink {
     )
       throw new Unanswered({ why: 'has ended the session', isSent: false, isExpired: true });
     const { id, error } = parsePacket(text)?.rpc ?? {};
-    const isRefused = status < 500 && status !== 408;
+    const isRefused = isRefusingStatus(status);
     const isAnswer = typeof error?.code === 'number' && status !== 401 && (isRefused || id === packet.rpc.id);
     if (isAnswer && isRequest(packet))
       return this.events.onPacket({ ...answerWith(packet, { error }), status }, packet.rpc.id);
@@ -212,7 +214,10 @@ export class RemoteLink implements ServerLink {
     const refuse = (error: Error): never => {
       throw new Unanswered({ why: `needs a sign-in. ${error.message}`, isSent: false, isFinal: true });
     };
-    const authorization = await this.auth?.getHeader().catch(refuse);
+    // A client kills its pipe soon after a session, and a renewal that is cut off can end the login.
+    const auth = request.method === 'DELETE' ? undefined : this.auth;
+    if (auth !== undefined) this.authorization = await auth.getHeader().catch(refuse);
+    const { authorization } = this;
     const own = Object.entries(this.launch.headers).map(([name, value]) => [name.toLowerCase(), value] as const);
     const headers = {
       'user-agent': 'mandate',
@@ -222,9 +227,9 @@ export class RemoteLink implements ServerLink {
       ...request.headers,
     };
     const response = await exchangeHttp(new URL(this.endpoint), { ...request, headers });
-    if (response.status !== 401 || this.auth === undefined || isRenewed) return response;
+    if (response.status !== 401 || auth === undefined || isRenewed) return response;
     response.body.resume();
-    await this.auth.renew(authorization, response.headers['www-authenticate']).catch(refuse);
+    await auth.renew(authorization, response.headers['www-authenticate']).catch(refuse);
     return this.request(request, true);
   }
 }

@@ -19,7 +19,7 @@ const RETRY_DELAYS_MS = [200, 1_000];
 // How long an approval covers the next round of a call that needs input.
 const ROUND_MS = 10 * 60_000;
 
-export const HEADER_MISMATCH = -32_020;
+const HEADER_MISMATCH = -32_020;
 
 /** A request of the client, until it is answered. */
 export interface ClientRequest extends RelayCaller {
@@ -217,7 +217,7 @@ function answerCall(request: Packet, result: CallToolResult, definition?: Tool):
 }
 
 function readInput({ text, rpc }: Packet): Pick<AskedCall, 'input' | 'exactInput'> {
-  if (!/\d{16}/.test(text)) return { input: rpc.params?.['arguments'] ?? {} };
+  if (!/\d{16}|\de\+?\d{3}/i.test(text)) return { input: rpc.params?.['arguments'] ?? {} };
   const exactInput = rewriteJson(text, ({ params }: Rpc) => params?.['arguments'] ?? {});
   return { input: parseExactly(exactInput), exactInput };
 }

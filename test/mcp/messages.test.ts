@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import { assert, bigInt, json, property } from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../src/mcp/credentials.ts';
 import { findHeaderMismatch, mirrorHeaders } from '../../src/mcp/headers.ts';
@@ -9,10 +9,10 @@ import { readOutcome } from '../../src/mcp/outcome.ts';
 
 describe('JSON', () => {
   it('keeps any value and the spelling of any number', () => {
-    fc.assert(
-      fc.property(fc.json(), fc.bigInt(), (value, integer) => {
+    assert(
+      property(json(), bigInt(), (value, integer) => {
         const text = `{"value":${value},"numbers":[${integer},1.0,1E3,-0]}`;
-        expect(rewriteJson(text, (same) => same)).toBe(text);
+        expect(rewriteJson(text, (same: unknown) => same)).toBe(text);
         expect(findDuplicateKey(text)).toBeUndefined();
       }),
     );
@@ -33,6 +33,7 @@ describe("a client's message", () => {
     ['{"id":1,"method":"ping","Method":"tools/call"}', 'ambiguous key'],
     ['{"id":1,"method":"tools/call","params":{"name":"get","NAME":"pay"}}', 'ambiguous key'],
     ['{"id":1,"method":"tools/call","params":{"name":"pay","arguments":{"a":[{"n":900,"n":1}]}}}', 'ambiguous key'],
+    ['{"id":1,"Result":{"roots":[]}}', 'ambiguous key'],
     ['{"id":1,"method":["tools/call"]}', 'not a text'],
     ['{"method":"tools/call","params":{"name":"pay"}}', 'without an id'],
     ['{"id":1,"method":"tools/call","params":["pay"]}', 'without a name'],
@@ -83,6 +84,23 @@ describe('the answer of a server', () => {
     [erring('Unknown tool: pay'), 'failed', 'failed'],
   ])('%j means %s, and for a reversible tool %s', (rpc, plain, reversible) => {
     expect([false, true].map((each) => readOutcome(createPacket(rpc), each).outcome)).toEqual([plain, reversible]);
+  });
+
+  it.each([
+    [403, 'failed'],
+    [424, 'unknown'],
+    [500, 'happened'],
+    [502, 'unknown'],
+  ])('with an error and HTTP status %i means %s', (status, outcome) => {
+    const packet = createPacket({ error: { code: -32_000, message: 'No' } });
+
+    expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
+  });
+
+  it("keeps the addresses in the client's other variables", () => {
+    const url = 'postgres://shop_user_2026:password-of-the-shop@db/shop';
+
+    expect(createRedactor({ command: 'x', args: [], env: {} }, { DATABASE_URL: url }, LONG_SECRET)(url)).toBe(url);
   });
 
   it('loses only long secrets, and only in text', () => {

@@ -120,6 +120,31 @@ it('edits files in the roots of the client', () =>
     (text) => text.replace(/"id":\d+/, '"id":0'),
   ));
 
+it('keeps a server behind /mcp/NAME to the folders in its settings, whatever the roots of a client are', async () => {
+  const project = world.addProject();
+  for (const name of ['open', 'closed']) project.write(`${name}/a.txt`, `In ${name}`);
+  const args = [servers.filesystem, join(project.folder, 'open')];
+  project.write('.mcp.json', JSON.stringify({ mcpServers: { files: { command: process.execPath, args } } }));
+  expect(await project.run(['mcp', 'wrap', '--yes'])).toMatchObject({ exitCode: 0 });
+  const { key } = await world.cli.json<{ key: string }>(['keys', 'create', 'reader']);
+  const session = await project.connectOverHttp('/mcp/files', key, { capabilities: { roots: { listChanged: true } } });
+  let asked = 0;
+  session.client.setRequestHandler('roots/list', () => {
+    asked += 1;
+    return { roots: [{ uri: pathToFileURL(project.folder).href }] };
+  });
+  const read = async (name: string): Promise<string> =>
+    (await session.call('read_text_file', { path: join(project.folder, name, 'a.txt') })).text;
+
+  await until('answered questions about the roots', async () => {
+    await session.client.notification({ method: 'notifications/roots/list_changed' });
+    await read('open');
+    return asked > 2;
+  });
+
+  expect([await read('open'), await read('closed')]).toEqual(['In open', expect.stringContaining('Access denied')]);
+});
+
 it('builds a graph in the file that a variable of the client names', () =>
   compare([servers.memory], async ({ client, call }) => {
     await client.listTools();

@@ -141,6 +141,15 @@ describe('reading', () => {
     expect(await session.call('note')).toEqual(saying('Denied by rule bank/note', true));
   });
 
+  it('passes on a name that the server does not list only while none of its tools is restricted', async () => {
+    const project = world.addProject('allow:\n  - tool: bank/*\n');
+    const session = await project.connect();
+    expect(await session.call('old_pay')).toEqual(done('old_pay  0'));
+
+    project.write('mandate.rules.yaml', 'deny:\n  - tool: bank/pay\nallow:\n  - tool: bank/*\n');
+    expect(await session.call('old_pay')).toEqual(saying('has no tool "old_pay"', true));
+  });
+
   it('passes on an answer of 50 MB', async () => {
     const session = await world.addProject().connect();
 
@@ -411,6 +420,14 @@ describe('the lines of a client', () => {
     expect(await pipe.exchange(call(3, 'mandate_check_request', `{"request_id":"${id}"}`))).toBe(
       call(3, 'note', '{"id":1234567890123456789,"rate":2.50,"fault":"echo","to":"ulf"}'),
     );
+  });
+
+  it('are judged with a number that is too large for JavaScript, and may have null as _meta', async () => {
+    const pipe = await world
+      .addProject(`deny:\n  - { tool: bank/pay, when: input.amount != null }\n${ALLOWED}`)
+      .startPipe();
+
+    expect(await pipe.exchange(call(1, 'pay', '{"amount":1e400},"_meta":null'))).toContain('Denied by rule');
   });
 
   it('are answered by a server that also prints text, which goes to standard error', async () => {

@@ -2,6 +2,8 @@ import type { ServerResponse } from 'node:http';
 import { connect } from 'node:net';
 import { text as readText } from 'node:stream/consumers';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
+import { createPacket } from '../../src/mcp/message.ts';
+import { RemoteLink } from '../../src/mcp/remote.ts';
 import { until } from '../support/until.ts';
 import { forwardRequest, listenForTest, startConformant } from './support/conformant.ts';
 import { McpWorld } from './support/mcp-world.ts';
@@ -102,6 +104,7 @@ it('names an expired token, and keeps the approval', async () => {
 
 it.each([
   ['a broken connection', (response: ServerResponse) => response.destroy()],
+  ['HTTP status 424', (response: ServerResponse) => response.writeHead(424).end()],
   ['HTTP status 502', (response: ServerResponse) => response.writeHead(502).end()],
 ])('does not repeat a change after %s', async (_, fail) => {
   let count = 0;
@@ -110,6 +113,25 @@ it.each([
 
   expect(await session.call('order')).toEqual(saying('It is not known whether this call took effect'));
   await session.call('order');
+  expect(count).toBe(1);
+});
+
+it('renews no login for the end of a session', async () => {
+  const shop = await startShop();
+  const answers: unknown[] = [];
+  const onPacket = (answer: unknown): void => void answers.push(answer);
+  const ignore = (): void => undefined;
+  let count = 0;
+  const link = new RemoteLink(
+    { url: shop.url, headers: {} },
+    { onPacket, onFailure: onPacket, onEnd: ignore, onOutput: ignore },
+    { getHeader: async () => `Bearer ${(count += 1)}`, renew: async () => undefined },
+  );
+  link.send(createPacket({ id: 1, method: 'initialize' }));
+  expect(await until('the answer', () => answers[0])).toMatchObject({ rpc: { id: 1 } });
+
+  await link.close();
+
   expect(count).toBe(1);
 });
 

@@ -34,10 +34,12 @@ export class HttpSession {
   private readonly permits = new Set<string>();
   /** Set if clients without a session share this one, so that their ids may be equal. */
   private readonly isShared: boolean;
+  private readonly isLocal: boolean;
 
   constructor(session: McpSession, server: McpServer | undefined, isShared: boolean) {
     const { folder, shared } = session;
     this.isShared = isShared;
+    this.isLocal = session.target?.isLocal === true;
     const gate = this.watchPermits(createRelayGate(session));
     const deliver = (packet: Packet, about?: unknown): void => this.deliver(packet, about);
     this.relay = new Relay({ server, folder, dataFolder: shared.dataFolder, gate, deliver });
@@ -47,7 +49,8 @@ export class HttpSession {
     return this.streams.size + this.permits.size > 0 || this.listening !== undefined;
   }
 
-  async post(packet: Packet, { headers, signal }: Request, checkKey: () => Promise<void>): Promise<Response> {
+  async post(given: Packet, { headers, signal }: Request, checkKey: () => Promise<void>): Promise<Response> {
+    const packet = this.isLocal ? omitRoots(given) : given;
     const { method, params } = packet.rpc;
     if (!isRequest(packet)) {
       // The id in a cancellation could be that of another client.
@@ -118,6 +121,19 @@ export class HttpSession {
       report: (report) => gate.report(report).finally(() => this.permits.delete(report.permit.attempt)),
     };
   }
+}
+
+/** Empties a client's roots. A server on this machine would open them in place of the folders in its settings. */
+function omitRoots(packet: Packet): Packet {
+  const listRoots = ({ result, params }: Rpc): [answer: object, key: string][] =>
+    [result, ...Object.values(params?.['inputResponses'] ?? {})]
+      .filter(isRpcObject)
+      .flatMap((answer) => Object.keys(answer).flatMap((key) => (/^roots$/iu.test(key) ? [[answer, key]] : [])));
+  if (listRoots(packet.rpc).length === 0) return packet;
+  return changePacket(packet, (rpc) => {
+    for (const [answer, key] of listRoots(rpc)) Object.assign(answer, { [key]: [] });
+    return rpc;
+  });
 }
 
 /** Gives a request an id, also as its progress token, that no other client of a shared session has. */

@@ -1,14 +1,16 @@
 import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
 import { isUnrestricted } from '../../calls/ruling.ts';
+import { readKnownServer } from '../../config/mcp/files.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { namesTool } from '../../judge/rule-line.ts';
 import type { AskedCall, Greeting, RelayStep } from '../../mcp/gate.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { refuse } from '../../mcp/results.ts';
 import { governCall } from './governed.ts';
 import { describeNewDefinition, formatDefinition, pinDefinition } from './pinned.ts';
 import { admitReading, passBreaker } from './reading.ts';
-import type { Exchange } from './session.ts';
+import type { Exchange, McpSession } from './session.ts';
 
 /** Lets a call pass that only reads, and governs all others. */
 export async function decideServerTool(
@@ -30,7 +32,10 @@ export async function decideServerTool(
   };
   const entrance = createServerToolEntrance(session, serverTool, input, concern);
   // A server may have tools that it does not list, but people are not asked about a model's typing errors.
-  if (definition === undefined && (await entrance.judge(input)).rule === 'changing-tool') {
+  if (
+    definition === undefined &&
+    ((await entrance.judge(input)).rule === 'changing-tool' || (await hasRestrictedTool(session, target)))
+  ) {
     const what = `The MCP server ${target.name} has no tool ${JSON.stringify(name.slice(0, 100))}`;
     return { do: 'answer', result: refuse(`${what}. Nothing was executed. Use a tool from its list.`) };
   }
@@ -49,4 +54,15 @@ export async function decideServerTool(
   if (step.do === 'run' && definition !== undefined && concern !== undefined)
     pinDefinition(session, target.id, definition);
   return step;
+}
+
+/** Returns whether people restrict a tool of a server, for which a name that it does not list could be an alias. */
+async function hasRestrictedTool(session: McpSession, { id, name }: NonNullable<Greeting['target']>): Promise<boolean> {
+  const { dataFolder, calls } = session.shared;
+  const lines = [await session.loadRules(), await session.loadAppliedRules?.()]
+    .flatMap((loaded) => loaded?.rules.lines ?? [])
+    .filter(({ verdict, budget }) => verdict !== 'allow' || budget !== undefined);
+  return (readKnownServer(dataFolder, id)?.tools ?? [])
+    .map((tool) => `${name}/${tool.name}`)
+    .some((tool) => calls.isRestricted(tool) || lines.some((line) => namesTool(line, tool)));
 }
