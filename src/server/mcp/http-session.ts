@@ -125,13 +125,13 @@ export class HttpSession {
 
 /** Empties a client's roots. A server on this machine would open them in place of the folders in its settings. */
 function omitRoots(packet: Packet): Packet {
-  const listRoots = ({ result, params }: Rpc): [answer: object, key: string][] =>
+  const listRoots = ({ result, params }: Rpc): { answer: object; key: string }[] =>
     [result, ...Object.values(params?.['inputResponses'] ?? {})]
       .filter(isRpcObject)
-      .flatMap((answer) => Object.keys(answer).flatMap((key) => (/^roots$/iu.test(key) ? [[answer, key]] : [])));
+      .flatMap((answer) => Object.keys(answer).flatMap((key) => (/^roots$/iu.test(key) ? [{ answer, key }] : [])));
   if (listRoots(packet.rpc).length === 0) return packet;
   return changePacket(packet, (rpc) => {
-    for (const [answer, key] of listRoots(rpc)) Object.assign(answer, { [key]: [] });
+    for (const { answer, key } of listRoots(rpc)) Object.assign(answer, { [key]: [] });
     return rpc;
   });
 }
