@@ -195,7 +195,13 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await task.start(DONE, { agent: { budget: { maxRounds: 1 } }, verify: [endless] });
     const asked = await task.request('budget');
 
-    expect(asked.action.payload).toEqual({ budget: 'maxRounds', used: 1, limit: 1, newLimit: 2 });
+    expect(asked.action.payload).toEqual({
+      budget: 'maxRounds',
+      used: 1,
+      limit: 1,
+      newLimit: 2,
+      artifacts: [(await task.record())?.lastChange?.diff],
+    });
     expect((await task.record())?.feedback?.message).toContain('did not finish within 1 s');
     expect(isGone(Number(readFileSync(path.join(task.tree(), '..', 'pid'), 'utf8')))).toBe(true);
   });
@@ -233,7 +239,11 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
       /opencode-ai@1/,
     ],
     ['a missing login', (task) => rmSync(path.join(task.home, '.claude', '.credentials.json')), /claude auth login/],
-    ['a branch that exists', (task) => void task.git(task.folder, 'push', 'origin', `main:${BRANCH}`), /mandate\/cart/],
+    [
+      'the default branch',
+      (task) => ({ repository: { path: task.folder, branch: 'main' } }),
+      /main is the default branch/,
+    ],
     ['a folder that is no repository', (task) => ({ repository: { path: task.home } }), /repository/],
     [
       'a faulty rules file',
