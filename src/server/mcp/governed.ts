@@ -100,6 +100,8 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { tool, input, entrance } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
+  const lastSent = open.sent?.at(-1);
+  const isLost = lastSent !== undefined && (await calls.read(agent, lastSent)) === undefined;
   const answer = await calls.govern(
     agent,
     {
@@ -123,9 +125,10 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
     return toReply(answer, call, exchange);
   }
   const { id, edits, reversible } = answer;
-  // Only a database that was restored permits an action again. The same attempt has not received its permit.
-  const wasSent = open.sent?.includes(id) === true && open.attempt !== attempt;
-  openCalls.update(open, { requestId: id, attempt, isUnknown: false, sent: [...new Set(open.sent).add(id)] });
+  // Only a restored database lacks an action, or permits it again. The same attempt has not received its permit.
+  const wasSent = isLost || (open.sent?.includes(id) === true && open.attempt !== attempt);
+  const sent = [...new Set(open.sent).add(id)];
+  openCalls.update(open, { requestId: id, attempt: wasSent ? undefined : attempt, isUnknown: wasSent, sent });
   const permit = { agent, key, id, attempt };
   if (wasSent) {
     const error = 'This call was sent before, but the record of it is lost.';
