@@ -228,10 +228,11 @@ describe('changing', () => {
         saying('pay dan 0 done'),
       );
 
-    const abandoned = first.call('pay', { to: 'eve' }).catch(() => 'gone');
+    const abandoned = first.call('pay', { to: 'eve' }).catch(() => ({ text: 'gone' }));
     await world.findRequest('eve');
     await first.client.close();
-    expect(await abandoned).toBe('gone');
+    // A client that has closed its output may still read the pipe's last answer.
+    expect((await abandoned).text).toMatch(/^gone$|not executed/i);
     await world.decide('eve');
     expect(await (await project.connect()).call('pay', { to: 'eve' })).toEqual(done('pay eve 0'));
     expect(project.calls()).toEqual(['pay dan 0', 'pay eve 0']);
