@@ -7,10 +7,10 @@ import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text
 import type { Html } from '../frame/icon.tsx';
 import { summarizeRequest } from './request-summary.ts';
 
-/** Shows what is at stake: a title, a command, or a tool with its arguments on one line. */
-export function RequestTitle({ item }: { item: InboxItem }): Html {
-  const { sentence } = summarizeRequest(item);
+/** Shows what is at stake: a title, a command, or a tool with its arguments on one line. `title` is for other actions. */
+export function RequestTitle({ item, title }: { item: InboxItem; title?: string }): Html {
   const call = readCodingAgentCall(item);
+  const sentence = call === undefined && title !== undefined ? title : summarizeRequest(item).sentence;
   const { tool, input = {}, command, isFromHook } = call ?? {};
   if (tool !== undefined && (sentence === tool || sentence.startsWith(`${tool}(`)))
     return <CallLine tool={tool} input={input} />;

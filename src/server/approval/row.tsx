@@ -32,7 +32,7 @@ export function RequestRow({ row, item, pipeline, clock }: RowProps): Html {
       <Icon name={getRequestIcon(item)} />
       <p class="row-title">
         <a href={requestPath(requestId)}>
-          <RequestTitle item={item} />
+          <RequestTitle item={item} title={row.summary ?? row.title} />
         </a>
       </p>
       <p class="row-notes small">

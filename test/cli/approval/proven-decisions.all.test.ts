@@ -138,7 +138,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
 
     const item = await itemOf(requestId);
     expect(item.action.payload).toEqual({ amount: '50.00', note: { a: 1 }, count: 2 });
-    expect(approved.stdout.split('\n').slice(1)).toEqual([
+    expect(approved.stdout.split('\n').slice(2)).toEqual([
       'amount: "49.00" becomes "50.00"',
       'note: "hi" becomes {"a":1}',
       'count: 1 becomes 2',
