@@ -11,7 +11,6 @@ const WAYS_IN = [
 ] as const;
 
 const EVERYDAY = [
-  'open',
   'status',
   'inbox',
   'approve',
@@ -21,6 +20,7 @@ const EVERYDAY = [
   'rules',
   'pause',
   'resume',
+  'new',
   'dev',
   'doctor',
 ];

@@ -4,14 +4,13 @@ import type { Evaluate } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluateCondition: Evaluate = (expression, input, context = {}) => {
+export const evaluateCondition: Evaluate = (expression, input) => {
   const run = (given: Json): ReturnType<Evaluate> =>
-    evaluateExpression(expression, given as JsonObject, { isStrict: true });
-  const names = { input, context } as JsonObject;
-  const result = run(names);
+    evaluateExpression(expression, { input: given }, { isStrict: true });
+  const result = run(input as JsonObject);
   if (result.ok) return result;
   // Under a strict schema, models send null for an argument that they omit.
-  const withoutNulls = run(omitNulls(names));
+  const withoutNulls = run(omitNulls(input as JsonObject));
   return withoutNulls.ok ? withoutNulls : result;
 };
 

@@ -28,7 +28,6 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   inbox: [[], []],
   request: [['gone'], 'UnknownRequest'],
   decide: [['gone', DECISION], 'UnknownRequest'],
-  takeBack: [[{ requestId: 'gone', by: 'ada' }], { outcome: 'Invalid' }],
   askAgain: [
     ['gone', { by: 'ada' }],
     { outcome: 'Invalid', message: expect.stringContaining('Request "gone" not found') },

@@ -1,20 +1,13 @@
-import type { CallDeps } from '../../src/calls/deps.ts';
 import { createCalls } from '../../src/calls/gate.ts';
 import type { Calls } from '../../src/calls/gate.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 
-type Parts = Pick<Mandate, 'client' | 'config' | 'store'>;
-
 /** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
-export function createCallsOn(mandate: Parts, rulesFile?: string): Calls {
-  return createCalls(createCallDeps(mandate, rulesFile));
-}
-
-export function createCallDeps(mandate: Parts, rulesFile?: string): CallDeps {
+export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
   const { client, config, store } = mandate;
   const rules = createAgentRules(store, rulesFile);
-  return {
+  return createCalls({
     ...config,
     client,
     store,
@@ -23,5 +16,5 @@ export function createCallDeps(mandate: Parts, rulesFile?: string): CallDeps {
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
     loadRules: rules.load,
     loadAppliedRules: rules.loadApplied,
-  };
+  });
 }

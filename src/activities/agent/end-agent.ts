@@ -9,7 +9,6 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { cancelWorkflow } from '../cancel-workflow.ts';
 import { listCallWorkflows } from '../../policy/agent/call-workflows.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
-import { forgetShell } from './shell.ts';
 import { withdrawAgentDrafts } from './turn/drafts.ts';
 import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
 
@@ -26,20 +25,12 @@ export const NOT_REPEATABLE =
 // How long to wait until the agent's drafts are withdrawn. Effects that have started are not stopped.
 const WITHDRAWAL_MS = 30_000;
 
-export function createEndAgentActivities({
-  store,
-  workspaces,
-}: {
-  readonly store: Store;
-  readonly workspaces?: string;
-}): EndAgentActivities {
+export function createEndAgentActivities({ store }: { readonly store: Store }): EndAgentActivities {
   return {
     async endAgent(why) {
       const { workflowId: id } = requireCallFromWorkflow();
       await ensureAgent(id, store);
-      const agent = await endAgent(id, why, store, WITHDRAWAL_MS);
-      if (workspaces !== undefined) await forgetShell(agent.spec, workspaces);
-      return buildAgentOutcome(id, agent, store);
+      return buildAgentOutcome(id, await endAgent(id, why, store, WITHDRAWAL_MS), store);
     },
     recoverTurn: (why) => recoverInterruptedTurn(requireCallFromWorkflow().workflowId, why, store),
   };

@@ -33,10 +33,11 @@ export function addRunsCommand(program: Command): void {
         // Programs that read the JSON expect only runs.
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
-      const rows = runs.map(({ runId, pipeline, status, isWaiting, phase = '', startedAt, endedAt }) => [
+      const rows = runs.map(({ runId, pipeline, status, phase = '', startedAt, endedAt }) => [
         runId,
         pipeline,
-        ...(isWaiting === true && status === 'running' ? ['waiting', ''] : [status, phase]),
+        status,
+        phase,
         formatLocalTime(startedAt),
         formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
       ]);

@@ -69,11 +69,10 @@ function toSubject({ tool, input, command }: RepeatedCall): JsonObject {
   return command === undefined ? { tool: toToolSubject(tool), input } : { input };
 }
 
-/** Allowing a call for the rest of its session is no objection, although it is stored as an edit. */
-function hasObjection({ approval, subject }: ApprovalQuestion, call: RepeatedCall | undefined): boolean {
-  const offersSession = call?.isFromHook === true || subject.context['offersSession'] === true;
+/** Allowing a hook's call for the rest of its session is no objection, although it is stored as an edit. */
+function hasObjection({ approval }: ApprovalQuestion, call: RepeatedCall | undefined): boolean {
   return approval.accepted.some(
     ({ decision: { verdict, edits = {} } }) =>
-      verdict === 'reject' || Object.keys(edits).some((name) => name !== ALLOWED_FOR || !offersSession),
+      verdict === 'reject' || Object.keys(edits).some((name) => name !== ALLOWED_FOR || call?.isFromHook !== true),
   );
 }

@@ -111,7 +111,6 @@ export function operatorAlertMail({ class: its, severity, run, agent, message, d
   ]);
   const lists = [
     ...createTitledList('Later notifications', details['others']),
-    ...createTitledList('Denied calls', details['calls']),
     ...createTitledList('Report', details['report']),
   ];
   const text = [escapeControls(message), ...lists, about];

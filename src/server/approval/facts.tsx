@@ -24,10 +24,7 @@ interface FactsProps {
 
 /** Lists undo, risk, approvers, and the deadline or the result. */
 export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html {
-  const { undo } = summary;
-  // A long risk is cut off, and the details have all of it.
-  const { details } = item.context;
-  const risk = item.kind === 'git_push' && typeof details === 'string' ? details : summary.risk;
+  const { undo, risk } = summary;
   return (
     <dl class="facts" data-live="facts">
       {undo !== undefined && (

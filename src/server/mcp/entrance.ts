@@ -6,28 +6,27 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { getMcpPath, saveAddress } from '../../config/mcp/files.ts';
-import { digestOwnSecrets } from '../../config/mcp/environment.ts';
+import type { Greeting } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { Greeting } from '../../mcp/gate.ts';
-import type { McpOptions } from './session.ts';
-import type { McpSessions } from './sessions.ts';
+import type { McpGateway } from './gateway.ts';
+import type { GatewayOptions } from './session.ts';
 
 // The limit of macOS, which is the lowest.
 const MAX_SOCKET_PATH = 103;
 
-/** Accepts MCP sessions. Loads their code with the first one, because the SDK takes time and memory. */
+/** Accepts MCP sessions. Loads the gateway with the first one, because the SDK takes time and memory. */
 export interface McpEntrance {
-  load(): Promise<McpSessions>;
+  load(): Promise<McpGateway>;
   /** Accepts the pipes of this machine, on a socket that only this user can open. */
   listen(isRestartable: boolean): Promise<void>;
   close(): Promise<void>;
 }
 
-export function createMcpEntrance(options: McpOptions): McpEntrance {
-  let sessions: Promise<McpSessions> | undefined;
+export function createMcpEntrance(options: GatewayOptions): McpEntrance {
+  let gateway: Promise<McpGateway> | undefined;
   let temporary: string | undefined;
-  const load = (): Promise<McpSessions> =>
-    (sessions ??= import('./sessions.ts').then(({ createMcpSessions }) => createMcpSessions(options)));
+  const load = (): Promise<McpGateway> =>
+    (gateway ??= import('./gateway.ts').then(({ createGateway }) => createGateway(options)));
   const greeted = async (socket: Socket): Promise<void> => {
     const [greeting, loaded] = [await readGreeting(socket), await load()];
     if (server.listening && !socket.destroyed) loaded.serve(socket, greeting);
@@ -55,12 +54,12 @@ export function createMcpEntrance(options: McpOptions): McpEntrance {
         socket = join(temporary, 'socket');
       }
       await once(server.listen(socket), 'listening');
-      saveAddress(options.dataFolder, { socket, isRestartable, secrets: digestOwnSecrets(process.env) });
+      saveAddress(options.dataFolder, { socket, isRestartable });
     },
 
     async close() {
       server.close();
-      await (await sessions)?.close();
+      await (await gateway)?.close();
       if (temporary !== undefined) rmSync(temporary, { recursive: true, force: true });
     },
   };

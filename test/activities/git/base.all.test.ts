@@ -49,9 +49,7 @@ describe('findBase', () => {
     const main = await findBase({ folder }, options);
     const feature = await findBase({ folder, base: 'feature' }, options);
 
-    expect(await listWarnings(folder, main, options)).toEqual([
-      expect.stringContaining('--base feature or --branch feature'),
-    ]);
+    expect(await listWarnings(folder, main, options)).toEqual([expect.stringContaining('choose feature')]);
     expect(feature.commit).toBe(tip);
     expect(await listWarnings(folder, feature, options)).toEqual([]);
   });

@@ -2,8 +2,6 @@ import type { ClientEvent, Problem } from '../../../adapters/shared/task.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
-import { maskSecrets } from '../../../policy/passed-secrets.ts';
-import type { PassedSecret } from '../../../policy/passed-secrets.ts';
 import { createLineSplitter } from '../command/line-splitter.ts';
 import type { OutputLine } from '../command/line-splitter.ts';
 import { readChunks } from '../command/streams.ts';
@@ -24,20 +22,12 @@ export class Transcript {
   problem: Problem | undefined;
   /** The first line that is not JSON. */
   stray: string | undefined;
-  /** How many calls have run. */
-  executed = 0;
+  private executed = 0;
   private readonly client: Client;
   private readonly events: Pick<TurnEvents, 'updateAgent' | 'recordFact'>;
   private readonly calls: Pick<TurnCalls, 'allowed'>;
-  private readonly secrets: readonly PassedSecret[];
 
-  constructor(
-    client: Client,
-    events: Transcript['events'],
-    calls: Transcript['calls'],
-    secrets: readonly PassedSecret[] = [],
-  ) {
-    this.secrets = secrets;
+  constructor(client: Client, events: Transcript['events'], calls: Transcript['calls']) {
     this.client = client;
     this.events = events;
     this.calls = calls;
@@ -66,7 +56,7 @@ export class Transcript {
     try {
       return JSON.parse(text);
     } catch {
-      if (!tooLong && text.trim() !== '') this.stray ??= maskSecrets(text, this.secrets);
+      if (!tooLong && text.trim() !== '') this.stray ??= text;
       return undefined;
     }
   }
@@ -77,7 +67,7 @@ export class Transcript {
         await this.events.updateAgent((changing) => setSession(changing, event.id));
         return;
       case 'message': {
-        const text = maskSecrets(event.text, this.secrets).trim();
+        const text = event.text.trim();
         if (text === '' || text === this.lastMessage) return;
         this.lastMessage = text;
         return this.events.recordFact('agent.event', { event: 'message', message: truncate(text, MESSAGE_CHARACTERS) });
@@ -97,7 +87,7 @@ export class Transcript {
         this.isFinished = true;
         return;
       case 'failed':
-        this.problem = { ...event.problem, message: maskSecrets(event.problem.message, this.secrets) };
+        this.problem = event.problem;
         if (event.isWaiting) stop({ status: 'cancelled' });
     }
   }
