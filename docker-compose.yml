@@ -233,7 +233,7 @@ services:
       - artifacts:/var/lib/mandate/artifacts
       - workspaces:/var/lib/mandate/workspaces
 
-  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/guides/page.md.
+  # Where people decide. Others reach it by a proxy with TLS on this machine: docs/operations/sign-in.md.
   mandate-page:
     <<: *mandate
     command: [serve, --listen, '0.0.0.0:8320']

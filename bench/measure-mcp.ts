@@ -17,7 +17,7 @@ const SERVER = fileURLToPath(new URL('../examples/mcp/bank.mjs', import.meta.url
 const RULES = 'extends: built-in\nallow:\n  - { tool: bank/pay, when: input.amount <= 50 }\n';
 const FURTHER_SESSIONS = 5;
 
-/** What the gateway adds to a reading call, and the memory that it needs for a session. */
+/** What the relay adds to a reading call, and the memory that it needs for a session. */
 export async function measureMcp({ folder }: BenchEnvironment, calls: number): Promise<Figure[]> {
   const cwd = path.join(folder, 'mcp-project');
   const env = { ...process.env, MANDATE_DATA: path.join(folder, 'mcp-data') };
@@ -65,9 +65,9 @@ export async function measureMcp({ folder }: BenchEnvironment, calls: number): P
         name: 'memory of an MCP session',
         unit: 'MB',
         bare: undefined,
-        mandate: (await readMegabytes(governed.pid)) + share,
+        mandate: (await readMegabytes(governed.pid)) + (await readHelpers(governed.pid)) + share,
         goal: { valueAtMost: 60 },
-        note: 'the pipe after these calls, and what Mandate grows by; without the server',
+        note: 'the pipe after these calls, its watching shell, and what Mandate grows by; without the server',
       },
     ];
   } finally {
@@ -75,6 +75,13 @@ export async function measureMcp({ folder }: BenchEnvironment, calls: number): P
     dev.kill('SIGTERM');
     await once(dev, 'exit');
   }
+}
+
+/** Returns the megabytes of the processes that a pipe has started beside the server. */
+async function readHelpers(pid: number): Promise<number> {
+  const { stdout } = await promisify(execFile)('ps', ['-A', '-ww', '-o', 'ppid=', '-o', 'rss=', '-o', 'args=']);
+  const rows = stdout.split('\n').flatMap((row) => (row.includes(SERVER) ? [] : [row.trim().split(/\s+/).map(Number)]));
+  return rows.reduce((sum, [parent, kilobytes = 0]) => sum + (parent === pid ? kilobytes / 1_024 : 0), 0);
 }
 
 async function readMegabytes(pid: number | undefined): Promise<number> {

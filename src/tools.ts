@@ -8,14 +8,20 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly session?: string | (() => string) | undefined;
   /** The name in rules and requests, for a single tool. Default: its own name, or its key in the record. */
   readonly name?: string | undefined;
+  /** Facts for rules and approvers, which the model neither sets nor reads. At most 32 KB, within 10 seconds. */
+  readonly context?: Facts | ((input: Input, call: ContextCall) => Facts | PromiseLike<Facts>) | undefined;
+  /** Executes each call untouched, and only reports it. Mandate records what the rules would have done. */
+  readonly watch?: boolean | undefined;
   /** How long a call waits for a decision before the model reads "Not executed yet". Default: 300. */
   readonly waitSeconds?: number | undefined;
   /** Pauses the framework's run instead of waiting: `true`, or in LangGraph its function `interrupt`. */
   readonly pause?: boolean | ((request: { mandate: string }) => unknown) | undefined;
   /** Identifies an action across sessions, such as the order of a refund. */
   readonly key?: ((input: Input) => string | number | undefined) | undefined;
-  /** Executes an equal call again if the model makes it again, as a switch needs. */
-  readonly repeatable?: boolean | undefined;
+  /** Executes an equal call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
+  readonly repeatable?: boolean | 'ask' | undefined;
+  /** Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. */
+  readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean) | undefined;
   /** Returns the result of a call whose outcome is unknown, or undefined if it finds no effect. */
   readonly lookUp?:
     ((input: Input, actionId: string) => Result | undefined | PromiseLike<Result | undefined>) | undefined;
@@ -29,6 +35,21 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly url?: string | undefined;
   /** Default: MANDATE_AGENT_KEY. */
   readonly agentKey?: string | undefined;
+}
+
+// Any object but a function. Only the second type accepts interfaces.
+type Facts = Readonly<Record<string, unknown>> | (object & { readonly [Symbol.hasInstance]?: never });
+
+/** The second argument of the function `context`. */
+export interface ContextCall {
+  readonly tool: string;
+  /** Aborts when the facts are no longer needed. */
+  readonly signal: AbortSignal;
+  /**
+   * What the framework passes to the tool besides its input. For a plain function, the options of the call.
+   * Undefined in `pauseHook`.
+   */
+  readonly runtime: unknown;
 }
 
 /** Why a call has no result. `done` means that it was executed earlier, and that its result is not stored. */
@@ -150,15 +171,22 @@ export function getActionId(context: unknown): string {
   throw new TypeError('getActionId needs the last argument that a governed tool receives.');
 }
 
+/** Sends the reports of watched calls. Only needed before `process.exit`, or before a serverless function returns. */
+export function flushReports(): Promise<void> {
+  return (sending ??= Promise.resolve().then(sendReports));
+}
+
 /** The option `toolApproval` of AI SDK 7. It pauses the run while a tool with `pause: true` waits for a decision. */
 export async function toolApproval(step: {
   readonly toolCall: { readonly toolName: string; readonly toolCallId: string; readonly input: unknown };
   readonly tools: object | undefined;
   readonly messages: readonly unknown[];
+  readonly toolsContext?: unknown;
 }): Promise<'user-approval' | undefined> {
   const { toolName, toolCallId, input } = step.toolCall;
   const needsApproval = (step.tools as Record<string, Fields> | undefined)?.[toolName]?.['needsApproval'];
-  return (await evaluate(needsApproval, input, { toolCallId, messages: step.messages })) ? 'user-approval' : undefined;
+  const runtime = { toolCallId, messages: step.messages, context: field(step.toolsContext, toolName) };
+  return (await evaluate(needsApproval, input, runtime)) ? 'user-approval' : undefined;
 }
 
 interface Deferral {
@@ -200,6 +228,16 @@ function findAdapter(tool: unknown): Adapter | undefined {
 }
 
 function adapt(given: unknown, options: GovernOptions, key?: string): unknown {
+  try {
+    return adaptTool(given, options, key);
+  } catch (error) {
+    if (options.watch !== true) throw error;
+    warnOnce(`a tool is not watched: ${toText(error)}`);
+    return given;
+  }
+}
+
+function adaptTool(given: unknown, options: GovernOptions, key?: string): unknown {
   const adapter = findAdapter(given);
   if (adapter === undefined) {
     throw new TypeError(`govern: ${key ?? 'this value'} is neither a function nor a tool that this process executes.`);
@@ -210,13 +248,15 @@ function adapt(given: unknown, options: GovernOptions, key?: string): unknown {
   if (typeof name !== 'string' || name === '') {
     throw new TypeError('govern: the tool has no name. Write govern({ NAME: tool }), or set the option name.');
   }
-  if (options.session === undefined && [adaptAiSdk, adaptOpenAi, adaptClaude].includes(adapter)) {
+  const needsSession = options.watch !== true && [adaptAiSdk, adaptOpenAi, adaptClaude].includes(adapter);
+  if (needsSession && options.session === undefined) {
     throw new TypeError(`govern: ${name} needs the option session, the id of the conversation or job.`);
   }
   return adapter(tool, name, options);
 }
 
 function adaptFunction(tool: Fields, name: string, options: GovernOptions): unknown {
+  if (options.watch === true) return watchFunction(tool, name, options);
   const run = isStreaming(tool)
     ? streamOnce
     : async (...values: Parameters<typeof runOnce>) => (await runOnce(...values)).result;
@@ -224,22 +264,46 @@ function adaptFunction(tool: Fields, name: string, options: GovernOptions): unkn
     if (!isObject(given)) throw new TypeError(`${name} is governed, so it takes its arguments in one object.`);
     const { session, callId, signal }: CallOptions = given;
     const own = { ...options, session: session ?? options.session };
-    return run(own, { tool: name, input, callId, signal }, (edited, actionId) =>
+    return run(own, { tool: name, input, callId, signal, runtime: given }, (edited, actionId) =>
       evaluate(tool, edited, { actionId, signal }),
     );
   };
 }
 
+function watchFunction(tool: Fields, name: string, options: GovernOptions): unknown {
+  const watch = isStreaming(tool) ? watchStream : watchAsync;
+  return function watched(this: unknown, input: unknown, given: unknown = {}, ...others: unknown[]) {
+    const isOptions = isObject(given) && Object.getPrototypeOf(given) === Object.prototype;
+    const { session, callId }: CallOptions = isOptions ? given : {};
+    return watch(
+      { ...options, session: session ?? options.session },
+      { tool: name, input, callId, runtime: given },
+      (actionId) => invoke(tool, 'call', this, input, isOptions ? { ...given, actionId } : given, ...others),
+    );
+  };
+}
+
 function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown {
+  const toCall = (input: unknown, runtime: Fields): Call => {
+    const { toolCallId: callId, abortSignal: signal } = runtime;
+    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'] };
+  };
+  if (options.watch === true) {
+    // The SDK recognizes a stream only if it is returned at once, as any function that is not async may do.
+    const isAsync = typeOf(tool['execute']) === 'AsyncFunction';
+    const watch = isStreaming(tool['execute']) ? watchStream : isAsync ? watchAsync : watchNow;
+    const watched = (input: unknown, context: Fields = {}): unknown =>
+      watch(options, toCall(input, context), (actionId) => invoke(tool, 'execute', input, { ...context, actionId }));
+    return { ...tool, execute: watched };
+  }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
   const prepare = (input: unknown, context: Fields = {}): Parameters<typeof runOnce> => {
-    const { toolCallId: callId, abortSignal: signal } = context;
     const onNote = (note: string | undefined): void => {
-      notes.set(callId, note);
+      notes.set(context['toolCallId'], note);
       if (notes.size > MAX_NOTES) notes.delete(notes.keys().next().value);
     };
-    const call = { tool: name, input, callId, signal, schema: tool['inputSchema'], onNote };
+    const call = { ...toCall(input, context), onNote };
     return [options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId })];
   };
   const execute = async (input: unknown, context?: Fields): Promise<unknown> => {
@@ -252,7 +316,7 @@ function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown
     (context['messages'] as readonly Fields[])
       .flatMap(({ content }) => (Array.isArray(content) ? (content as Fields[]) : []))
       .some((part) => part['type'] === 'tool-approval-request' && part['toolCallId'] === context['toolCallId']) ||
-    (await mustWait(options, { tool: name, input, callId: context['toolCallId'] })) ||
+    (await mustWait(options, toCall(input, context))) ||
     Boolean(await evaluate(tool['needsApproval'], input, context));
   return {
     ...tool,
@@ -276,34 +340,38 @@ function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown
 }
 
 function adaptOpenAi(tool: Fields, name: string, options: GovernOptions): unknown {
-  const needsApproval = async (context: unknown, input: unknown, callId: unknown): Promise<boolean> =>
-    (await mustWait(options, { tool: name, input, callId })) ||
-    Boolean(await evaluate(tool['needsApproval'], context, input, callId));
+  const needsApproval = async (runtime: unknown, input: unknown, callId: unknown): Promise<boolean> =>
+    (await mustWait(options, { tool: name, input, callId, runtime })) ||
+    Boolean(await evaluate(tool['needsApproval'], runtime, input, callId));
   return {
     ...tool,
     name: tool['name'] ?? name,
-    ...(Boolean(options.pause) && { needsApproval }),
-    async execute(input: unknown, context: unknown, details: Fields = {}): Promise<unknown> {
+    ...(Boolean(options.pause) && options.watch !== true && { needsApproval }),
+    async execute(input: unknown, runtime: unknown, details: Fields = {}): Promise<unknown> {
       const { toolCall, signal } = details;
-      const call = { tool: name, input, callId: field(toolCall, 'callId'), signal, schema: tool['parameters'] };
-      const running = runOnce(options, call, (edited, actionId) =>
-        invoke(tool, 'execute', edited, context, { ...details, actionId }),
-      );
+      const callId = field(toolCall, 'callId');
+      const call = { tool: name, input, callId, signal, runtime, schema: tool['parameters'] };
+      const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { ...details, actionId });
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      const running = runOnce(options, call, run);
       return tool['outputSchema'] === undefined ? running.then(addNote, errorText) : (await running).result;
     },
   };
 }
 
 function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
-  if (options.pause === true)
+  if (options.pause === true && options.watch !== true)
     throw new TypeError(`govern: to pause ${name}, pass LangGraph's function: pause: interrupt.`);
   return copyWith(tool, {
     async _call(input: unknown, manager: Fields | undefined, config: Fields = {}): Promise<unknown> {
       const { toolCall, configurable, signal } = config;
-      const [callId, thread] = [field(toolCall, 'id'), field(configurable, 'thread_id')];
-      const call = { tool: name, input, callId, thread, signal, schema: tool['schema'] };
+      const callId = field(toolCall, 'id') ?? numberInTask(config, name, input);
+      const thread = field(configurable, 'thread_id');
+      const call = { tool: name, input, callId, thread, signal, runtime: config, schema: tool['schema'] };
+      const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const running = runOnce(options, call, async (edited, actionId) => {
-        const result = await invoke(tool, '_call', edited, manager, { ...config, actionId });
+        const result = await run(edited, actionId);
         if (!isStream(result)) return result;
         // A generator yields events, and returns its result.
         for (const events = result[Symbol.asyncIterator](); ;) {
@@ -311,7 +379,7 @@ function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unk
           if (done === true) return value;
           if (manager !== undefined) await invoke(manager, 'handleToolEvent', value);
         }
-      });
+      }).then(({ result, note }) => ({ result: reviveOutput(result, field(toolCall, 'id')), note }));
       // A program that calls the tool must not mistake a refusal for a result.
       if (toolCall === undefined) return (await running).result;
       if (tool['responseFormat'] !== 'content_and_artifact') return running.then(addNote, errorText);
@@ -323,23 +391,52 @@ function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unk
   });
 }
 
+const taskCounts = new WeakMap<object, Map<string, number>>();
+
+/** Returns an id for a call that a node of LangGraph makes itself. It is the same when the node runs again. */
+function numberInTask({ configurable, executionInfo }: Fields, name: string, input: unknown): string | undefined {
+  const [task, execution] = [field(configurable, 'checkpoint_ns'), field(configurable, '__pregel_scratchpad')];
+  if (typeof task !== 'string' || !isObject(execution)) return undefined;
+  const counts = taskCounts.get(execution) ?? new Map<string, number>();
+  const key = tryTo(() => JSON.stringify([field(executionInfo, 'nodeAttempt'), name, input])) ?? '';
+  const count = (counts.get(key) ?? 0) + 1;
+  taskCounts.set(execution, counts.set(key, count));
+  return `${task.slice(-100)}#${count}`;
+}
+
+/** Restores a command or a message of LangChain that was stored as JSON, as the answer to the given call. */
+function reviveOutput(result: unknown, callId: unknown): unknown {
+  if (!isObject(result) || Object.getPrototypeOf(result) !== Object.prototype) return result;
+  if (result['lc'] === 1 && field(result['kwargs'], 'tool_call_id') !== undefined)
+    return field(result['kwargs'], 'content');
+  if (result['lg_name'] !== 'Command') return result;
+  const command = JSON.parse(JSON.stringify(result), (name, value: unknown) =>
+    name === 'tool_call_id' ? (callId ?? value) : value,
+  ) as Fields;
+  const { update = {} } = command;
+  const toTuples = (): unknown => (Array.isArray(update) ? update : Object.entries(update ?? {}));
+  return Object.assign(Object.create({ _updateAsTuples: toTuples, lc_direct_tool_output: true }) as object, command);
+}
+
 function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
-  if (tool['suspendSchema'] !== undefined) {
+  if (tool['suspendSchema'] !== undefined && options.watch !== true) {
     throw new TypeError(`govern: ${name} suspends itself, so it runs more than once. Use the option pause instead.`);
   }
   return copyWith(tool, {
     async execute(given: unknown, context: Fields = {}): Promise<unknown> {
       const host = (context['agent'] ?? context['workflow'] ?? context) as Fields;
-      const { toolCallId: callId, threadId: thread, resumeData } = host;
+      const { toolCallId: callId, resumeData } = host;
+      // Mastra would parse the input a second time for a copy of the context.
+      const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, Object.assign(context, { actionId }));
+      const [schema, signal] = [tool['inputSchema'], context['abortSignal']];
+      const thread = options.session === undefined ? findMastraThread(host, context) : undefined;
+      const call = { tool: name, input: given, callId, thread, signal, runtime: context, schema };
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(given, actionId));
       // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
       const isRaw = callId !== undefined && (resumeData ?? undefined) !== undefined;
-      const { value: input = given } = isRaw ? await validate(tool['inputSchema'], given) : {};
-      const call = { tool: name, input, callId, thread, signal: context['abortSignal'], schema: tool['inputSchema'] };
+      const { value: input = given } = isRaw ? await validate(schema, given) : {};
       try {
-        // Mastra would parse the input a second time for a copy of the context.
-        const finished = await runOnce(options, call, (edited, actionId) =>
-          invoke(tool, 'execute', edited, Object.assign(context, { actionId })),
-        );
+        const finished = await runOnce(options, { ...call, input }, run);
         const hasFixedShape = callId === undefined || (tool['outputSchema'] ?? tool['toModelOutput']) !== undefined;
         return hasFixedShape ? finished.result : addNote(finished);
       } catch (error) {
@@ -351,23 +448,65 @@ function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknow
   });
 }
 
+const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });
+const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+// The first of the three ids can be that of the application.
+const NESTED_DELEGATION = /(?:-?[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}){3}$/;
+
+/**
+ * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
+ * sub-agent to the resource. Applications end their threads with such ids too, so only both together prove one.
+ */
+async function findMastraThread(
+  { threadId, resourceId, agentId }: Fields,
+  { mastra, requestContext }: Fields,
+): Promise<unknown> {
+  if (typeof threadId !== 'string' || typeof resourceId !== 'string' || !DELEGATION.test(threadId)) return threadId;
+  const list = async (owner: unknown): Promise<Fields> => {
+    try {
+      return { ...((await invoke(owner as Fields, 'listAgents', { requestContext })) as Fields) };
+    } catch {
+      return {};
+    }
+  };
+  const agents = new Map(Object.values(await list(mastra)).map((each) => [field(each, 'id'), each]));
+  const delegations: { name: string; from: unknown; to: unknown }[] = [];
+  for (const [from, agent] of agents) {
+    for (const [name, each] of Object.entries(await list(agent))) {
+      delegations.push({ name, from, to: field(each, 'id') });
+      agents.set(field(each, 'id'), each);
+    }
+  }
+  const strip = (thread: string, resource: string, agent: unknown): string => {
+    const found = delegations.find(({ name, to }) => to === agent && resource.endsWith(`-${name}`));
+    if (found === undefined || !DELEGATION.test(thread)) return thread;
+    return strip(thread.replace(DELEGATION, ''), resource.slice(0, -found.name.length - 1), found.from);
+  };
+  const thread = strip(threadId, resourceId, agentId);
+  // A supervisor that is not registered shows only in the settings that it gives to the memory of its sub-agent.
+  const memory = tryTo(() => invoke(requestContext as Fields, 'get', 'MastraMemory'));
+  const isDelegated = tryTo(() => JSON.stringify(field(memory, 'memoryConfig'))) === SUB_AGENT_MEMORY;
+  if (thread !== threadId || !isDelegated) return thread;
+  // After nested delegations, the conversation is not known, and a repeated job would run again.
+  return NESTED_DELEGATION.test(threadId) ? undefined : threadId.replace(DELEGATION, '');
+}
+
 function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
   const schema = tool['inputSchema'];
   return {
     ...tool,
     // A hook sees the arguments before defaults are filled in, and the handler afterwards.
     async [MUST_WAIT](given: unknown, callId: unknown): Promise<boolean> {
+      if (options.watch === true) return false;
       const { value, issues } = await validate(schema, given);
       return issues === undefined && mustWait(options, { tool: name, input: value, callId });
     },
     handler(input: unknown, extra: Fields = {}): Promise<unknown> {
       const callId = field(extra['_meta'], 'claudecode/toolUseId');
-      const call = { tool: name, input, callId, signal: extra['signal'], schema };
-      return runOnce(options, call, async (edited, actionId) => {
-        const result = await invoke(tool, 'handler', edited, { ...extra, actionId });
-        if (field(result, 'isError') === true) throw new Error(JSON.stringify(field(result, 'content')));
-        return result;
-      }).then(
+      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema, findError };
+      const run: Execute = (edited, actionId) => invoke(tool, 'handler', edited, { ...extra, actionId });
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      return runOnce(options, call, run).then(
         ({ result, note }) => {
           const isWhole = Array.isArray(field(result, 'content'));
           const whole = (isWhole ? result : { content: [textPart(JSON.stringify(result))] }) as { content: unknown[] };
@@ -377,6 +516,12 @@ function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknow
       );
     },
   };
+}
+
+function findError(result: unknown): Error | undefined {
+  if (field(result, 'isError') !== true) return undefined;
+  const parts = [field(result, 'content')].flat().map((part) => toText(field(part, 'text') ?? part));
+  return new Error(parts.join('\n'), { cause: result });
 }
 
 function addNote({ result, note }: Finished): unknown {
@@ -396,10 +541,13 @@ interface Call {
   readonly tool: string;
   readonly input: unknown;
   readonly callId?: unknown;
-  /** The framework's id of the conversation. */
+  /** The framework's id of the conversation, or a promise of it. */
   readonly thread?: unknown;
   readonly signal?: unknown;
+  readonly runtime?: unknown;
   readonly schema?: unknown;
+  /** For tools that return their errors. */
+  readonly findError?: (result: unknown) => Error | undefined;
   readonly onNote?: (note: string | undefined) => void;
 }
 
@@ -416,7 +564,7 @@ interface Claim {
   readonly note: string | undefined;
   finish(result: unknown): Promise<Finished>;
   /** Throws, unless `lookUp` finds the effect. */
-  fail(error: unknown): Promise<Finished>;
+  fail(error: unknown, isSilent?: boolean): Promise<Finished>;
 }
 
 type Execute = (input: unknown, actionId: string) => unknown;
@@ -431,13 +579,19 @@ interface Answer {
   readonly at?: string;
   readonly startWithinMs?: number;
   readonly isRunning?: boolean;
+  readonly reversible?: boolean;
+  /** Added by this client: why the look-up of the context has failed. */
+  readonly cause?: unknown;
 }
 
 const MAX_CALL_BYTES = 250_000;
+const MAX_CONTEXT_BYTES = 32_768;
+const CONTEXT_SECONDS = 10;
 const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 // Proxies close connections that stay silent for 30 seconds.
 const POLL_SECONDS = 25;
 const RETRY_MS = 500;
+const ABANDONED = 'its stream was not read to the end';
 
 async function runOnce(options: GovernOptions, call: Call, execute: Execute): Promise<Finished> {
   const claim = await begin(options, call);
@@ -448,7 +602,8 @@ async function runOnce(options: GovernOptions, call: Call, execute: Execute): Pr
   } catch (error) {
     return claim.fail(error);
   }
-  return claim.finish(result);
+  const error = call.findError?.(result);
+  return error === undefined ? claim.finish(result) : claim.fail(error);
 }
 
 /** Passes on the parts of a streaming tool. The last part is its result. */
@@ -473,7 +628,7 @@ async function* streamOnce(options: GovernOptions, call: Call, execute: Execute)
     isAbandoned = false;
     last = (await claim.fail(error)).result;
   } finally {
-    if (isAbandoned) await claim.fail(new Error('its stream was not read to the end')).catch(() => undefined);
+    if (isAbandoned) await claim.fail(new Error(ABANDONED), true).catch(() => undefined);
   }
   yield last;
 }
@@ -487,7 +642,7 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
   const note = edits && `An approver changed these arguments before the call ran: ${JSON.stringify(edits)}.`;
   const report = (outcome: Fields): Promise<void> => reportOutcome(options, actionId, { attempt, ...outcome });
   const finish = async (result: unknown): Promise<Finished> => {
-    await report({ outcome: 'happened', ...(options.store !== false && { result: result ?? null }) });
+    await report({ outcome: 'happened', ...(options.store !== false && { result: toStored(result) }) });
     return { result, note };
   };
   const lookUp = async (message: string, cause?: unknown): Promise<Finished> => {
@@ -496,12 +651,15 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
     if (found === undefined || found === null) throw new CallError('unknown', message, actionId, cause);
     return finish(found);
   };
-  const fail = async (cause: unknown): Promise<Finished> => {
-    const error = (cause instanceof Error ? cause.message : String(cause)).slice(0, 1_000);
-    const isCertain = cause instanceof NothingHappened;
-    await report({ outcome: isCertain ? 'failed' : 'unknown', error });
+  const fail = async (cause: unknown, isSilent = false): Promise<Finished> => {
+    const error = toText(cause);
+    const isCertain = !isSilent && hadNoEffect(options, cause);
+    const isHarmless = !isSilent && !isAborted(call) && answer.reversible === true;
+    await report({ outcome: isCertain || isHarmless ? 'failed' : 'unknown', error });
     if (isCertain) throw new CallError('failed', `Not executed: ${error}`, actionId, cause);
-    const advice = 'A person will check. Do not try it in another way.';
+    if (isHarmless) throw new CallError('failed', `The tool failed: ${error}`, actionId, cause);
+    const advice =
+      'If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
     return lookUp(`It is not known whether this call took effect: ${error} (action ${actionId}). ${advice}`, cause);
   };
 
@@ -511,15 +669,31 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
     if ('result' in answer) return { result: answer.result, note: [again, note].join(' ').trim() || undefined };
     throw new CallError('done', [answer.message, note].join(' ').trim(), actionId);
   }
-  if (status !== 'run') throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id);
-  const isAborted = (call.signal as AbortSignal | undefined)?.aborted === true;
-  if (isAborted || (answer.startWithinMs ?? 0) <= 0) {
-    const error = isAborted ? 'the call was aborted.' : 'the permission arrived too late. Make the same call again.';
+  if (status !== 'run')
+    throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id, answer.cause);
+  if (isAborted(call) || (answer.startWithinMs ?? 0) <= 0) {
+    const error = isAborted(call)
+      ? 'the call was aborted.'
+      : 'the permission arrived too late. Make the same call again.';
     await report({ outcome: 'failed', unstarted: true, error });
     throw new CallError('failed', `Not executed: ${error}`, actionId, new NothingHappened(error));
   }
   const obstacle = await checkEdits(call, answer);
   return obstacle === undefined ? { actionId, input, note, finish, fail } : fail(new NothingHappened(obstacle));
+}
+
+function toStored(result: unknown): unknown {
+  // The JSON of a command of LangGraph leaves out the graph that it is meant for.
+  return field(result, 'lg_name') === 'Command' ? { ...(result as Fields) } : (result ?? null);
+}
+
+function isAborted({ signal }: Call): boolean {
+  return field(signal, 'aborted') === true;
+}
+
+function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolean {
+  // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
+  return error instanceof NothingHappened || tryTo(() => evaluate(nothingHappened, error)) === true;
 }
 
 /** Waits without an attempt, so that a caller that is aborted or dies while it waits has claimed nothing. */
@@ -530,20 +704,39 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
   // The end of an equal call that is running would not resume a paused run.
   const canWait = ({ status, isRunning }: Answer): boolean =>
     status === 'waiting' && (!pause || isRunning === true) && Date.now() < until;
-  const ask = (more: Fields, waiting: Waiting): Promise<Answer> =>
-    post(options, '', { ...describe(options, { ...call, callId: call.callId ?? attempt }), ...more }, waiting);
+  const described = await describe(options, { ...call, callId: call.callId ?? attempt });
+  let [answer, announced] = [] as [Answer?, (string | undefined)?];
+  let [found, sentAt, tries]: [Found, number, number] = [{ fields: {} }, 0, 0];
+  // Called for each try, because facts from before an outage are stale.
+  const toClaim = async (): Promise<Fields> => {
+    if (answer?.status !== 'run') found = await findContext(options, call, answer?.edits);
+    [sentAt, tries] = [Date.now(), tries + 1];
+    return { ...described, ...found.fields, attempt };
+  };
   for (let round = 0; ; round += 1) {
     signal?.throwIfAborted();
-    const sentAt = Date.now();
-    let answer = await ask({ attempt }, { until: round === 0 || pause ? 0 : until, signal, isClaim: true });
+    answer = await post(options, '', toClaim, { until: round === 0 || pause ? 0 : until, signal, isClaim: true });
     const { status, startWithinMs = 0 } = answer;
     // The permission may have run out on its way. The same attempt can ask how much of it is left.
     if (status === 'run' && startWithinMs > 0 && Date.now() - sentAt > startWithinMs && !signal?.aborted) continue;
+    // The unknown outcome may be that of an earlier try, whose answer was lost. Mandate refuses the report otherwise.
+    if (status === 'unknown' && tries > 1) {
+      tries = 0;
+      const path = `/${encodeURIComponent(answer.id ?? '')}/outcome`;
+      if ((await post(options, path, { attempt, outcome: 'failed', unstarted: true })).status === 'recorded') continue;
+    }
+    if (status === 'failed' && 'cause' in found) {
+      signal?.throwIfAborted();
+      warn(`the context of ${call.tool} is missing: ${toText(found.cause)}`);
+      return { ...answer, cause: found.cause };
+    }
     while (canWait(answer)) {
+      if (answer.id !== announced && announce(options, call, answer)) announced = answer.id;
       // JSON has no number for an endless wait.
       const totalWaitSeconds = Math.max(0, Math.min(Number.MAX_SAFE_INTEGER, (until - Date.now()) / 1_000));
       const seconds = Math.min(POLL_SECONDS, totalWaitSeconds);
-      answer = await ask({ waitSeconds: seconds, totalWaitSeconds }, { until, signal, seconds });
+      const poll = { ...described, ...found.fields, waitSeconds: seconds, totalWaitSeconds };
+      answer = await post(options, '', poll, { until, signal, seconds });
     }
     // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
     if (answer.status === 'waiting' && typeof pause === 'function') await pause({ mandate: answer.id ?? '' });
@@ -553,10 +746,20 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
   }
 }
 
+/** Prints where to decide, and returns true, if a call waits for a request and not for a limit or an equal call. */
+function announce(options: GovernOptions, { tool }: Call, { id = '', message = '' }: Answer): boolean {
+  if (!message.includes(`request ${id}`)) return false;
+  warn(
+    `${tool} waits for a person. Decide at ${readAccess(options).url}/requests/${id} or with: mandate approve ${id}`,
+  );
+  return true;
+}
+
 /** Starts or finds the request of a call, and claims nothing. Refusals are reported when the tool is executed. */
 async function mustWait(options: GovernOptions, call: Call): Promise<boolean> {
   try {
-    const { status, isRunning } = await post(options, '', describe(options, call));
+    const body = { ...(await describe(options, call)), ...(await findContext(options, call)).fields };
+    const { status, isRunning } = await post(options, '', body);
     return status === 'waiting' && isRunning !== true;
   } catch (error) {
     if (error instanceof CallError) return false;
@@ -564,24 +767,77 @@ async function mustWait(options: GovernOptions, call: Call): Promise<boolean> {
   }
 }
 
-function describe(options: GovernOptions, { tool, input, callId, thread }: Call): Fields {
+/** Copies the arguments before it waits for anything, because a watched tool may change them. */
+async function describe(options: GovernOptions, { tool, input, callId, thread }: Call): Promise<Fields> {
   const { repeatable, store, timeoutSeconds } = options;
-  const session = evaluate(options.session) ?? thread;
-  if (typeof session !== 'string' && typeof session !== 'number') {
-    throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
-  }
   const key = options.key?.(input) ?? undefined;
-  return {
-    session: String(session),
+  const body = {
     tool,
     input: toArguments(input),
     // Some providers put a long signature after the id.
     callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
     key: typeof key === 'number' ? String(key) : key,
     repeatable,
-    store,
-    timeoutSeconds,
+    ...(options.watch !== true && { store, timeoutSeconds }),
   };
+  const copy = JSON.parse(toJson(body, MAX_CALL_BYTES)) as Fields;
+  const session = evaluate(options.session) ?? (await thread);
+  if (typeof session !== 'string' && typeof session !== 'number') {
+    throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
+  }
+  return { session: String(session), ...copy };
+}
+
+/** The fields that a look-up of the context adds to a call, and why it has failed. */
+interface Found {
+  readonly fields: Fields;
+  readonly cause?: unknown;
+}
+
+/** Ends the look-ups of watched calls when the program has nothing else to do. */
+const openLookUps = new Set<() => void>();
+
+function endLookUps(): void {
+  for (const end of openLookUps) end();
+}
+
+/** Looks up the context of a call with the approvers' edits. Never rejects. */
+function findContext({ context, watch }: GovernOptions, call: Call, edits?: Fields): Promise<Found> {
+  if (context === undefined) return Promise.resolve({ fields: {} });
+  return new Promise((resolve) => {
+    const [aborting, signal] = [new AbortController(), call.signal as AbortSignal | undefined];
+    const end = (found: Found): void => {
+      resolve(found);
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', giveUp);
+      if (openLookUps.delete(giveUp) && openLookUps.size === 0) process.off('beforeExit', endLookUps);
+    };
+    const fail = (cause: unknown): void => end({ fields: { contextFailed: true }, cause });
+    const accept = (facts: unknown): void => end({ fields: { context: copyFacts(facts), edits } });
+    const giveUp = (): void => {
+      fail(new Error(`its look-up has not ended in time (at most ${CONTEXT_SECONDS} seconds).`));
+      aborting.abort();
+    };
+    const timer = setTimeout(giveUp, CONTEXT_SECONDS * 1_000);
+    if (watch !== true) signal?.addEventListener('abort', giveUp);
+    else if (unref(timer) && openLookUps.add(giveUp).size === 1) process.on('beforeExit', endLookUps);
+    try {
+      const about = { tool: call.tool, signal: aborting.signal, runtime: call.runtime };
+      const facts = evaluate(context, applyEdits(call.input, edits), about);
+      if (isThenable(facts)) void Promise.resolve(facts).then(accept).catch(fail);
+      else accept(facts);
+    } catch (error) {
+      fail(error);
+    }
+  });
+}
+
+function copyFacts(facts: unknown): unknown {
+  if (typeOf(facts ?? {}) !== 'Object') throw new TypeError(`it must be an object, and is a ${typeOf(facts)}.`);
+  const text = stringify(facts ?? {});
+  const bytes = new TextEncoder().encode(text).length;
+  if (bytes <= MAX_CONTEXT_BYTES) return JSON.parse(text);
+  throw new RangeError(`it has ${bytes} bytes, and the limit is ${MAX_CONTEXT_BYTES}. Return only the needed facts.`);
 }
 
 function toArguments(input: unknown): Fields {
@@ -636,7 +892,123 @@ async function reportOutcome(options: GovernOptions, actionId: string, report: F
   }
 }
 
-// HTTP. Both operations can be repeated.
+// Watching: the tool runs as it does without Mandate, and its call is reported afterwards.
+
+type Run = (actionId: string) => unknown;
+
+interface Report {
+  readonly options: GovernOptions;
+  /** Missing if the call cannot be described. */
+  readonly body: Promise<Fields | undefined>;
+  readonly giveUpAt: number;
+}
+
+// Facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
+const HEAD_START_MS = 5;
+const MAX_REPORTS = 10_000;
+// A program that ends waits this long for a server that stays silent.
+const REPORT_SECONDS = 4;
+const reports: Report[] = [];
+let sending: Promise<void> | undefined;
+let retry: ReturnType<typeof setTimeout> | undefined;
+
+function watchNow(options: GovernOptions, call: Call, run: Run): unknown {
+  return startWatching(options, call).execute(run);
+}
+
+async function watchAsync(options: GovernOptions, call: Call, run: Run): Promise<unknown> {
+  const { found, execute } = startWatching(options, call);
+  if (typeof options.context === 'function') await Promise.race([found, sleep(HEAD_START_MS)]);
+  return execute(run);
+}
+
+async function* watchStream(options: GovernOptions, call: Call, run: Run): AsyncGenerator<unknown, unknown> {
+  return yield* (await watchAsync(options, call, run)) as AsyncGenerator;
+}
+
+function startWatching(options: GovernOptions, call: Call): { found: Promise<Found>; execute: (run: Run) => unknown } {
+  const attempt = crypto.randomUUID();
+  const described = describe(options, call).catch((error: unknown) => {
+    warnUnrecorded(error);
+    return undefined;
+  });
+  const found = findContext(options, call);
+  const end = (outcome: Fields): void => {
+    const body = Promise.all([described, found]).then(([fields, context]) => {
+      if ('cause' in context) warnOnce(`the context of ${call.tool} is missing: ${toText(context.cause)}`);
+      return fields && { ...fields, ...context.fields, attempt, ...outcome };
+    });
+    if (reports.length >= MAX_REPORTS) return warnUnrecorded(`${MAX_REPORTS} reports are waiting.`);
+    reports.push({ options, body, giveUpAt: Date.now() + (options.retrySeconds ?? 20) * 1_000 });
+    void flushReports();
+  };
+  const endWith = (error: unknown): void =>
+    end({ outcome: hadNoEffect(options, error) ? 'failed' : 'unknown', error: toText(error) });
+  const fail = (error: unknown): never => {
+    // A tool that LangGraph interrupts runs again, and is reported then.
+    if (field(error, 'name') !== 'GraphInterrupt') endWith(error);
+    throw error;
+  };
+  async function* passOn(parts: AsyncGenerator): AsyncGenerator {
+    let outcome: Fields | undefined = { outcome: 'unknown', error: ABANDONED };
+    try {
+      const result: unknown = yield* parts;
+      outcome = { outcome: 'happened' };
+      return result;
+    } catch (error) {
+      outcome = undefined;
+      return fail(error);
+    } finally {
+      if (outcome !== undefined) end(outcome);
+    }
+  }
+  const follow = (result: unknown): unknown => {
+    if (isThenable(result)) return Promise.resolve(result).then(follow, fail);
+    if (typeOf(result) === 'AsyncGenerator') return passOn(result as AsyncGenerator);
+    const error = call.findError?.(result);
+    if (error === undefined) end({ outcome: 'happened' });
+    else endWith(error);
+    return result;
+  };
+  const execute = (run: Run): unknown => {
+    try {
+      return follow(run(attempt));
+    } catch (error) {
+      return fail(error);
+    }
+  };
+  return { found, execute };
+}
+
+/** Sends the reports in their order, which decides what counts as a repeat. A retry keeps no program running. */
+async function sendReports(): Promise<void> {
+  for (let report = reports[0]; report !== undefined; report = reports[0]) {
+    const { options, giveUpAt } = report;
+    let isAway = false;
+    try {
+      const body = await report.body;
+      const seconds = Math.max(REPORT_SECONDS, options.retrySeconds ?? 0);
+      if (body !== undefined) await post({ ...options, retrySeconds: 0 }, '/watched', body, { seconds });
+    } catch (error) {
+      isAway = field(error, 'status') === 'unreachable';
+      warnUnrecorded(isAway ? `Mandate does not answer. To fix it, ${REMEDY}.` : error);
+    }
+    if (!isAway || Date.now() >= giveUpAt) reports.shift();
+    if (!isAway) continue;
+    clearTimeout(retry);
+    if (reports.length > 0) unref((retry = setTimeout(() => void flushReports(), RETRY_MS)));
+    break;
+  }
+  sending = undefined;
+}
+
+function warnUnrecorded(reason: unknown): void {
+  warnOnce(`a watched call is not recorded: ${toText(reason).replace(/^Not executed: /, '')}`);
+}
+
+// HTTP. Each operation can be repeated.
+
+const REMEDY = 'start Mandate (mandate dev) or check MANDATE_URL';
 
 interface Waiting {
   /** Retries go on until this time, and at least for `retrySeconds`. */
@@ -648,13 +1020,20 @@ interface Waiting {
   readonly isClaim?: boolean;
 }
 
-async function post(options: GovernOptions, path: string, body: Fields, waiting: Waiting = {}): Promise<Answer> {
+async function post(
+  options: GovernOptions,
+  path: string,
+  given: Fields | (() => Promise<Fields>),
+  waiting: Waiting = {},
+): Promise<Answer> {
   const { until = 0, seconds = 0, signal, isClaim = false } = waiting;
   const { url, agentKey } = readAccess(options);
   const retryMs = (options.retrySeconds ?? 20) * 1_000;
-  const text = toJson(body, path === '' ? MAX_CALL_BYTES : MAX_RESULT_BYTES);
   const headers = { authorization: `Bearer ${agentKey}`, 'content-type': 'application/json' };
-  for (const giveUpAt = Math.max(until, Date.now() + retryMs); ; await sleep(RETRY_MS)) {
+  for (let giveUpAt; ; await sleep(RETRY_MS)) {
+    const body = typeof given === 'function' ? await given() : given;
+    const text = toJson(body, MAX_RESULT_BYTES);
+    giveUpAt ??= Math.max(until, Date.now() + retryMs);
     const timeout = AbortSignal.timeout(Math.ceil(seconds * 1_000 + Math.max(retryMs, 1_000)));
     const response = await fetch(`${url}/api/calls${path}`, {
       method: 'POST',
@@ -666,13 +1045,13 @@ async function post(options: GovernOptions, path: string, body: Fields, waiting:
       .then(async (received) => ({ code: received.status, text: await received.text() }))
       .catch(() => undefined);
     if (response !== undefined && !isTemporary(response.code)) {
-      return readAnswer(response.code, response.text);
+      return readAnswer(response.code, response.text, path);
     }
     if (isClaim && (signal?.aborted === true || Date.now() >= giveUpAt))
       await giveBack(`${url}/api/calls`, headers, JSON.stringify({ ...body, unstarted: true }));
     signal?.throwIfAborted();
     if (Date.now() >= giveUpAt) {
-      const advice = 'Make the same call again later, or tell the user. Do not try it in another way.';
+      const advice = `Make the same call again later, or tell the user to ${REMEDY}. Do not try it in another way.`;
       throw new CallError('unreachable', `Not executed: Mandate, which must permit it, does not answer. ${advice}`);
     }
   }
@@ -685,8 +1064,7 @@ async function giveBack(url: string, headers: Record<string, string>, body: stri
     .then((response) => response.text().then(() => response.status))
     .catch(() => undefined);
   if ((code !== undefined && !isTemporary(code)) || delayMs > 256_000) return;
-  const timer: unknown = setTimeout(() => void giveBack(url, headers, body, delayMs * 2), delayMs);
-  if (isObject(timer) && 'unref' in timer) invoke(timer, 'unref');
+  unref(setTimeout(() => void giveBack(url, headers, body, delayMs * 2), delayMs));
 }
 
 function isTemporary(code: number): boolean {
@@ -703,7 +1081,7 @@ function readAccess(options: GovernOptions): { url: string; agentKey: string } {
   return { url, agentKey };
 }
 
-function readAnswer(code: number, text: string): Answer {
+function readAnswer(code: number, text: string, path: string): Answer {
   let body: unknown;
   try {
     body = JSON.parse(text);
@@ -713,20 +1091,34 @@ function readAnswer(code: number, text: string): Answer {
   const { status, id, message } = isObject(body) ? body : ({} as Fields);
   if (code === 200 && typeof status === 'string' && typeof (id ?? message) === 'string') return body as Answer;
   const reason = field(field(body, 'error'), 'message');
+  const option = typeof reason === 'string' ? findNewOption(code, reason, path) : undefined;
+  if (option !== undefined) throw invalid(`this Mandate is too old for ${option}. Tell the user to upgrade it.`);
   if (typeof reason === 'string' && code !== 404) throw invalid(reason);
   throw invalid(`the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`);
 }
 
+/** Returns the option that a server has refused because it does not know it. */
+function findNewOption(code: number, reason: string, path: string): string | undefined {
+  if (path === '/watched' && code === 404) return 'the option watch';
+  if (code !== 400) return undefined;
+  if (/\bcontext(?:Failed)?: unknown field/.test(reason)) return 'the option context';
+  return reason.includes('repeatable: must be true or false, given "ask"') ? "repeatable: 'ask'" : undefined;
+}
+
 /** Refuses what JSON would change, because approvers must see the arguments that the tool gets. */
+function stringify(body: unknown): string {
+  return JSON.stringify(body, (name, value: unknown) => {
+    const type = typeOf(value);
+    const isFinite = type === 'Number' && Number.isFinite(value);
+    if (isFinite || ['Object', 'Array', 'String', 'Boolean', 'Null', 'Undefined'].includes(type)) return value;
+    throw new TypeError(`${name} is ${type === 'Number' ? String(value) : `a ${type}`}`);
+  });
+}
+
 function toJson(body: Fields, maxBytes: number): string {
   let text: string;
   try {
-    text = JSON.stringify(body, (name, value: unknown) => {
-      const type = Object.prototype.toString.call(value).slice(8, -1);
-      const isFinite = type === 'Number' && Number.isFinite(value);
-      if (isFinite || ['Object', 'Array', 'String', 'Boolean', 'Null', 'Undefined'].includes(type)) return value;
-      throw new TypeError(`${name} is ${type === 'Number' ? String(value) : `a ${type}`}`);
-    });
+    text = stringify(body);
   } catch (error) {
     const [reason] = String(field(error, 'message')).split('\n');
     throw invalid(`the arguments are not JSON (${reason}). Use only text, numbers, booleans, lists and objects.`);
@@ -738,6 +1130,47 @@ function toJson(body: Fields, maxBytes: number): string {
 
 function invalid(reason: string): CallError {
   return new CallError('invalid', reason.startsWith('Not executed') ? reason : `Not executed: ${reason}`);
+}
+
+const MAX_WARNINGS = 100;
+const warned = new Set<string>();
+
+function warn(text: string): void {
+  // oxlint-disable-next-line no-console
+  console.error(`Mandate: ${text.replaceAll(/\p{Cc}+/gu, ' ')}`);
+}
+
+function warnOnce(text: string): void {
+  if (warned.size < MAX_WARNINGS && warned.size < warned.add(text).size) warn(text);
+}
+
+/** Returns the text of anything that can be thrown. */
+function toText(error: unknown): string {
+  const message = field(error, 'message') ?? error;
+  const text = tryTo(() => (isObject(message) ? JSON.stringify(message) : String(message)));
+  return (text ?? 'an error without a text').slice(0, 1_000);
+}
+
+/** Returns undefined if the work throws. */
+function tryTo<Result>(work: () => Result): Result | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
+
+/** Lets the program end before a timer fires. Returns false outside of Node and its relatives. */
+function unref(timer: unknown): boolean {
+  return isObject(timer) && 'unref' in timer && Boolean(invoke(timer, 'unref')) && typeof process !== 'undefined';
+}
+
+function typeOf(value: unknown): string {
+  return Object.prototype.toString.call(value).slice(8, -1);
+}
+
+function isThenable(value: unknown): value is PromiseLike<unknown> {
+  return typeof field(value, 'then') === 'function';
 }
 
 function isObject(value: unknown): value is Fields {
@@ -762,7 +1195,7 @@ function copyWith(tool: Fields, changes: Fields): unknown {
 }
 
 function isStreaming(run: unknown): boolean {
-  return Object.prototype.toString.call(run) === '[object AsyncGeneratorFunction]';
+  return typeOf(run) === 'AsyncGeneratorFunction';
 }
 
 function isStream(value: unknown): value is AsyncIterable<unknown, unknown> {

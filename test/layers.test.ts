@@ -33,6 +33,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   client: ['store', 'config'],
   // The role `mail` has neither a database nor keys.
   mailbox: ['store'],
+  // The relay also runs in the pipe of each session, so it loads as little as possible.
+  mcp: [TEMPORAL, /^zod$/, 'store', 'activities'],
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],
@@ -102,6 +104,15 @@ it('the hook loads no schemas, and the languages of rules and conditions only on
 
   expect(loaded).toContain('judge/rule-set.ts');
   expect([...loaded].filter((each) => /^(?:@marcbachmann\/cel-js|yaml|zod)$/.test(each))).toEqual([]);
+});
+
+it('the pipe of an MCP session loads no schemas, no SDK and no judge', () => {
+  const loaded = new Set(['cli/mcp/mcp.ts']);
+  for (const file of loaded)
+    for (const { from, to, typesOnly, isLater } of imports) if (from === file && !typesOnly && !isLater) loaded.add(to);
+
+  expect(loaded).toContain('mcp/relay.ts');
+  expect([...loaded].filter((each) => /^(?:@m|yaml|zod|undici|judge\/rule-set)/.test(each))).toEqual([]);
 });
 
 function shown(some: readonly Import[]): string[] {

@@ -19,6 +19,7 @@ import { startPageServer } from '../src/server/server.ts';
 import { createOneTimeSignInToken } from '../src/server/sign-in/session.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { openMandate } from './support/open-mandate.ts';
+import { fillCalls, spreadAges } from './support/page-calls.ts';
 import { fillPage } from './support/page-example.ts';
 import { fillHistory } from './support/page-history.ts';
 import { CART_DIFF, RecordedStage } from './support/review.ts';
@@ -38,11 +39,11 @@ const LOOKS: readonly Look[] = [
 /** The pictures in the documents. */
 const SHOWN: readonly (readonly [screen: string, look: Look, file: string])[] = [
   ['overview', { name: '', viewport: { width: 1280, height: 1380 } }, 'overview.png'],
-  ['inbox', { name: '', viewport: { width: 1280, height: 720 } }, 'inbox.png'],
-  ['comment', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
+  ['inbox', { name: '', viewport: { width: 1280, height: 1040 } }, 'inbox.png'],
+  ['titled', { name: '', viewport: { width: 1280, height: 800 } }, 'request.png'],
   ['review', { name: '', viewport: { width: 1280, height: 920 } }, 'review.png'],
   ['run', { name: '', viewport: { width: 1280, height: 800 }, colorScheme: 'dark' }, 'run.png'],
-  ['request', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
+  ['tool', { name: '', viewport: { width: 390, height: 760 }, colorScheme: 'dark' }, 'phone.png'],
 ];
 
 const HOOK_SECRET = 'secret-of-the-hooks';
@@ -56,7 +57,7 @@ const project = path.join(folder, 'storefront');
 await mkdir(project);
 await writeFile(
   path.join(project, 'mandate.rules.yaml'),
-  'wait: 1s\ndeny: [skip-checks]\nask: [publish, npm run release]\n',
+  'wait: 1s\ndeny: [skip-checks]\nask: [publish, npm run release, { tool: github/create_issue }]\n',
 );
 const binary = await ensureTemporal({
   env: process.env,
@@ -95,8 +96,10 @@ try {
   const screens: Record<string, string> = {
     ...(await fillPage(world)),
     ...(await makeAgentCalls()),
+    ...(await fillCalls(world, folder)),
     review: await askForReview(),
   };
+  await spreadAges(world);
   if (into === undefined) {
     for (const [screen, look, file] of SHOWN) await take(browser, look, { [file]: screens[screen] ?? '/' }, images);
   } else {
@@ -124,23 +127,32 @@ async function takeEachLook(screens: Readonly<Record<string, string>>, to: strin
 
 /** Makes the calls of a session of Claude Code. Returns the paths of its screens. */
 async function makeAgentCalls(): Promise<Readonly<Record<string, string>>> {
-  for (const command of ['git commit --no-verify -m wip', 'npm test', 'npm publish --access public']) {
+  const commands = ['git commit --no-verify -m wip', 'npm test', 'npm publish --access public'];
+  const issue = { owner: 'kestrel', repo: 'storefront', title: 'Totals are not rounded', labels: ['bug'] };
+  for (const call of [
+    ...commands.map((command) => ({ tool_name: 'Bash', tool_input: { command } })),
+    { tool_name: 'mcp__github__create_issue', tool_input: issue },
+  ]) {
     await fetch(`http://127.0.0.1:${server.port}/agent-calls`, {
       method: 'POST',
       headers: { Authorization: `Bearer ${HOOK_SECRET}`, 'X-Agent-Client': 'claude' },
       body: JSON.stringify({
         session_id: '3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10',
         cwd: project,
-        tool_name: 'Bash',
-        tool_input: { command },
+        ...call,
       }),
     });
   }
-  const [request] = await store.requests
+  const [request, mcp] = await store.requests
     .listInbox({ who: 'ana', limit: 100 })
     .then((rows) => rows.filter(({ kind }) => kind === TOOL_CALL));
   const session = '/sessions/claude/3f2a1b9c-7d4e-4c11-9a55-0c2d8e6f7a10';
-  return { call: `/requests/${request?.requestId ?? ''}`, sessions: '/sessions', session };
+  return {
+    call: `/requests/${request?.requestId ?? ''}`,
+    mcp: `/requests/${mcp?.requestId ?? ''}`,
+    sessions: '/sessions',
+    session,
+  };
 }
 
 /** Asks for the review of a recorded change, and returns the path of its request. */
@@ -162,6 +174,8 @@ async function take(
 ): Promise<void> {
   const context = await from.newContext(look);
   const page = await context.newPage();
+  // The machine may be busy with other work.
+  page.setDefaultTimeout(300_000);
   const url = `http://127.0.0.1:${server.port}`;
   await page.goto(`${url}/sign-in#${await createOneTimeSignInToken('ana', store)}`);
   await page.getByRole('button', { name: 'Sign in' }).click();

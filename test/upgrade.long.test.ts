@@ -2,10 +2,12 @@ import { readFile, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
+import { createMandate } from '../src/client.ts';
 import { startMandate } from './support/mandate.ts';
 import type { Mandate } from './support/mandate.ts';
 import { startReceiver } from './support/receiver.ts';
 import type { Receiver } from './support/receiver.ts';
+import { startScriptedTask } from './support/scripted-task.ts';
 import { startTemplate, TEMPLATES } from './support/templates.ts';
 import type { TemplateRun } from './support/templates.ts';
 
@@ -39,4 +41,18 @@ it('runs that wait for people under the last release complete under the current 
 
   expect(reports).toHaveLength(TEMPLATES.length + 1);
   expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
+});
+
+it('a task that waits for its review under the last release gets another round, and is pushed', async () => {
+  await mandate.rest();
+  await mandate.work(undefined, lastRelease);
+  const task = await startScriptedTask(mandate, ['echo 2 > cart.js; say Round', 'echo 3 > cart.js; say Round']);
+  const { requestId } = await task.nextRequest();
+
+  await mandate.rest();
+  await mandate.work(undefined, inject('workflowBundle'));
+  await createMandate(mandate.client).decide(requestId, { by: 'ana', verdict: 'reject', reason: 'Request changes: 3' });
+  await task.decideNext();
+
+  expect([(await task.result()).status, task.pushed('cart.js')]).toEqual(['completed', '3']);
 });

@@ -14,7 +14,6 @@ import { createRunEventPoller } from './run/event-reader.ts';
 
 // Temporal accepts at most 2 MiB, and shorter pages are more useful.
 const MAX_PAGE_CHARACTERS = 256 * 1_024;
-const MAX_UNKNOWNS = 200;
 const MAX_EFFECTS = 200;
 const MAX_ENTRIES = 300;
 
@@ -43,21 +42,18 @@ export function createReadActivities({
       const isWaiting = question !== undefined && !isEnded(question.approval);
       const undelivered = isWaiting ? await store.notifications.describeUnreachedApprovers(requestId) : undefined;
       const item = question && toInboxItem(state, question);
+      const review = item && (await readReview(item, store));
+      const facts = item && draft?.call && (await store.callLog.getFacts(requestId));
       return {
         workflowId,
-        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review: await readReview(item, store) }) } }),
+        ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts }) } }),
         ...(draft === undefined ? {} : { outcome: toDispatchOutcome(draft, question !== undefined) }),
       };
     },
 
     readIds: (query) => store.findIds(query),
 
-    async readUnknowns() {
-      const states = await store.requests.listStates({ openStatus: 'needs_reconciliation', limit: MAX_UNKNOWNS });
-      return states.flatMap(({ draft, question }) =>
-        draft === undefined ? [] : [toDispatchOutcome(draft, question !== undefined)],
-      );
-    },
+    readUnknowns: () => store.unknownCalls.list(),
 
     async readRuns(query) {
       return limitToAnswerSize(await store.runs.listRuns(query));

@@ -1,13 +1,15 @@
 import { summarizeCall } from '../activities/kinds/tool-call.ts';
 import type { Action } from '../contract/action.ts';
+import { ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import type { ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { identifyCall } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { findEdits, identifyCall } from '../policy/call/call-request.ts';
+import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
 import { citeRuling } from './ruling.ts';
@@ -22,6 +24,12 @@ export interface Entrance {
   isDecidedFor(request: CallRequest): boolean;
   /** Returns whether people have approved an equal call for the rest of this call's session. */
   isGrant?(request: CallRequest): boolean;
+  /** Set if people can approve the tool, with any arguments, for the rest of the session. */
+  readonly offersSession?: true;
+  /** Set if a call id can be that of an earlier call. */
+  readonly mayReuseId?: true;
+  /** Set if a call that meets an unknown outcome waits for its settlement, as it would for an approval. */
+  readonly awaitsSettlement?: true;
 }
 
 export interface Description {
@@ -62,10 +70,10 @@ export interface Call {
   readonly question: CallQuestion;
 }
 
-/** `user` decides if neither the entrance nor the rules name approvers. */
+/** `approvers` decide if neither the entrance nor the rules name approvers. */
 export function createCall(
   { agent, given, entrance, connection }: Pick<Call, 'agent' | 'given' | 'entrance' | 'connection'>,
-  user: string | undefined,
+  approvers: { readonly id: string }[],
 ): Call {
   const { session, tool, input, attempt } = given;
   const { sessionId = `${agent}/${session}`, folder = '', target, question } = entrance.describe();
@@ -86,8 +94,8 @@ export function createCall(
       requester: agent,
       actingAgent: agent,
       run: codingAgentSessionLedgerRun(sessionId),
-      irreversible: true,
-      ...(user !== undefined && { approvers: [{ id: user }] }),
+      irreversible: false,
+      ...(approvers.length > 0 && { approvers }),
       ...question,
       context: { agent, session: sessionId, ...question?.context },
     },
@@ -95,24 +103,58 @@ export function createCall(
 }
 
 /** Returns the request to people under the terms of a ruling. */
-export function toQuestion({ question }: Call, { terms }: Ruling): CallQuestion {
-  const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds, editable } = terms;
-  return { ...question, ...omitUndefined({ approvers, timeoutSeconds, editable }), rule: { ...question.rule, quorum } };
+export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuestion {
+  const { terms, title, lineText, offersSession, isIrreversible: irreversible } = ruling;
+  const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds } = terms;
+  const editable = offersSession ? [...(terms.editable ?? []), ALLOWED_FOR] : terms.editable;
+  const undo = irreversible === false ? 'yes' : undefined;
+  const isTitled = title !== undefined || undefined;
+  const hasFacts = given.context !== undefined || undefined;
+  return {
+    ...question,
+    ...omitUndefined({ approvers, timeoutSeconds, editable, irreversible, title }),
+    rule: { ...question.rule, quorum },
+    context: { ...question.context, ...omitUndefined({ lineText, undo, isTitled, hasFacts, offersSession }) },
+  };
+}
+
+/** Returns a call whose request is about the arguments as approvers have changed them. */
+export function withEdits(call: Call, edits: JsonObject): Call {
+  const payload = { ...call.given.input, ...edits };
+  const title = summarizeCall(call.given.tool, payload);
+  return { ...call, action: { ...call.action, payload }, question: { ...call.question, title } };
+}
+
+/** Returns whether the arguments identify a call. Otherwise its key does, or a hook's session can repeat it. */
+export function canHaveTwins({ given, action }: Call): boolean {
+  return given.key === undefined && !isHookCall(action);
+}
+
+/** Returns the identity of a call with the arguments of its action, if approvers have changed them. */
+export function identifyEdited(call: Call, draft: CallDraft): string | undefined {
+  const edits = canHaveTwins(call) ? findEdits(draft) : undefined;
+  return edits && identifyCall(call.agent, { ...call.given, input: { ...call.given.input, ...edits } });
+}
+
+export function digestContext({ given: { context } }: Call): string | undefined {
+  return context && digestOf(context);
 }
 
 /** Returns what an action stores of a call and its ruling. */
 export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repetition'> {
   const { identity, sessionId, folder, callId, given } = call;
-  const { concern, rules, serverTool, followsApplied } = ruling;
-  const ruled = { ...citeRuling(ruling), concern, rules, serverTool, followsApplied };
+  const { concern, rules, followsApplied, doneAt, offersSession } = ruling;
+  const serverTool = rules === undefined ? undefined : ruling.serverTool;
+  const judged = { concern, rules, serverTool, followsApplied, doneAt, offersSession };
+  const ruled = { ...citeRuling(ruling), ...judged, contextDigest: digestContext(call) };
   return { identity, sessionId, folder, callId, store: given.store, question: toQuestion(call, ruling), ...ruled };
 }
 
 /** Returns a call as its session lists it. */
 export function toRecord(
   { sessionId }: Call,
-  { question, folder, rule, line, rulesVersion, because }: Omit<CallState, 'repetition'>,
+  { question, folder, rule, line, rulesVersion, because, contextDigest }: Omit<CallState, 'repetition'>,
 ): Omit<RecordedCall, 'id' | 'result'> {
-  const decided = { rule, line, rulesVersion, because };
+  const decided = { rule, line, rulesVersion, because, contextDigest };
   return { sessionId, folder, time: new Date().toISOString(), call: question.title, ...decided };
 }

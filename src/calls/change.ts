@@ -49,11 +49,14 @@ export async function saveUpdate(
   return version === null ? 'changed' : { ...stored, version, state: update.state };
 }
 
-const UNIQUE_VIOLATION = '23505';
+const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_UNIQUE'];
 
-/** PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert a new action first. */
+/**
+ * PostgreSQL cannot lock a row that does not exist yet, so an equal call may insert a new action first. And the action
+ * of another call may claim the same arguments first.
+ */
 export function yieldToEqualCall(error: unknown): 'changed' {
-  if (getErrorCode(error) === UNIQUE_VIOLATION) return 'changed';
+  if (UNIQUE_VIOLATIONS.includes(getErrorCode(error))) return 'changed';
   throw error;
 }
 

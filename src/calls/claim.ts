@@ -8,12 +8,14 @@ import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts'
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
+import { canHaveTwins, digestContext, identifyEdited } from './call.ts';
 import type { Call } from './call.ts';
 import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall } from './change.ts';
 import type { Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { GIVEN_BACK, isGivenBack, leaveUnanswered, LOST_CLAIM } from './give-back.ts';
+import { listFactRecords } from './log.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget } from './ruling.ts';
 import type { Ruling } from './ruling.ts';
@@ -56,6 +58,12 @@ async function saveClaim(
   const claim = toClaimRequest(before, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
   const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
+  const claimed = {
+    contextDigest: digestContext(call),
+    editedIdentity: identifyEdited(call, draft),
+    isSole: (canHaveTwins(call) && given.repeatable === false) || undefined,
+    isReversible: ruling.isIrreversible === false || undefined,
+  };
   const claiming = deps.store.requests.claimRequestEffect(
     { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
     claim,
@@ -68,14 +76,15 @@ async function saveClaim(
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
-        return { holder, callId, sessionId, store: given.store, rule, line, rulesVersion, because };
+        return { holder, callId, sessionId, store: given.store, rule, line, rulesVersion, because, ...claimed };
       });
+      if (unsaved === undefined) update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);
       return update;
     },
     unsaved && { ...action, unsaved },
   );
-  const version = await (unsaved === undefined ? claiming : claiming.catch(yieldToEqualCall));
+  const version = await claiming.catch(yieldToEqualCall);
   return version === 'changed' ? version : { ...action, version, state };
 }
 
@@ -122,7 +131,8 @@ export async function hidesLostClaim(ended: StoredCall, deps: CallDeps): Promise
 function permitStart({ state: { requestId: id, draft } }: StoredCall): CallAnswer {
   const withinMs = Math.min(START_WITHIN_MS, draft.request.timeoutSeconds * 1_000);
   const startWithinMs = Math.max((draft.begunAtMs ?? 0) + withinMs - Date.now(), 0);
-  return { status: 'run', id, ...omitUndefined({ edits: findEdits(draft) }), startWithinMs };
+  const more = omitUndefined({ edits: findEdits(draft), reversible: draft.call.isReversible });
+  return { status: 'run', id, ...more, startWithinMs };
 }
 
 /** An earlier claim of the action is not in the database, so the database was restored. */

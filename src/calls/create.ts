@@ -3,17 +3,18 @@ import type { CallAnswer } from '../contract/call/call.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { deriveCallId } from '../policy/call/call-request.ts';
+import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
 import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toCallState } from './call.ts';
+import { toCallState, withEdits } from './call.ts';
 import type { Call } from './call.ts';
 import { buildCallUpdate, createCaller, yieldToEqualCall } from './change.ts';
 import type { Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
+import { listCreationRecords } from './log.ts';
 import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
 import { inherit, meetExisting } from './successor.ts';
@@ -30,12 +31,13 @@ const USABLE_SECONDS = 86_400;
  * `isSavedLater`, its claim saves it, which spares a transaction.
  */
 export async function createAction(
-  call: Call,
-  { latest, grant, ruling, isSavedLater }: Extract<CallStep, { do: 'create' }>,
+  given: Call,
+  { latest, grant, ruling, edits, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
   const before = latest?.state;
+  const call = edits === undefined ? given : withEdits(given, edits);
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
     const action = buildAction(call, ruling, repetition, { before, grant });
     const inserted = isSavedLater ? action : await insertAction(action, deps);
@@ -47,7 +49,7 @@ export async function createAction(
 function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Predecessors): Required<StoredCall> {
   const id = deriveCallId(call.identity, repetition);
   const nowMs = Date.now();
-  const state = { ...toCallState(call, ruling), repetition };
+  const state = { ...toCallState(call, ruling), repetition, edits: findChanges(call.given.input, call.action.payload) };
   const created = createDraft(toDispatch(id, call, state.question), nowMs);
   const draft = { ...created, call: state };
   const request = inherit(
@@ -60,6 +62,7 @@ function buildAction(call: Call, ruling: Ruling, repetition: number, earlier: Pr
     changing.recordCreation(ruling.verdict !== 'allow', approvedIn);
     if (ruling.verdict === 'allow' && approvedIn === undefined) changing.approveWithoutAsking();
   });
+  update.changes.judged.push(...listCreationRecords(id, call, ruling));
   const opening = { execution: NO_WORKFLOW, given: call.identity };
   return { ...opening, version: 1, lastCall: '', state: update.state, unsaved: update.changes };
 }

@@ -1,6 +1,7 @@
 import type { Client } from '@temporalio/client';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
+import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import type { Store } from '../store/open.ts';
 import type { ApprovalRulesDeps } from '../activities/approval/approval-rules.ts';
@@ -13,7 +14,7 @@ export interface OutcomeDeps {
 }
 
 /** What governs calls. It needs no executor and no draft key, because the callers execute their tools. */
-export interface CallDeps extends OutcomeDeps, Omit<ApprovalRulesDeps, 'store'> {
+export interface CallDeps extends OutcomeDeps, DefaultApprovers, Omit<ApprovalRulesDeps, 'store'> {
   readonly tierRules: TierRules;
   /** Returns the current rules of an agent with a key. Default: none, so that every call asks. */
   readonly loadRules?: ((agent: string) => Promise<LoadedRules>) | undefined;
@@ -21,6 +22,4 @@ export interface CallDeps extends OutcomeDeps, Omit<ApprovalRulesDeps, 'store'> 
   readonly loadAppliedRules?: ((agent: string) => Promise<LoadedRules | undefined>) | undefined;
   /** Compares the database with Temporal before the first call. Workers do this when they start. */
   readonly checkRestore?: () => Promise<void>;
-  /** The person who decides if no rule names approvers. */
-  readonly user?: string | undefined;
 }

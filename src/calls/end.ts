@@ -1,17 +1,19 @@
 import { randomUUID } from 'node:crypto';
 import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import { isHookCall } from '../contract/dispatch/subject.ts';
 import { explainToolDenial } from '../judge/tool-rules.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import { identifyCall, isUnclaimed } from '../policy/call/call-request.ts';
+import { findEdits, identifyCall, isUnclaimed } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import type { Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toCallState, toRecord } from './call.ts';
+import { toCallState, toRecord, withEdits } from './call.ts';
 import type { Call } from './call.ts';
 import { changeCall, saveUpdate } from './change.ts';
 import type { Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
+import { toLoggedCall } from './log.ts';
 import type { Ruling } from './ruling.ts';
 import { tellWorkflow } from './workflow.ts';
 
@@ -27,9 +29,14 @@ export async function denyCall(
   const kept = ruling.isFaulty === true ? action : undefined;
   if (action !== undefined && kept === undefined && (await withdrawAction(action, ruling, deps)) === 'changed')
     return 'changed';
-  const record = toRecord(call, toCallState(call, ruling));
-  await deps.store.agentSessions.recordCall({ ...record, result: 'denied', id: randomUUID() });
-  return { status: 'denied', ...(kept && { id: kept.state.requestId }), message: explainToolDenial(ruling) };
+  const id = randomUUID();
+  const edits = action === undefined || isHookCall(call.action) ? undefined : findEdits(action.state.draft);
+  const judged = edits === undefined ? call : withEdits(call, edits);
+  if (!isHookCall(call.action) && ruling.isFaulty !== true)
+    await deps.store.callLog.add({ call: toLoggedCall(id, judged, ruling) });
+  await deps.store.agentSessions.recordCall({ ...toRecord(call, toCallState(judged, ruling)), result: 'denied', id });
+  const changed = edits === undefined ? '' : `An approver changed these arguments: ${JSON.stringify(edits)}. `;
+  return { status: 'denied', ...(kept && { id: kept.state.requestId }), message: changed + explainToolDenial(ruling) };
 }
 
 export async function withdrawDenied(agent: string, call: ToolCall, denial: Denial, deps: CallDeps): Promise<void> {

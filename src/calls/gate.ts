@@ -1,8 +1,16 @@
 import { validateActionSize } from '../activities/dispatch/admission.ts';
-import type { CallAnswer, CallOutcome, OutcomeAnswer, ToolCall } from '../contract/call/call.ts';
+import type {
+  CallAnswer,
+  CallOutcome,
+  OutcomeAnswer,
+  ToolCall,
+  WatchAnswer,
+  WatchedCall,
+} from '../contract/call/call.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
+import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { passToPeople } from './ask.ts';
@@ -21,7 +29,9 @@ import type { CallStep, Progress } from './next.ts';
 import { createRecheck } from './recheck.ts';
 import { findCall, markOverdue, reportOutcome, tellOutcome } from './report.ts';
 import type { Ruling } from './ruling.ts';
+import { answerCall, blockCall } from './tell.ts';
 import { Wait } from './wait.ts';
+import { watchCall } from './watch.ts';
 
 /** The one way by which the calls of frameworks, MCP servers and coding agents are approved and claimed. */
 export interface Calls {
@@ -31,6 +41,8 @@ export interface Calls {
    */
   govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
+  /** Records what would have become of a call that an agent has executed without asking. */
+  watch(agent: string, call: WatchedCall): Promise<WatchAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
   withdraw(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
   /** Withdraws the requests of absent agents that changed rules deny. Call it at intervals. */
@@ -56,10 +68,18 @@ export function createCalls(deps: CallDeps): Calls {
         checked = undefined;
         throw error;
       }));
-      return passGate(createCall({ agent, given, connection, entrance }, deps.user), deps);
+      return passGate(createCall({ agent, given, connection, entrance }, listDefaultApprovers(deps)), deps);
     },
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
+
+    watch: (agent, call) =>
+      watchCall(
+        agent,
+        call,
+        createFrameworkEntrance(call, () => loadRules(agent)),
+        deps,
+      ),
 
     withdraw: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
 
@@ -90,7 +110,8 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
     for (let progress: Progress = {}; ;) {
       const facts = await readFacts(call, progress, deps);
       const step = nextCallStep(call, facts, Date.now());
-      if ('ruling' in step && step.ruling.source !== undefined) await storeProjectRules(step.ruling.source, deps.store);
+      if (step.do !== 'wait' && 'ruling' in step && step.ruling.source !== undefined)
+        await storeProjectRules(step.ruling.source, deps.store);
       const result = await takeStep(step, call, wait, deps);
       if (result !== 'changed' && 'status' in result) return result;
       progress = remember(progress, step, result);
@@ -117,7 +138,7 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'withdraw':
       return withdrawRequest(step.action, deps);
     case 'wait':
-      return wait.forChange(step.action);
+      return wait.forChange(step.action, step.ruling);
     case 'end':
       return endAction(step.action, step.obstacle, deps);
     case 'ask':
@@ -129,7 +150,9 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
     case 'mark overdue':
       return markOverdue(step.action.state, deps).then(() => 'changed');
     case 'tell outcome':
-      return tellOutcome(step.action, call.callId, deps);
+      return answerCall(call, step.action, deps);
+    case 'block':
+      return blockCall(call, step.action, wait, deps);
   }
 }
 
@@ -139,8 +162,13 @@ export function remember(before: Progress, step: CallStep, result: Changed): Pro
   const action = written ?? ('action' in step ? step.action : undefined);
   // An equal call may save its own action under this id, which must not become the action of this call.
   if (action?.unsaved !== undefined) return { ...before, written, mustSave: true };
+  // After the answer that nothing happened, a blocked call runs.
+  if (step.do === 'block') return { hasWaited: true };
   const joinedId = action?.state.requestId ?? before.joinedId;
+  const hasWaited = before.hasWaited === true || step.do === 'wait';
   const hasTried = step.do === 'wait' || (step.do === 'claim' && written !== undefined);
-  if (step.do !== 'withdraw') return { ...before, joinedId, written, triedId: hasTried ? joinedId : before.triedId };
-  return { joinedId, withdrawnFor: written === undefined ? before.withdrawnFor : step.terms };
+  const triedId = hasTried ? joinedId : before.triedId;
+  if (step.do !== 'withdraw') return { ...before, joinedId, written, triedId, hasWaited };
+  if (written === undefined) return { joinedId, hasWaited, withdrawnFor: before.withdrawnFor };
+  return { joinedId, hasWaited, withdrawnFor: step.terms, carriedEdits: step.edits };
 }

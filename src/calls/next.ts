@@ -1,9 +1,18 @@
 import { explainStop } from '../activities/agent/calls/explain.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
+import type { JsonObject } from '../contract/json.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import { isFreeEdit } from '../judge/tool-rules.ts';
-import { describeCall, describeConflict } from '../policy/call/answer.ts';
-import { getDueMs, isAllowedByLine, isUnclaimed } from '../policy/call/call-request.ts';
+import { describeConflict, NO_CONTEXT } from '../policy/call/answer.ts';
+import {
+  deriveCallId,
+  digestAsRequested,
+  findEdits,
+  getDueMs,
+  isAllowedByLine,
+  isUnclaimed,
+} from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { findObstacle } from '../policy/dispatch/obstacle.ts';
@@ -28,6 +37,10 @@ export interface Progress {
   readonly mustSave?: true;
   /** The terms for which the call has last withdrawn a request. */
   readonly withdrawnFor?: string | undefined;
+  /** The edits of the withdrawn request, about which people are asked again. */
+  readonly carriedEdits?: JsonObject | undefined;
+  /** Set once the call has waited, so that its context is old. */
+  readonly hasWaited?: boolean | undefined;
 }
 
 export interface CallFacts extends Progress {
@@ -38,6 +51,10 @@ export interface CallFacts extends Progress {
   readonly latest?: StoredCall | undefined;
   /** The request whose approval lasts for the call's session. A new action inherits it. */
   readonly grant?: CallRequest | undefined;
+  /** The latest action that has executed the same arguments. */
+  readonly twin?: StoredCall | undefined;
+  /** Set in place of `ruling` if the call's context must not decide about the action. */
+  readonly isStale?: true;
   /** Set until the action is claimed or has ended. */
   readonly ruling?: Ruling;
   /** Set while the action is approved. */
@@ -57,13 +74,22 @@ export type CallStep =
       readonly latest: StoredCall | undefined;
       readonly grant: CallRequest | undefined;
       readonly ruling: Ruling;
+      readonly edits: JsonObject | undefined;
       readonly isSavedLater: boolean;
     }
-  | { readonly do: 'withdraw'; readonly action: StoredCall; readonly terms: string }
+  | {
+      readonly do: 'withdraw';
+      readonly action: StoredCall;
+      readonly terms: string;
+      readonly edits?: JsonObject | undefined;
+    }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
   | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
   | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }
-  | { readonly do: 'wait' | 'repeat claim' | 'mark overdue' | 'tell outcome'; readonly action: StoredCall };
+  | { readonly do: 'wait'; readonly action: StoredCall; readonly ruling?: Ruling }
+  | { readonly do: 'repeat claim' | 'mark overdue' | 'tell outcome' | 'block'; readonly action: StoredCall };
+
+const IRREVERSIBLE = 'irreversible';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallStep {
@@ -72,6 +98,9 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
     return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
   if (action !== undefined && isConflict(action.state, call))
     return { do: 'answer', answer: describeConflict(action.state) };
+  if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
+    return { do: 'answer', answer: NO_CONTEXT };
+  if (facts.isStale === true) return toLookUp(call, facts, nowMs);
   if (ruling?.verdict === 'deny') return { do: 'deny', action, ruling };
   if (action === undefined) return toCreation(call, facts, ruling as Ruling);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
@@ -79,8 +108,8 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   const terms = findNewTerms(call, action.state, ruling);
   // Two callers with different rules would otherwise withdraw each other's requests without end.
   if (terms !== undefined && (approval !== undefined || terms !== facts.withdrawnFor))
-    return { do: 'withdraw', action, terms };
-  if (approval === undefined || isDeferred(action.state, facts, nowMs)) return { do: 'wait', action };
+    return { do: 'withdraw', action, terms, edits: findCarriedEdits(call, action.state, terms) };
+  if (approval === undefined || isDeferred(action.state, facts, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return { do: 'end', action, obstacle };
@@ -90,22 +119,38 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
   if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
   if (approval.isOverBudget) return { do: 'ask', action, ruling };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
-  const { deferred: _deferred, ...ready } = action.state.draft;
-  return { do: 'answer', answer: describeCall({ ...action.state, draft: ready }, call.callId) };
+  return toReady(action.state.requestId, findEdits(action.state.draft));
 }
 
-function toCreation({ holder }: Call, { latest, grant, mustSave }: CallFacts, ruling: Ruling): CallStep {
+/** Sends a caller back to look up its context, unless the action has to wait anyway. */
+function toLookUp({ identity }: Call, facts: CallFacts, nowMs: number): CallStep {
+  const { action, latest, carriedEdits } = facts;
+  if (action === undefined) return toReady(latest?.state.requestId ?? deriveCallId(identity, 0), carriedEdits);
+  const { requestId, draft } = action.state;
+  const mustWait = draft.status === 'pending' || isDeferred(action.state, facts, nowMs);
+  return mustWait ? { do: 'wait', action } : toReady(requestId, findEdits(draft));
+}
+
+function toReady(id: string, edits: JsonObject | undefined): CallStep {
+  return { do: 'answer', answer: { status: 'ready', id, ...omitUndefined({ edits }) } };
+}
+
+function toCreation({ holder }: Call, { latest, grant, mustSave, carriedEdits }: CallFacts, ruling: Ruling): CallStep {
+  // The action must outlast this request if the caller has to look up the context of inherited edits.
+  const mayInheritEdits = latest !== undefined && findEdits(latest.state.draft) !== undefined;
   return {
     do: 'create',
     latest,
     grant,
     ruling,
-    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave,
+    edits: carriedEdits,
+    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave && !mayInheritEdits,
   };
 }
 
 function nextStepAfterClaim({ holder }: Call, action: StoredCall, nowMs: number): CallStep {
   const { draft } = action.state;
+  if (draft.status === 'needs_reconciliation' && draft.call.holder !== holder) return { do: 'block', action };
   if (draft.status !== 'executing') return { do: 'tell outcome', action };
   if (nowMs > getDueMs(draft)) return { do: 'mark overdue', action };
   return { do: draft.call.holder === holder ? 'repeat claim' : 'wait', action };
@@ -114,22 +159,29 @@ function nextStepAfterClaim({ holder }: Call, action: StoredCall, nowMs: number)
 function isConflict({ draft }: CallRequest, { given }: Call): boolean {
   if (given.key === undefined || (isFinalStatus(draft.status) && draft.status !== 'completed')) return false;
   // Retention removes the payloads, and keeps the digests.
-  return [draft.request.action, currentAction(draft)].every(
-    (action) => !draft.digests.includes(digestOf({ ...action, payload: given.input })),
-  );
+  const digests = [digestAsRequested(draft, given.input), digestOf({ ...currentAction(draft), payload: given.input })];
+  return digests.every((digest) => !draft.digests.includes(digest));
 }
 
 /** Returns the terms that the rules require now, if people were asked under weaker ones. */
 function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
   const { draft, question } = request;
   if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
+  // An approval for the session also answers the other calls of its tool that wait.
+  if (ruling.isGranted && draft.status === 'pending' && draft.call.offersSession) return 'granted';
   if (isUnrestricted(ruling)) return undefined;
+  if (ruling.isIrreversible === true && draft.call.question.irreversible !== true) return IRREVERSIBLE;
   const isEdited = draft.edited !== undefined;
   // The same test has accepted the edit. Approval rules are checked before the claim.
   if (isEdited && isFreeEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
   // The line of the edited arguments need not permit edits itself.
   const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
+}
+
+/** Returns the edits of a withdrawn request, if they can be the cause of its new terms. */
+function findCarriedEdits({ given }: Call, { draft }: CallRequest, terms: string): JsonObject | undefined {
+  return given.context !== undefined || terms === IRREVERSIBLE ? findEdits(draft) : undefined;
 }
 
 function isDeferred({ requestId, draft: { deferred } }: CallRequest, { triedId }: Progress, nowMs: number): boolean {

@@ -5,6 +5,7 @@ import { judgeCall } from '../judge/rule-set.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool } from '../judge/tool-rules.ts';
 import type { ToolJudgement } from '../judge/tool-rules.ts';
+import { getArguments } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall } from '../policy/call/repeated-call.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
@@ -33,11 +34,11 @@ export function createRecheck(deps: CallDeps): () => Promise<void> {
 /** Returns undefined if the rules are the same or faulty, or if only the caller can judge the call. */
 async function judgeAgain(
   request: CallRequest,
-  { loadRules, loadAppliedRules }: CallDeps,
+  { loadRules, loadAppliedRules, store }: CallDeps,
 ): Promise<ToolJudgement | undefined> {
   const { draft, question } = request;
   const call = readRepeatedCall(request);
-  const { target, payload } = currentAction(draft);
+  const [{ target }, payload] = [currentAction(draft), getArguments(draft)];
   // A run keeps the rules of its start.
   if (call === undefined || 'run' in target) return undefined;
   const { tool, folder, isFromHook } = call;
@@ -45,7 +46,11 @@ async function judgeAgain(
     loaded !== undefined && loaded.faults === undefined && loaded.version !== draft.call.rulesVersion;
   if (!isFromHook && folder === '') {
     const loaded = await loadRules?.(draft.request.agent);
-    return isNew(loaded) ? judgeTool({ tool, input: payload }, loaded) : undefined;
+    if (!isNew(loaded)) return undefined;
+    const facts = await store.callLog.getFacts(request.requestId);
+    // The facts may be about the arguments before an edit.
+    if (facts !== undefined && draft.edited !== undefined) return undefined;
+    return judgeTool({ tool, input: payload, context: facts?.context }, loaded);
   }
   const applied = draft.call.followsApplied && (await loadAppliedRules?.(draft.request.agent));
   const byApplied =

@@ -5,6 +5,7 @@ import { sanitizeError } from '../lib/without-secrets.ts';
 import { describeCall } from '../policy/call/answer.ts';
 import { isCall } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
+import { describeOverdue } from '../policy/call/unknown-groups.ts';
 import { draftIdentity, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -81,8 +82,7 @@ export async function markUnknown(request: CallRequest, error: string, deps: Out
 }
 
 export function markOverdue(request: CallRequest, deps: OutcomeDeps): Promise<void> {
-  const { timeoutSeconds } = request.draft.request;
-  return markUnknown(request, `The agent did not report the outcome within ${timeoutSeconds} seconds.`, deps);
+  return markUnknown(request, describeOverdue(request.draft.request.timeoutSeconds), deps);
 }
 
 /** Marks calls without a timely report as unknown, and gives each call that has to wait a workflow. */

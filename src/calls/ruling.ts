@@ -1,9 +1,9 @@
 import type { Action } from '../contract/action.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { mergeTerms } from '../judge/rule-line.ts';
-import type { BudgetUse, LineTerms } from '../judge/rule-line.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import { describeLine, mergeTerms } from '../judge/rule-line.ts';
+import type { BudgetUse, FactPath, LineTerms, RuleLine } from '../judge/rule-line.ts';
+import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
 import type { Permission } from '../judge/rules.ts';
 import { satisfies } from '../judge/tool-rules.ts';
 import type { ToolJudgement } from '../judge/tool-rules.ts';
@@ -25,7 +25,7 @@ export interface RulesSource {
 /** What the rules say about a call now, at any entrance. */
 export interface Ruling extends Pick<
   CallState,
-  'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool' | 'followsApplied'
+  'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool' | 'followsApplied' | 'doneAt' | 'offersSession'
 > {
   readonly verdict: Permission;
   /** Missing if a hook on another machine has decided. */
@@ -37,13 +37,24 @@ export interface Ruling extends Pick<
   readonly isFaulty?: boolean;
   /** Set if the line allows the call, but a concern or an approval rule requires people. */
   readonly isRaised?: true;
+  /** Set if people have allowed the tool for the session. */
+  readonly isGranted?: true;
+  /** What the lines say, if a concern, an approval rule or an approval for the session has changed the verdict. */
+  readonly byLines?: Pick<Ruling, 'verdict' | 'rule' | 'line'>;
+  /** Unset if the line does not say. A hook has it in its question. */
+  readonly isIrreversible?: boolean | undefined;
+  readonly title?: string | undefined;
+  /** The deciding line as it is written. */
+  readonly lineText?: string | undefined;
+  /** The facts that the lines of the tool read. */
+  readonly facts?: readonly FactPath[];
 }
 
 /** Converts a judgement by the rules of a source. A call that no line matches asks. */
 export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTool?: ServerTool): Ruling {
   const { loaded } = source;
-  const { verdict, rule, line, because, terms, budget } = judgement;
-  const lines = loaded.rules.lines.filter(({ kind }) => kind === 'tool' || serverTool !== undefined);
+  const { verdict, rule, line, because, terms, budget, isIrreversible, title } = judgement;
+  const decided = line === undefined ? undefined : loaded.rules.lines.find((each) => each.line === line);
   return {
     verdict: verdict === 'unmatched' ? 'ask' : verdict,
     rule,
@@ -52,10 +63,27 @@ export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTo
     because,
     terms,
     budget,
+    isIrreversible,
+    title,
+    serverTool,
+    lineText: decided && describeLine(decided),
     isFaulty: loaded.faults !== undefined,
     // Workers judge the edits of approvers, and have no rules file.
-    ...(Boolean(terms.editable?.length) && { rules: JSON.stringify({ ...loaded.rules, lines }), serverTool }),
+    ...(Boolean(terms.editable?.length) && { rules: formatEditRules(loaded.rules, serverTool) }),
   };
+}
+
+/** No facts are known about edited arguments, so lines that read facts count in favour of an edit until its claim. */
+function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): string {
+  const lines = rules.lines
+    .filter(({ kind }) => kind === 'tool' || serverTool !== undefined)
+    .flatMap((line): RuleLine[] => {
+      if (line.facts === undefined) return [line];
+      const { facts: _facts, budget: _budget, ...plain } = line;
+      if (line.verdict === 'deny') return [];
+      return [{ ...plain, verdict: 'allow', when: 'true' }];
+    });
+  return JSON.stringify({ ...rules, lines });
 }
 
 /** Returns the fields by which a call names what has decided about it. */
@@ -73,7 +101,13 @@ export function raiseRuling(ruling: Ruling, action: Action, approvalRules: Minim
   const { allowNone, where } = minimumRuleForCall(approvalRules, action);
   if (ruling.verdict !== 'allow' || (allowNone && ruling.concern === undefined)) return ruling;
   const because = allowNone ? ruling.because : `an approval is required by ${where.join(' and ')}`;
-  return { ...ruling, verdict: 'ask', because, isRaised: true };
+  return { ...overrule(ruling, 'ask', because), isRaised: true };
+}
+
+/** Returns a ruling with another verdict than that of the lines. */
+export function overrule(ruling: Ruling, verdict: Permission, because: string): Ruling {
+  const { rule, line, byLines = { verdict: ruling.verdict, rule, line } } = ruling;
+  return { ...ruling, verdict, because, byLines };
 }
 
 /** Returns the budget that the claim of an action uses. Calls that people have approved use none. */
@@ -88,6 +122,12 @@ export function isUnrestricted({ verdict, budget }: Ruling): boolean {
 
 /** Returns a ruling that keeps the restrictions of a project's rules and of those that an operator has applied. */
 export function combineRulings(own: Ruling, applied: Ruling): Ruling {
+  const said = [own, applied].map(({ isIrreversible }) => isIrreversible);
+  const isIrreversible = said.includes(true) || (said.includes(undefined) ? undefined : false);
+  return { ...combineVerdicts(own, applied), isIrreversible };
+}
+
+function combineVerdicts(own: Ruling, applied: Ruling): Ruling {
   if (own.verdict === 'deny' || isUnrestricted(applied)) return own;
   if (applied.verdict === 'deny') return applied;
   if (isUnrestricted(own)) return { ...applied, terms: mergeTerms(applied.terms, { ...own.terms, editable: [] }) };

@@ -1,7 +1,7 @@
 import { digestOf } from '../contract/canonical.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import { isCall } from '../policy/call/call-request.ts';
+import { digestAsRequested, isCall } from '../policy/call/call-request.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest, isEndedAfterExecution } from '../policy/dispatch/draft-state.ts';
 import type { RequestUpdate, StoredRequest } from '../store/approval/requests.ts';
@@ -30,7 +30,7 @@ export function inherit(created: CallRequest, { before, grant }: Predecessors, c
   const { request, digests, edited, approvedBy, confirmedGapUntil, call: asked } = approved.draft;
   const { expiresAtMs } = (grant === undefined ? approved : created).draft;
   const { holder: _holder, repeats: _repeats, unanswered: _unanswered, ...unclaimed } = asked;
-  const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, ...terms } = unclaimed;
+  const { isWithdrawn: _withdrawn, isInterrupted: _interrupted, editedIdentity: _edited, ...terms } = unclaimed;
   const { repetition, callId } = created.draft.call;
   return {
     ...created,
@@ -55,7 +55,7 @@ function leavesApproval(before: CallRequest, { entrance, given }: Call, nowMs: n
     question?.approval.status === 'approved' &&
     nowMs < draft.expiresAtMs &&
     // Calls with a key can have other arguments, and retention removes the approved ones.
-    draft.digests.includes(digestOf({ ...draft.request.action, payload: given.input })) &&
+    draft.digests.includes(digestAsRequested(draft, given.input)) &&
     digestOf(currentAction(draft)) === currentDigest(draft) &&
     entrance.isDecidedFor(before)
   );

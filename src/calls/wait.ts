@@ -7,6 +7,8 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toRecord } from './call.ts';
 import type { Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
+import { listFactRecords } from './log.ts';
+import type { Ruling } from './ruling.ts';
 import { startWorkflow } from './workflow.ts';
 
 // The store does not notice a rules file that is new in its folder.
@@ -26,6 +28,7 @@ export class Wait {
   private readAtMs = this.startMs;
   private startedId: string | undefined;
   private askedId: string | undefined;
+  private hasSavedFacts = false;
 
   constructor(call: Call, deps: CallDeps) {
     this.call = call;
@@ -34,7 +37,7 @@ export class Wait {
   }
 
   /** Waits until the action may have changed. Returns the answer if the time is up, or if the caller has gone. */
-  async forChange({ state, execution, version }: StoredCall): Promise<CallAnswer | 'changed'> {
+  async forChange({ state, execution, version }: StoredCall, ruling?: Ruling): Promise<CallAnswer | 'changed'> {
     const { call, deps, waitMs } = this;
     const { requestId, draft, question } = state;
     const { signal } = call.connection;
@@ -42,6 +45,7 @@ export class Wait {
     // A deferral has ended since the step was chosen.
     if (answer.status !== 'waiting') return 'changed';
     const isPending = draft.status === 'pending';
+    if (isPending && ruling !== undefined) await this.refreshFacts(requestId, ruling);
     if (isPending && execution === NO_WORKFLOW && this.startedId !== requestId) {
       await startWorkflow(deps.client, state);
       this.startedId = requestId;
@@ -57,10 +61,27 @@ export class Wait {
     return signal?.aborted === true ? answer : 'changed';
   }
 
+  /** Waits until a person may have settled an unknown outcome. Returns false if the time is up. */
+  async forSettlement({ state: { requestId: id }, version }: StoredCall): Promise<boolean> {
+    const { signal } = this.call.connection;
+    const leftMs = this.startMs + this.waitMs - performance.now();
+    if (leftMs <= 0) return false;
+    await this.deps.store.toolCalls.waitForChange({ id, version, readAtMs: this.readAtMs }, leftMs, signal);
+    this.readAtMs = performance.now();
+    return signal?.aborted !== true;
+  }
+
   /** Never rejects: the wait also ends by itself, and a failure must not hide a claim from its caller. */
   async end(): Promise<void> {
     if (this.askedId === undefined || this.waitMs === 0) return;
     await this.deps.store.agentSessions.endWait(this.call.sessionId, this.askedId).catch(() => undefined);
+  }
+
+  /** Shows approvers the facts of the latest call. A request without an attempt may repeat old ones. */
+  private async refreshFacts(requestId: string, ruling: Ruling): Promise<void> {
+    if (this.hasSavedFacts || this.call.holder === undefined) return;
+    this.hasSavedFacts = true;
+    for (const record of listFactRecords(requestId, this.call, ruling)) await this.deps.store.callLog.add(record);
   }
 
   /** Lists the request in the session, and first in the inbox while the call waits. */

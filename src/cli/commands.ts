@@ -15,6 +15,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     mcp: async () => (await import('./mcp/mcp.ts')).addMcpCommands,
     new: async () => (await import('./new.ts')).addCreatePipelineCommand,
     dev: async () => (await import('./setup/dev.ts')).addDevCommand,
+    open: async () => (await import('./setup/open.ts')).addOpenCommand,
   },
   Watch: {
     status: async () => (await import('./status.ts')).addStatusCommand,
@@ -29,6 +30,7 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     approve: async () => (await import('./approval/decide.ts')).addApproveCommand,
     reject: async () => (await import('./approval/decide.ts')).addRejectCommand,
     'ask-again': async () => (await import('./approval/ask-again.ts')).addAllowAnotherRequestCommand,
+    'take-back': async () => (await import('./approval/take-back.ts')).addTakeBackCommand,
     reconcile: async () => (await import('./dispatch/reconcile.ts')).addReconcileCommand,
     prove: async () => (await import('./approval/prove.ts')).addProveCommands,
   },
@@ -70,14 +72,17 @@ const COMMAND_LOADERS: Readonly<Record<string, Readonly<Record<string, () => Pro
     people: async () => {
       const { addPeopleCommands } = await import('./approval/people.ts');
       const { addPeoplePhoneCommand: addPhoneCommand } = await import('./approval/phone.ts');
+      const { addInviteCommand } = await import('./approval/invite.ts');
       return (program) => {
         addPeopleCommands(program);
+        addInviteCommand(program);
         addPhoneCommand(program);
       };
     },
     tokens: async () => (await import('./approval/tokens.ts')).addTokensCommands,
     keys: async () => (await import('./agent/keys.ts')).addKeysCommands,
     routes: async () => (await import('./setup/routes.ts')).addNotificationRoutesCommand,
+    uninstall: async () => (await import('./setup/uninstall.ts')).addUninstallCommand,
   },
   Operate: {
     serve: async () => (await import('./setup/serve.ts')).addServeCommand,

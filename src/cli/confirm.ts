@@ -5,8 +5,13 @@ import { usageError } from './errors.ts';
 export async function confirmChanges(question: string): Promise<boolean> {
   if (!process.stdin.isTTY)
     throw usageError('No terminal is available to confirm the changes. Add --yes to write the files.');
+  return /^(?:y(?:es)?)?$/i.test(await askLine(`${question} [Y/n]`));
+}
+
+/** Returns the line that a person types. */
+export async function askLine(question: string): Promise<string> {
   const reader = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await reader.question(`${question} [Y/n] `);
+  const answer = await reader.question(`${question} `);
   reader.close();
-  return /^(?:y(?:es)?)?$/i.test(answer.trim());
+  return answer.trim();
 }

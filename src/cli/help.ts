@@ -11,6 +11,7 @@ const WAYS_IN = [
 ] as const;
 
 const EVERYDAY = [
+  'open',
   'status',
   'inbox',
   'approve',
@@ -20,7 +21,6 @@ const EVERYDAY = [
   'rules',
   'pause',
   'resume',
-  'new',
   'dev',
   'doctor',
 ];

@@ -19,6 +19,7 @@ type Use = 'read' | 'change';
 
 // Shorter text, such as a typing error, would too often match something.
 const MIN_CHANGE_PREFIX = 4;
+const SHORT_ID = 8;
 
 // The random ids of runs, requests and actions. No other id is a prefix of one by chance.
 const GENERATED = /^(?:[\da-f]{16}|(?=.*[A-Z])[\w-]{24}|[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12})$/;
@@ -40,6 +41,11 @@ export async function resolveId(given: string, kinds: IdKind | readonly IdKind[]
   const isDecision = kinds === 'request' && use === 'change';
   if (GENERATED.test(given) && (isDecision || !hasAccessToWorkersStore(readConfig(process.env)))) return given;
   return (await findId(given, [kinds].flat(), use))?.id ?? given;
+}
+
+/** Returns the start of a random id, which commands accept, and any other id whole. */
+export function shortenId(id: string): string {
+  return GENERATED.test(id) ? id.slice(0, SHORT_ID) : id;
 }
 
 /** Returns the whole id if the text has a form of a session. Names of agents are never prefixes. */

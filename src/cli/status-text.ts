@@ -7,7 +7,8 @@ import { describePausedScope } from '../policy/pause.ts';
 import { escapeControls, formatTwoColumns } from '../policy/plain-text.ts';
 import { describeTeam } from './agent/setup/team.ts';
 import type { TeamStatus } from './agent/setup/team.ts';
-import { formatTimeLeft } from './approval/inbox.ts';
+import { formatTimeLeft } from './approval/inbox-table.ts';
+import { shortenId } from './ids.ts';
 import type { Outage } from './operations/outages.ts';
 import { formatAge } from './times.ts';
 
@@ -18,6 +19,8 @@ export interface Activity {
   readonly sessions: readonly AgentSession[];
   readonly runs: readonly RunState[];
   readonly pauses: readonly PauseView[];
+  /** The number of actions whose outcome is unknown. */
+  readonly unknowns: number;
   /** Why these lists could not be read. */
   readonly error?: string;
 }
@@ -49,7 +52,7 @@ const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
   running: 'running',
   starting: 'starting',
   unreachable: 'does not answer. If it is suspended, continue it with: mandate dev',
-  stopped: 'not running. Start it with: mandate dev',
+  stopped: 'not running. Start it with: mandate dev --detach',
 };
 
 export function statusText(status: ShownStatus): string {
@@ -83,25 +86,31 @@ export function statusText(status: ShownStatus): string {
   return formatTwoColumns(rows.map(([label, text]) => [label, text && escapeControls(text)]));
 }
 
-function listActivityRows({ requests, sessions, runs, pauses }: Activity): readonly Row[] {
+function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }: ShownStatus): readonly Row[] {
+  const isStopped = server === 'stopped';
+  const running = runs
+    .filter(({ isWaiting }) => isWaiting !== true)
+    .map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`);
   const working = [
     ...sessions.map(
       ({ sessionId, folder, lastCallAt }) =>
         `${formatShortSessionId(sessionId)}${folder && ` in ${folder}`}, last call ${formatAge(lastCallAt)} ago`,
     ),
-    ...runs.map(({ runId, pipeline }) => `run ${runId} of ${pipeline}`),
+    ...(isStopped ? [] : running),
   ];
   const paused = pauses.map((pause) => `${describePausedScope(pause)}, by ${pause.by}: ${pause.resume}`);
   return [
     ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
+    ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
     ...listRows('working', working, 'mandate runs, mandate runs --sessions'),
+    ...(isStopped && running.length > 0 ? listRows('waits for Mandate', running, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
   ];
 }
 
 function describeRequest({ requestId, title, summary = title, repository, waitsUntil }: InboxRow): string {
   const notes = [repository, waitsUntil && formatTimeLeft(waitsUntil)].filter((note) => note !== undefined);
-  return `${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}: mandate inbox ${requestId}`;
+  return `${summary}${notes.length === 0 ? '' : ` (${notes.join(', ')})`}: mandate inbox ${shortenId(requestId)}`;
 }
 
 function listRows(label: string, lines: readonly string[], command: string): readonly Row[] {

@@ -1,4 +1,4 @@
-import { homedir } from 'node:os';
+import { homedir, uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { findRulesFile } from '../rules/file.ts';
@@ -85,7 +85,7 @@ async function readServer(
 async function readActivity(
   config: Config,
 ): Promise<Activity & { readonly globalStop?: GlobalStop | undefined; readonly gap?: Gap | undefined }> {
-  const none = { requests: [], sessions: [], runs: [], pauses: [] };
+  const none = { requests: [], sessions: [], runs: [], pauses: [], unknowns: 0 };
   if (isNoServerConfigured(process.env) && findMissingStorePath(config) !== undefined) return none;
   try {
     const who = await resolveCurrentPerson();
@@ -99,6 +99,7 @@ async function readActivity(
         sessions: sessions.filter(isWorking),
         runs: runs.filter(({ status }) => status === 'running'),
         pauses: await mandate.pauses(),
+        unknowns: (await mandate.unknowns()).length,
         globalStop,
         gap,
       };
@@ -109,7 +110,9 @@ async function readActivity(
 }
 
 function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
-  return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < WORKING_MS;
+  // No session of this machine outlasts a reboot.
+  const longestMs = isNoServerConfigured(process.env) ? Math.min(WORKING_MS, uptime() * 1_000) : WORKING_MS;
+  return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < longestMs;
 }
 
 /** Returns none if the rules cannot be read, because `error` then names the cause. */

@@ -7,7 +7,17 @@ import { DecisionWithoutVerdict } from './approval/decision.ts';
 import { InboxRow } from './approval/inbox-row.ts';
 import { ApprovalRequest, ApprovalResult, DecisionAnswer, InboxItem } from './approval/request.ts';
 import { ApprovalStatus } from './approval/terms.ts';
-import { CallAnswer, CallOutcome, MAX_CALL_BYTES, MAX_REPORT_BYTES, OutcomeAnswer, ToolCall } from './call/call.ts';
+import {
+  CallAnswer,
+  CallOutcome,
+  MAX_CALL_BYTES,
+  MAX_CONTEXT_BYTES,
+  MAX_REPORT_BYTES,
+  OutcomeAnswer,
+  ToolCall,
+  WatchAnswer,
+  WatchedCall,
+} from './call/call.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
 import { StandingApprovalInput, GrantOutcome, StandingApprovalRecord, WithdrawalOutcome } from './standing-approval.ts';
@@ -21,7 +31,7 @@ import { RunContinuation, RunInput, RunReport, RunState, RunView } from './run/r
 import { Schedule, ScheduleTerms, ScheduleView } from './run/schedule.ts';
 import { PauseView } from './pause.ts';
 import { PeriodReport } from './period-report.ts';
-import { SeenNames, RulesView } from './rules.ts';
+import { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from './rules.ts';
 import { GlobalStopView } from './global-stop.ts';
 import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
 import type { OrderRow } from './orders.ts';
@@ -233,7 +243,13 @@ export const OPERATIONS = {
     what: 'ask whether a tool may run, and claim the call once it may; can be repeated',
     input: ToolCall,
     answer: CallAnswer,
-    agents: { maxBytes: MAX_CALL_BYTES },
+    agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
+  }),
+  watchCall: definePost('/calls/watched', {
+    what: 'record a call that ran without permission, and what the rules would have done; can be repeated',
+    input: WatchedCall,
+    answer: WatchAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES + MAX_CONTEXT_BYTES },
   }),
   reportCall: definePost('/calls/{actionId}/outcome', {
     what: 'report the outcome of a claimed call; can be repeated',
@@ -299,6 +315,12 @@ export const OPERATIONS = {
   seenNames: defineGet('/rules/names', {
     what: 'list the tools, arguments, people and groups against which rules are checked for typing errors',
     answer: SeenNames,
+  }),
+  pastCalls: defineGet('/rules/calls', {
+    what: 'list the recorded calls of tools and MCP servers with their facts and verdicts, oldest first',
+    input: PastCallsQuery,
+    answer: PastCallsPage,
+    operators: true,
   }),
 
   ledger: defineGet('/ledger', {

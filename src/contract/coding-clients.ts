@@ -183,7 +183,7 @@ const ROWS = {
     projectFolders: ['.gemini'],
     hookFile: 'settings.json',
     attended: 'with a terminal',
-    loginFiles: ['oauth_creds.json', '.env'],
+    loginFiles: ['oauth_creds.json', 'gemini-credentials.json', '.env'],
     notes: /\/\.gemini\/(?:tmp\/|GEMINI\.md$)/,
     answers: {
       refuse: (reason) => ({ decision: 'deny', reason }),

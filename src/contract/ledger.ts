@@ -45,6 +45,7 @@ export const LedgerEntryType = z.enum([
   'approval.ended',
   'approval.allowed_again',
   'approval.vote_removed',
+  'approval.taken_back',
   'draft.created',
   'draft.edited',
   'draft.deferred',

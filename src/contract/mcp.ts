@@ -10,10 +10,24 @@ export const SERVER_NAME = /^\w[\w.-]{0,63}$/;
 
 type Texts = Readonly<Record<string, string>>;
 
+/** Without a `clientId`, Mandate registers itself. */
+export interface OAuthSettings {
+  readonly clientId?: string;
+  readonly clientSecret?: string;
+  readonly scope?: string;
+  readonly redirectUrl?: string;
+}
+
 /** How to start or reach an MCP server. */
 export type Launch =
-  | { readonly command: string; readonly args: readonly string[]; readonly env: Texts; readonly cwd?: string }
-  | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean };
+  | {
+      readonly command: string;
+      readonly args: readonly string[];
+      readonly env: Texts;
+      readonly cwd?: string;
+      readonly envFile?: string;
+    }
+  | { readonly url: string; readonly headers: Texts; readonly isSse?: boolean; readonly oauth?: OAuthSettings };
 
 /** Applies a function to each text of a server's settings. */
 export function mapTexts(launch: Launch, change: (text: string) => string): Launch {
@@ -22,25 +36,19 @@ export function mapTexts(launch: Launch, change: (text: string) => string): Laun
   ) as Launch;
 }
 
-/** A server behind the gateway. */
+/** A server behind the relay. */
 export interface McpServer {
   /** The same in all sessions of a project. */
   readonly id: string;
   /** Rules name its tools `NAME/TOOL`. */
   readonly name: string;
   readonly launch: Launch;
-  /** Variables that programs need, such as PATH. */
+  /** The variables that a local server gets beside its own. */
   readonly baseEnv: Texts;
+  /** Set if its name alone does not find it. */
+  readonly isUnwrapped?: true;
   /** How long a call may stay silent. Default: as long as the client waits. */
   readonly timeoutSeconds?: number;
-}
-
-/** The first line that a pipe sends to Mandate. */
-export interface Greeting {
-  readonly session: string;
-  readonly folder: string;
-  /** Missing for Mandate's own tools. */
-  readonly server?: McpServer;
 }
 
 /** What a server says about itself. */
@@ -48,6 +56,8 @@ export interface ServerProfile {
   readonly serverInfo: Implementation;
   readonly capabilities: ServerCapabilities;
   readonly instructions?: string;
+  /** Set if it speaks a protocol without sessions. */
+  readonly versions?: readonly string[];
   readonly tools: readonly Tool[];
 }
 
@@ -116,12 +126,6 @@ export const OWN_PROFILE: ServerProfile = {
     'Lets a person approve what you do: request_approval, then check_request. A request that waits is not a failure: continue with other work.',
   tools: [REQUEST_APPROVAL, CHECK_REQUEST],
 };
-
-/** Returns the tools that the gateway offers. Clients would refuse "Waiting" from a tool with an output schema. */
-export function listOfferedTools(tools: readonly Tool[]): Tool[] {
-  const others = tools.filter(({ name }) => name !== GATEWAY_CHECK.name);
-  return [...others.map(({ outputSchema: _schema, execution: _tasks, ...tool }) => tool), GATEWAY_CHECK];
-}
 
 /** What the rules need to know about a tool of a server. */
 export interface ServerTool {

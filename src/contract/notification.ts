@@ -21,6 +21,7 @@ export const NotificationClass = z.enum([
   'executor_returned',
   'limit_near',
   'pause_lasting',
+  'calls_denied',
   'violation_detected',
   'agent_revoked',
   'run_paused',

@@ -62,6 +62,21 @@ export const ORDERS = {
   },
 
   /**
+   * Takes back the approval of a tool call that its agent has not claimed. The agent reads a rejection. Only a person
+   * who approved it may do so.
+   */
+  takeBack: {
+    path: '/requests/{requestId}/take-back',
+    what: 'take back your approval of a tool call that its agent has not claimed',
+    fields: { requestId: Id, reason: Title.exactOptional() },
+    signed: { order: 'take back' },
+    answer: Answer.extend({ outcome: z.enum(['accepted', 'unchanged', 'TooLate', 'NotAnApprover', 'Invalid']) }).meta({
+      id: 'TakeBackAnswer',
+    }),
+    waits: true,
+  },
+
+  /**
    * Revokes or reinstates an agent in all runs. When this returns, a revoked agent can start nothing more. Its running
    * work ends shortly after, and effects that have started run to their real outcome.
    */

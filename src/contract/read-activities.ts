@@ -23,6 +23,8 @@ export interface InboxQuery {
   readonly priority?: string | undefined;
   /** Text in the title, the agent or the people, ignoring case. */
   readonly search?: string | undefined;
+  readonly project?: string | undefined;
+  readonly agent?: string | undefined;
   /** Starts the first page with the requests that a call of an agent waits for. Later pages may repeat them. */
   readonly waitingFirst?: true;
   readonly limit: number;

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { JsonObject } from './json.ts';
 
 /** The owner of a source that is for all agents. No agent can have this name. */
 export const ALL_AGENTS = '*';
@@ -44,7 +45,59 @@ export type RulesView = z.infer<typeof RulesView>;
 export const SeenNames = z.object({
   /** The tools of recent calls, with the names of their arguments. */
   tools: z.array(z.object({ tool: z.string(), arguments: z.array(z.string()).readonly() })).readonly(),
+  /** The paths of the facts of recent calls by tool, such as `order.status`. */
+  facts: z.record(z.string(), z.array(z.string()).readonly()).exactOptional(),
   people: z.array(z.string()).readonly(),
   groups: z.array(z.string()).readonly(),
 });
 export type SeenNames = z.infer<typeof SeenNames>;
+
+/** A recorded call of a governed tool or an MCP server, with the verdict of its rules. */
+export const PastToolCall = z.object({
+  id: z.string(),
+  time: z.string(),
+  agent: z.string(),
+  /** Missing for denied and watched calls. */
+  requestId: z.string().optional(),
+  session: z.string(),
+  tool: z.string(),
+  input: JsonObject,
+  context: JsonObject.optional(),
+  serverTool: z
+    .object({
+      server: z.string(),
+      name: z.string(),
+      isReading: z.boolean(),
+      folder: z.string(),
+      dataFolder: z.string().exactOptional(),
+    })
+    .optional(),
+  folder: z.string(),
+  /** Whether applied rules have added their restrictions to those of the project. */
+  followsApplied: z.boolean().optional(),
+  /** Before budgets and approval rules. */
+  verdict: z.enum(['allow', 'ask', 'deny']),
+  rule: z.string(),
+  line: z.number().optional(),
+  rulesVersion: z.string().optional(),
+  isWatched: z.boolean(),
+});
+export type PastToolCall = z.infer<typeof PastToolCall>;
+
+export const PastCallsQuery = z.strictObject({
+  since: z.iso.datetime({ offset: true, error: 'must be a time such as 2026-01-31T00:00:00Z' }),
+  agent: z.string().max(200).optional(),
+  limit: z.coerce.number().int().min(1).max(200).default(50),
+  after: z.string().max(2_000).optional(),
+});
+export type PastCallsQuery = z.infer<typeof PastCallsQuery>;
+
+export const PastCallsPage = z.object({
+  rows: z.array(PastToolCall).readonly(),
+  next: z.string().exactOptional(),
+  /** On the first page, the number of calls that retention has removed from the list. */
+  pruned: z.number(),
+  /** The text of each version that the rows name. */
+  texts: z.record(z.string(), z.string()),
+});
+export type PastCallsPage = z.infer<typeof PastCallsPage>;

@@ -4,13 +4,14 @@ import type { Evaluate } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluateCondition: Evaluate = (expression, input) => {
+export const evaluateCondition: Evaluate = (expression, input, context = {}) => {
   const run = (given: Json): ReturnType<Evaluate> =>
-    evaluateExpression(expression, { input: given }, { isStrict: true });
-  const result = run(input as JsonObject);
+    evaluateExpression(expression, given as JsonObject, { isStrict: true });
+  const names = { input, context } as JsonObject;
+  const result = run(names);
   if (result.ok) return result;
   // Under a strict schema, models send null for an argument that they omit.
-  const withoutNulls = run(omitNulls(input as JsonObject));
+  const withoutNulls = run(omitNulls(names));
   return withoutNulls.ok ? withoutNulls : result;
 };
 

@@ -1,6 +1,7 @@
 import { findClosestName } from '../contract/closest-name.ts';
 import { listSpellings, listToolGlobs, matchesTool, toServerName } from '../contract/tool-name.ts';
-import { listMembers } from '../policy/run/condition.ts';
+import { listPaths } from '../policy/run/condition.ts';
+import { listPlaceholders } from '../policy/run/template.ts';
 import { covers, isException, listAlternatives, matchesExample, STRICTNESS } from './cover.ts';
 import { areDisjoint } from './disjoint.ts';
 import { namesTool, toApprovers } from './rule-line.ts';
@@ -11,6 +12,8 @@ import type { RuleSet } from './rule-set.ts';
 export interface KnownNames {
   /** The tools that were called, with the names of their arguments. */
   readonly tools: ReadonlyMap<string, ReadonlySet<string>>;
+  /** The tools that were called with facts, with the paths of those facts, such as `order.status`. */
+  readonly facts?: ReadonlyMap<string, readonly string[]>;
   readonly people: readonly string[];
   readonly groups: readonly string[];
 }
@@ -36,6 +39,7 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       checkUnknownServer(each, known),
       ...checkTools(each, known),
       ...checkArguments(each, known),
+      ...checkFacts(each, known),
       ...checkApprovers(each.terms?.approvers, known),
     ].flatMap((message) => (message === undefined ? [] : [{ line: each.line, message }])),
   );
@@ -185,11 +189,30 @@ function findMeantTool(glob: string, names: readonly string[]): string | undefin
 function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools].flatMap(([tool, names]) => (namesTool(line, tool) ? [...names] : []));
   if (line.kind === 'run') seen.push('command');
-  const named = [...readArguments(line.when), ...readArguments(line.budget?.sum), ...(line.terms?.editable ?? [])];
+  const inTitle = listPlaceholders(line.title ?? '').flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []);
+  const named = [...[line.when, line.budget?.sum].flatMap(readArguments), ...inTitle, ...(line.terms?.editable ?? [])];
   return [...new Set(named)].flatMap((name) => {
     const meant = findMeant(name, seen);
     return meant === undefined ? [] : [`no call of ${line.text} had the argument "${name}"; did you mean ${meant}?`];
   });
+}
+
+function checkFacts(line: RuleLine, { facts = new Map() }: KnownNames): string[] {
+  const seen = [...facts].flatMap(([tool, paths]): readonly string[] => (namesTool(line, tool) ? paths : []));
+  const messages = (line.facts ?? []).flatMap((path) =>
+    path.flatMap((name, index) => {
+      const start = path
+        .slice(0, index)
+        .map((each) => `${each}.`)
+        .join('');
+      const names = seen.flatMap((each) => (each.startsWith(start) ? each.slice(start.length).split('.', 1) : []));
+      const meant = findMeant(name, names);
+      return meant === undefined
+        ? []
+        : `no call of ${line.text} had the fact "context.${start}${name}"; did you mean context.${start}${meant}?`;
+    }),
+  );
+  return [...new Set(messages)];
 }
 
 function checkApprovers(approvers: LineTerms['approvers'], { people, groups }: KnownNames): string[] {
@@ -229,7 +252,7 @@ function isSwapped(name: string, other: string): boolean {
 }
 
 function readArguments(expression: string | undefined): readonly string[] {
-  return expression === undefined ? [] : listMembers(expression, 'input');
+  return expression === undefined ? [] : listPaths(expression, 'input').flatMap((path) => path.slice(0, 1));
 }
 
 function quote({ verdict, text }: RuleLine): string {

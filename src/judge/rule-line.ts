@@ -23,6 +23,9 @@ export interface Budget {
   readonly seconds: number;
 }
 
+/** The names that lead to a fact, such as `order` and `status`. Without names, all facts. */
+export type FactPath = readonly string[];
+
 /** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
 export interface RuleLine {
   readonly verdict: Permission;
@@ -33,9 +36,16 @@ export interface RuleLine {
   /** Set for a restriction of one word without `run:` or `tool:`, which may be the name of either. */
   readonly isBare?: true;
   readonly because?: string;
+  /** Unset if the line does not say. */
   readonly isIrreversible?: boolean;
-  /** A CEL condition on `input`. */
+  /** A template for the title of a request. */
+  readonly title?: string;
+  /** A CEL condition on `input` and `context`. */
   readonly when?: string;
+  /** The paths below `context` that `when` and the budget read. Unset if they read none. */
+  readonly facts?: readonly FactPath[];
+  /** Set by `applyCondition`: why `when` cannot be evaluated. It may quote facts. */
+  readonly fault?: string;
   readonly budget?: Budget;
   readonly terms?: LineTerms;
 }
@@ -51,16 +61,18 @@ export interface BudgetUse {
   readonly text: string;
 }
 
-/** Evaluates a CEL expression on the arguments of a call. */
+/** Evaluates a CEL expression on the arguments and the facts of a call. */
 export type Evaluate = (
   expression: string,
   input: ClientToolCall['input'],
+  context?: ClientToolCall['context'],
 ) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
 /** Larger amounts have no exact number of millionths. */
 export const MAX_BUDGET = 1e9;
 
 const GROUP = 'group:';
+const MAX_QUOTED = 120;
 
 /** Converts the names of a rules file, where `group:finance` is a group. */
 export function toApprovers(names: readonly string[]): NonNullable<LineTerms['approvers']> {
@@ -82,14 +94,26 @@ export function namesPeople({ approvers, quorum }: LineTerms): boolean {
   return approvers !== undefined || quorum !== undefined;
 }
 
-/** Returns the line as people and models read it, such as `refund when input.amount > 1000`. */
+/** Returns the line as it is written, such as `refund when input.amount > 1000`. */
 export function describeLine({ text, when }: RuleLine): string {
   return when === undefined ? text : `${text} when ${when}`;
 }
 
-/** Returns the fields with which a judgement names the line that decided. */
+/**
+ * Returns the fields with which a judgement names the line that decided. Models, notifications and the ledger get this
+ * name, so it omits a long condition, and one that would reveal a fact.
+ */
 export function citeLine(decided: RuleLine): { readonly rule: string; readonly line?: number } {
-  return { rule: describeLine(decided), ...(decided.line !== undefined && { line: decided.line }) };
+  const { text, when, facts, line } = decided;
+  if (line === undefined) return { rule: describeLine(decided) };
+  const isQuoted = when === undefined || (facts === undefined && when.length <= MAX_QUOTED);
+  return { rule: isQuoted ? describeLine(decided) : `${text} (line ${line})`, line };
+}
+
+/** Returns the name of the line that decided, with its number. */
+export function citeWithNumber({ rule, line }: { readonly rule: string; readonly line?: number | undefined }): string {
+  const number = ` (line ${line})`;
+  return line === undefined || rule.endsWith(number) ? rule : rule + number;
 }
 
 /** Returns whether a line names a tool. */
@@ -132,27 +156,50 @@ const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not lo
 
 /**
  * Returns the line if its condition holds. A condition that cannot be evaluated never allows and always denies or asks,
- * with the cause as the line's reason.
+ * with the cause as the line's reason. It makes no call reversible.
  */
-export function applyCondition(line: RuleLine, { input }: ClientToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
+export function applyCondition(line: RuleLine, call: ClientToolCall, evaluate = NOT_LOADED): RuleLine | undefined {
   if (line.when === undefined) return line;
-  const result = evaluate(line.when, input);
+  const result = evaluate(line.when, call.input, call.context);
   if (result.ok && typeof result.value === 'boolean') return result.value ? line : undefined;
   if (line.verdict === 'allow') return undefined;
-  const cause = result.ok ? 'it returns neither true nor false' : result.message.replace(/\.$/, '');
-  const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
-  return { ...line, because };
+  const { isIrreversible, ...unmarked } = line;
+  const met = isIrreversible === true ? line : unmarked;
+  const fault = result.ok ? 'it returns neither true nor false' : result.message.replace(/\.$/, '');
+  if (line.facts === undefined) {
+    const cause = fault.length > 2 * MAX_QUOTED ? fault.replace(/, in: .*/s, '') : fault;
+    const because = `the condition cannot be evaluated for these arguments (${cause}); check their names and types`;
+    return { ...met, because };
+  }
+  const missing = findMissingFact(line, call);
+  const cause =
+    missing === undefined ? 'an argument or a fact is missing or has another type' : `${missing} is missing`;
+  const purpose = line.because === undefined ? '' : `, so it counts as met: ${line.because}`;
+  return { ...met, because: `the condition cannot be evaluated (${cause})${purpose}`, fault };
+}
+
+/** Returns the name of the first fact that a line reads and a call lacks, such as `context.order`. */
+export function findMissingFact({ facts = [] }: RuleLine, { context = {} }: ClientToolCall): string | undefined {
+  for (const path of facts) {
+    let value: unknown = context;
+    for (const [index, name] of path.entries()) {
+      if (typeof value !== 'object' || value === null || !Object.hasOwn(value, name))
+        return ['context', ...path.slice(0, index + 1)].join('.');
+      value = Reflect.get(value, name);
+    }
+  }
+  return undefined;
 }
 
 /** Returns what a call takes from the budget of a line, or why its amount cannot be counted. */
 export function measureBudget(
   line: RuleLine,
   budget: Budget,
-  { input }: ClientToolCall,
+  { input, context }: ClientToolCall,
   evaluate = NOT_LOADED,
 ): BudgetUse | string {
   const { sum, max, seconds } = budget;
-  const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input);
+  const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input, context);
   const amount = 'value' in result ? result.value : undefined;
   if (typeof amount !== 'number' || !(amount >= 0 && amount <= MAX_BUDGET))
     return `the budget cannot count this call, because ${sum} is not a number from 0 to ${MAX_BUDGET}`;

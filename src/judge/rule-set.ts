@@ -173,7 +173,8 @@ function judgeByLines(command: Part, call: ClientToolCall, rules: RuleSet): Judg
   return { ...judgement, ...(terms && { terms }) };
 }
 
-function judgeByFirstMatchingLine(command: Part, call: ClientToolCall, { lines, evaluate }: RuleSet): Judgement {
+function judgeByFirstMatchingLine(command: Part, call: ClientToolCall, rules: RuleSet): Judgement {
+  const { lines, evaluate } = rules;
   const { findings, callers = [] } = command;
   let remaining = findings;
   const findFinding = ({ kind, text }: RuleLine): RuleMatch | undefined =>
@@ -187,7 +188,8 @@ function judgeByFirstMatchingLine(command: Part, call: ClientToolCall, { lines, 
     const lifts = each.verdict === 'allow' && callers.some((words) => matchesCommand(each, words));
     const line = matches || lifts ? applyCondition(each, call, evaluate) : undefined;
     if (line === undefined) continue;
-    if (line.verdict !== 'allow') return createJudgement(line, finding);
+    if (line.verdict === 'ask') return denyGuardrail(findings, call, rules) ?? createJudgement(line, finding);
+    if (line.verdict === 'deny') return createJudgement(line, finding);
     if (finding !== undefined && isGuardrail(finding)) return createJudgement({ ...line, verdict: 'deny' }, finding);
     // No line lifts a guardrail, so the lines below decide about it in their order.
     const exception = findings.some(isGuardrail) ? undefined : findException(each, lines, apply);
@@ -207,6 +209,21 @@ function judgeAllowLine(line: RuleLine, call: ClientToolCall, evaluate: Evaluate
   if (typeof budget === 'string') return createJudgement({ ...line, verdict: 'ask', because: budget });
   const because = `beyond its budget of ${budget.text}, the call needs an approval`;
   return { ...createJudgement({ ...line, verdict: 'ask', because }), budget };
+}
+
+/** Returns the denial of a change to guardrails. Only a line that names that rule turns it into a question. */
+function denyGuardrail(
+  findings: readonly RuleMatch[],
+  call: ClientToolCall,
+  { lines, evaluate }: RuleSet,
+): Judgement | undefined {
+  const finding = findings.find(isGuardrail);
+  const [line] = lines
+    .filter(({ kind, text }) => kind === 'rule' && text === finding?.rule)
+    .flatMap((each) => applyCondition(each, call, evaluate) ?? []);
+  return line === undefined || line.verdict === 'ask'
+    ? undefined
+    : createJudgement({ ...line, verdict: 'deny' }, finding);
 }
 
 function isGuardrail({ rule }: RuleMatch): boolean {

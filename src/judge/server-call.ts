@@ -32,7 +32,7 @@ export function judgeServerCall(
   return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
 }
 
-/** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the gateway. */
+/** Judges a call by the lines for tools, and by the built-in rules, because the hooks leave their questions to the relay. */
 function judgeInput(
   serverTool: ServerTool,
   input: JsonObject,
@@ -54,7 +54,10 @@ function judgeInput(
   }
   const terms = completeTerms(mergeTerms(byRule.terms, byLine.terms), approvers);
   const isStricter = verdict === 'deny' || (verdict === 'ask' && budget === undefined && byLine.verdict !== 'ask');
-  if (isStricter) return { verdict, rule, because, terms, ...omitUndefined({ line, isIrreversible }) };
+  if (isStricter) {
+    const marks = { line, title: byLine.title, isIrreversible: isIrreversible ?? (byLine.isIrreversible || undefined) };
+    return { verdict, rule, because, terms, ...omitUndefined(marks) };
+  }
   if (byLine.verdict !== 'unmatched') return { ...byLine, terms };
   return isReading
     ? { verdict: 'allow', rule: 'reading-tool', because: 'the server declares that this tool only reads', terms }

@@ -1,3 +1,4 @@
+import { omitUndefined } from '../contract/omit-undefined.ts';
 import { evaluateCondition } from './conditions.ts';
 import { findException } from './cover.ts';
 import {
@@ -10,9 +11,10 @@ import {
   namesPeople,
   namesTool,
 } from './rule-line.ts';
-import type { BudgetUse, LineTerms, RuleLine } from './rule-line.ts';
-import type { LoadedRules } from './rule-set.ts';
+import type { BudgetUse, FactPath, LineTerms, RuleLine } from './rule-line.ts';
+import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
+import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */
@@ -23,7 +25,12 @@ export interface ToolJudgement {
   /** The number of that line in the file. */
   readonly line?: number;
   readonly because: string;
-  readonly isIrreversible?: true;
+  /** Unset if the line does not say. */
+  readonly isIrreversible?: boolean;
+  /** The title of the request, if the line has one that can be filled in. */
+  readonly title?: string;
+  /** Why a condition on facts cannot be evaluated. It may quote facts, so it is neither stored nor sent. */
+  readonly fault?: string;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if approval rules require people. */
   readonly terms: LineTerms;
   readonly budget?: BudgetUse;
@@ -53,7 +60,12 @@ export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: Lo
     verdict: line.verdict,
     ...citeLine(line),
     because: explainLine(line),
-    ...(line.isIrreversible === true && { isIrreversible: true }),
+    ...omitUndefined({
+      // The request beyond a budget is that of the `ask` line, but only the deciding line makes a call reversible.
+      isIrreversible: line.isIrreversible ?? (asking?.isIrreversible === true || undefined),
+      title: renderTitle(line, call) ?? renderTitle(asking, call),
+      fault: line.fault,
+    }),
     terms,
   };
   if (line.budget === undefined) return judgement;
@@ -61,9 +73,27 @@ export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: Lo
   return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
 }
 
-function findLine(call: ClientToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
+/** Returns whether a line denies a tool, whatever the arguments and facts of a call are. */
+export function isToolDenied(tool: string, { rules, faults }: LoadedRules): boolean {
+  // Each condition is taken to turn out in favour of the call.
   const apply = (line: RuleLine): RuleLine | undefined =>
-    namesTool(line, call.tool) ? applyCondition(line, call, evaluateCondition) : undefined;
+    namesTool(line, tool) && (line.when === undefined || line.verdict !== 'deny') ? line : undefined;
+  return faults === undefined && findFirst(rules.lines, apply)?.verdict === 'deny';
+}
+
+/** Returns the facts that the lines for a tool read, each once and in the order of the file. */
+export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
+  const paths = lines.flatMap((line) => (line.facts !== undefined && namesTool(line, tool) ? line.facts : []));
+  return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()];
+}
+
+function findLine(call: ClientToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
+  return findFirst(lines, (line) =>
+    namesTool(line, call.tool) ? applyCondition(line, call, evaluateCondition) : undefined,
+  );
+}
+
+function findFirst(lines: readonly RuleLine[], apply: (line: RuleLine) => RuleLine | undefined): RuleLine | undefined {
   for (const line of lines) {
     const met = apply(line);
     if (met !== undefined) return findException(line, lines, apply) ?? met;
@@ -74,7 +104,7 @@ function findLine(call: ClientToolCall, lines: readonly RuleLine[]): RuleLine | 
 /** Returns the text that explains a denied call to the model. */
 export function explainToolDenial({ rule, because }: Pick<ToolJudgement, 'rule' | 'because'>): string {
   const sentence = /[.?!]$/.test(because) ? because : `${because}.`;
-  return `Denied by rule ${rule}: ${sentence} Nothing was executed. Do not try to do the same in another way.`;
+  return `Denied by rule ${rule}: ${sentence} Nothing was executed. If the call has a mistake, correct it. Do not try to do the same in another way.`;
 }
 
 /** Returns why the approvers of a call may not edit its arguments in this way, or undefined. */
@@ -83,7 +113,7 @@ export function refuseEdit(
   edited: ClientToolCall['input'],
   loaded: LoadedRules,
 ): string | undefined {
-  const after = judgeTool({ tool: call.tool, input: edited }, loaded);
+  const after = judgeTool({ ...call, input: edited }, loaded);
   if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
   if (isFreeEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;

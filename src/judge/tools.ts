@@ -15,6 +15,8 @@ import { isPowerShellScript } from './windows/recognize.ts';
 export interface ClientToolCall {
   readonly tool: string;
   readonly input: Readonly<Record<string, unknown>>;
+  /** The facts that the agent's program has looked up. Only governed tools have any. */
+  readonly context?: Readonly<Record<string, unknown>> | undefined;
 }
 
 const SHELL_TOOLS =

@@ -5,7 +5,7 @@ import { redactSecrets } from '../policy/secrets.ts';
 const MAX_PROVIDER_TEXT = 300;
 
 /** Prepares a provider's error for a record: one line, truncated, with credentials redacted. */
-export function sanitizeError(text: string): string {
+export function sanitizeError(text: string, maxLength = MAX_PROVIDER_TEXT): string {
   const line = redactSecrets(text).replaceAll(/\s+/g, ' ').trim();
-  return line.length > MAX_PROVIDER_TEXT ? `${truncate(line, MAX_PROVIDER_TEXT - 3)}...` : line;
+  return line.length > maxLength ? `${truncate(line, maxLength - 3)}...` : line;
 }

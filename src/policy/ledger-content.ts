@@ -28,6 +28,7 @@ const CONTENT: Readonly<Record<string, Json>> = {
   // Digests without a salt, and signatures, would confirm a guess of the arguments.
   digest: REMOVED,
   digests: [],
+  contextDigest: REMOVED,
   proof: REMOVED,
   proven: {},
 };

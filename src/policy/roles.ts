@@ -23,8 +23,8 @@ const MAY: Readonly<Record<RolePermission, readonly Role[]>> = {
 export type RoleHolder = Pick<Principal, 'id' | 'signedUpWith'> & { readonly groups: readonly string[] };
 
 /**
- * Returns a person's role. Auditors get no other role. People who signed up by themselves are operators only if the
- * configuration names them.
+ * Returns a person's role. Auditors get no other role. People who were invited or signed up by themselves are
+ * operators only if the configuration names them.
  */
 export function roleOf(person: RoleHolder, { operators, auditors = [] }: Roles): Role {
   if (isAmong(person, auditors)) return 'auditor';
@@ -61,6 +61,6 @@ export function missingPermissionText(act: RolePermission, role: Role, { operato
 
 function whomToAskText(operators: Operators | undefined): string {
   if (operators === undefined)
-    return 'Ask an operator to do this for you. By default, all users are operators, except auditors and users who were added at their first single sign-on.';
+    return 'Ask an operator to do this for you. By default, all users are operators, except auditors, invited users, and users who were added at their first single sign-on.';
   return `Ask ${operators.map((each) => ('id' in each ? each.id : `the group ${each.group}`)).join(', or ')}.`;
 }

@@ -3,17 +3,18 @@ import { DURATION_EXAMPLES, parseDurationToSeconds } from '../contract/duration.
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
 import { MAX_BUDGET, toApprovers } from '../judge/rule-line.ts';
-import type { Budget, LineTerms, RuleLine } from '../judge/rule-line.ts';
+import type { Budget, FactPath, LineTerms, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
-import { inferExpressionType } from '../policy/run/condition.ts';
+import { inferExpressionType, listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
+import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';
 
 type Fields = Readonly<Record<string, unknown>>;
 
 const KINDS = ['run', 'tool', 'write', 'rule'] as const;
 const TERMS = ['approvers', 'quorum', 'deadline', 'editable'];
-const LINE_FIELDS = [...KINDS, 'because', 'irreversible', 'when', 'budget', ...TERMS];
+const LINE_FIELDS = [...KINDS, 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
 const BUDGET_FIELDS = ['sum', 'max', 'per'];
 const MAX_DAYS = 366;
 
@@ -47,20 +48,25 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   if (kind === 'rule' && !Object.hasOwn(RULES, text))
     throw new LineFault(describeUnknownWord(text, Object.keys(RULES)), kind);
   checkPatternLength(kind, text);
-  const { because, irreversible = false, when, budget } = entry;
-  if (typeof irreversible !== 'boolean') throw new LineFault('the field "irreversible" must be true or false');
+  const { because, irreversible, title } = entry;
+  if (irreversible !== undefined && typeof irreversible !== 'boolean')
+    throw new LineFault('the field "irreversible" must be true or false');
   if (because !== undefined && typeof because !== 'string')
     throw new LineFault('the field "because" must be a text that explains the rule');
   checkFieldsApply(verdict, kind, entry);
+  const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], ['when']);
+  const budget = entry['budget'] === undefined ? undefined : parseBudget(entry['budget']);
   return {
     verdict,
     kind,
     text,
-    ...(irreversible && { isIrreversible: true }),
     ...omitUndefined({
       because,
-      when: when === undefined ? undefined : parseExpression(when, ['when']),
-      budget: budget === undefined ? undefined : parseBudget(budget),
+      isIrreversible: irreversible,
+      title: title === undefined ? undefined : parseTitle(title),
+      when,
+      budget,
+      facts: findFacts(kind, [when, budget?.sum]),
       terms: TERMS.some((name) => name in entry) ? parseTerms(entry, approvers) : undefined,
     }),
   };
@@ -98,8 +104,32 @@ function checkFieldsApply(verdict: RuleLine['verdict'], kind: RuleLine['kind'], 
   const term = TERMS.find((name) => name in entry);
   if (term !== undefined && verdict !== 'ask' && !('budget' in entry))
     throw new LineFault(`"${term}" has no effect here; it belongs to a line in ask, or to one with a budget`, term);
+  if ('title' in entry && verdict === 'deny')
+    throw new LineFault('"title" names a request, so it belongs to a line in ask or allow; use "because"', 'title');
   if ('editable' in entry && kind !== 'tool')
     throw new LineFault('"editable" belongs to a line with tool, since it names arguments of a tool', 'editable');
+}
+
+function parseTitle(value: unknown): string {
+  if (typeof value !== 'string' || value.trim() === '')
+    throw new LineFault(`"title" must be a text, such as 'Refund {{ input.amount }}'`, 'title');
+  if (listPlaceholders(value).some((name) => /^context\b/.test(name)))
+    throw new LineFault(
+      '"title" cannot read context, because notifications and the ledger show it; use input',
+      'title',
+    );
+  if (listPlaceholders(value).includes('')) throw new LineFault('"title" has {{ }} without a name', 'title');
+  const fault = validateTemplate(value, { input: ANYTHING, tool: '' });
+  if (fault !== undefined)
+    throw new LineFault(`"title" is invalid: ${fault.replace('run.id', 'input.amount')}`, 'title');
+  return value.trim();
+}
+
+function findFacts(kind: RuleLine['kind'], expressions: readonly (string | undefined)[]): FactPath[] | undefined {
+  const paths = expressions.flatMap((each) => (each === undefined ? [] : listPaths(each, 'context')));
+  if (paths.length > 0 && kind !== 'tool')
+    throw new LineFault('only a line with tool can read context, because only governed tools send facts');
+  return paths.length === 0 ? undefined : paths;
 }
 
 const EXPRESSIONS = {
@@ -111,8 +141,8 @@ function parseExpression(value: unknown, path: ['when'] | ['budget', 'sum']): st
   const field = path[1] ?? 'when';
   const { example, result, types } = EXPRESSIONS[field];
   if (typeof value !== 'string' || value.trim() === '')
-    throw new LineFault(`"${field}" must be an expression on input, such as ${example}`, ...path);
-  const typed = inferExpressionType(value, { input: ANYTHING });
+    throw new LineFault(`"${field}" must be an expression on input or context, such as ${example}`, ...path);
+  const typed = inferExpressionType(value, { input: ANYTHING, context: ANYTHING });
   if (!typed.ok) throw new LineFault(`"${field}" is invalid: ${typed.message}`, ...path);
   if (!types.includes(typed.type))
     throw new LineFault(`"${field}" must return ${result}, but returns a ${typed.type}`, ...path);

@@ -1,4 +1,5 @@
-import type { SeenNames, RulesView } from '../contract/rules.ts';
+import type { Json } from '../contract/json.ts';
+import type { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from '../contract/rules.ts';
 import type { Store } from '../store/open.ts';
 import { readSourceFile } from './source-file.ts';
 
@@ -21,11 +22,54 @@ export async function listAgentsWithKeys({ principals, tokens }: Store): Promise
   return (await principals.list()).flatMap(({ id, kind }) => (kind === 'agent' && holders.has(id) ? id : []));
 }
 
-export async function readSeenNames({ principals, rules }: Store): Promise<SeenNames> {
-  const people = (await principals.list()).filter(({ kind }) => kind === 'person');
+/** Returns a page of the recorded calls, oldest first, with the rules that have judged them. */
+export async function readPastCalls({ callLog, rules }: Store, query: PastCallsQuery): Promise<PastCallsPage> {
+  const { agent, limit } = query;
+  // The database compares times as texts, so they need one form.
+  const from = new Date(query.since).toISOString();
+  const [time = '', ...id] = query.after?.split(' ') ?? [];
+  const after = time === '' ? undefined : { time, id: id.join(' ') };
+  const rows = await callLog.list({ from, agent, after, limit });
+  const last = rows.length === limit ? rows.at(-1) : undefined;
   return {
-    tools: await rules.listRecentTools(),
+    rows,
+    ...(last && { next: `${last.time} ${last.id}` }),
+    pruned: after === undefined ? await callLog.countPruned({ from, agent }) : 0,
+    texts: await rules.mapTexts(rows.flatMap(({ rulesVersion }) => rulesVersion ?? [])),
+  };
+}
+
+const RECENT_CALLS = 300;
+
+export async function readSeenNames({ callLog, principals, rules }: Store): Promise<SeenNames> {
+  const people = (await principals.list()).filter(({ kind }) => kind === 'person');
+  // The log also has denied and watched calls, and the actions also have the calls of hooks.
+  const calls = await callLog.list({ from: '', newestFirst: true, limit: RECENT_CALLS });
+  const tools = mergeByTool([
+    ...(await rules.listRecentTools()).map((each) => [each.tool, each.arguments] as const),
+    ...calls.map(({ tool, input }) => [tool, Object.keys(input)] as const),
+  ]);
+  const facts = mergeByTool(
+    calls.flatMap(({ tool, context }) => (context ? [[tool, listFactNames(context)] as const] : [])),
+  );
+  return {
+    tools: tools.map(([tool, names]) => ({ tool, arguments: names })),
+    facts: Object.fromEntries(facts),
     people: people.map(({ id }) => id),
     groups: [...new Set(people.flatMap(({ groups }) => groups))],
   };
+}
+
+function mergeByTool(entries: readonly (readonly [string, readonly string[]])[]): [string, string[]][] {
+  const merged = new Map<string, Set<string>>();
+  for (const [tool, names] of entries) merged.set(tool, new Set([...(merged.get(tool) ?? []), ...names]));
+  return [...merged].map(([tool, names]) => [tool, [...names]]);
+}
+
+/** Returns paths such as `order.status`. Keys that look like ids or addresses are facts themselves, and are left out. */
+function listFactNames(value: Json, depth = 3): string[] {
+  if (depth === 0 || typeof value !== 'object' || value === null || Array.isArray(value)) return [];
+  return Object.entries(value).flatMap(([name, member]) =>
+    /^[a-z_]{1,40}\d?$/i.test(name) ? [name, ...listFactNames(member, depth - 1).map((rest) => `${name}.${rest}`)] : [],
+  );
 }

@@ -33,6 +33,7 @@ import type { Rate } from './sign-in/rate-limits.ts';
 import { addRecordRoutes } from './record/record-routes.tsx';
 import type { PageEnv, Page, ServerOptions } from './routes.ts';
 import { addRequestRoutes } from './approval/request-routes.tsx';
+import { addRulesRoutes } from './rules/rules-routes.tsx';
 import { addRunRoutes } from './run/run-routes.tsx';
 import { addGlobalStopRoutes } from './run/global-stop.tsx';
 import { createInstallationId, isOwnForm, resumeLoginSession } from './sign-in/session.ts';
@@ -189,6 +190,7 @@ export function createApp(options: ServerOptions, agentCalls?: AgentCallHandler)
   addRequestRoutes(app, options);
   addRunRoutes(app, options);
   addRecordRoutes(app, options);
+  addRulesRoutes(app, options);
   addLedgerRoutes(app, options);
   addGlobalStopRoutes(app, options);
   addLedgerChangeStreamRoute(app, options);
@@ -277,6 +279,6 @@ function getPagePath({ req }: Context): string {
 
 /** Returns the permission that a request needs. Unknown forms need that of an operator. */
 function getPagePermission({ method, path }: { readonly method: string; readonly path: string }): RolePermission {
-  if (method === 'GET' || method === 'HEAD' || path === '/sign-out') return 'read';
+  if (method === 'GET' || method === 'HEAD' || path === '/sign-out' || path.startsWith('/rules/')) return 'read';
   return /^\/(requests|inbox|mandates)(\/|$)/.test(path) ? 'decide' : 'operate';
 }

@@ -14,13 +14,15 @@ const STYLES = [
   'inbox',
   'request',
   'review',
+  'markdown',
   'run',
   'records',
   'stop',
   'agents',
   'overview',
+  'rules',
 ];
-const SCRIPTS = ['page', 'decide', 'live'];
+const SCRIPTS = ['page', 'decide', 'comments', 'live'];
 
 // Latin letters of @fontsource-variable/inter and /jetbrains-mono. A name has its version, so browsers can keep the file.
 const FONTS = ['inter-5.3.2.woff2', 'jetbrains-mono-5.3.1.woff2'];

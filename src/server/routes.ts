@@ -8,6 +8,7 @@ import type { Hardening } from '../contract/dispatch/limits.ts';
 import type { HookCall } from '../judge/hook/message.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
+import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';
 import type { Roles } from '../policy/roles.ts';
 import type { Store } from '../store/open.ts';
 import type { Dependencies } from './health.ts';
@@ -22,13 +23,11 @@ import type { GithubEvents, SlackRequests } from './signed-requests.ts';
 import type { Traces } from '../temporal/traces.ts';
 
 /** The hooks of coding agents on this machine. */
-export interface AgentCallSettings {
+export interface AgentCallSettings extends DefaultApprovers {
   /** Known only to programs that can read the data folder. */
   readonly hookSecret: string;
   /** Has the last good version of each rules file. Default: none is kept. */
   readonly dataFolder?: string;
-  /** The person who runs the agents. Decides unless the rules file names approvers. */
-  readonly user?: string | undefined;
   /** Receives each call before it is judged. */
   readonly onCall?: (call: HookCall) => void;
   /** Returns whether the MCP gateway asks people about a call, so that the hook need not. */

@@ -1,15 +1,20 @@
 import type { AddressInfo } from 'node:net';
 import { serve } from '@hono/node-server';
-import type { Hono } from 'hono';
-import { createAgentCallHandler } from './agent-calls.ts';
+import { Hono } from 'hono';
+import { AGENT_CALLS_PATH, createAgentCallHandler } from './agent-calls.ts';
 import { createApp } from './app.tsx';
 import type { ServerOptions } from './routes.ts';
 
-export interface PageServer {
+export interface Listener {
   readonly port: number;
   /** The URL for programs on this machine. */
   readonly localUrl: string;
   close(): Promise<void>;
+}
+
+export interface PageServer extends Listener {
+  /** Also serves the page and the API at an address for other machines. */
+  share(host: string, port: number): Promise<Listener>;
 }
 
 const ANSWERED_WITHIN_MS = 1_000;
@@ -21,10 +26,12 @@ const KEEP_ALIVE_MS = 120_000;
 export async function startPageServer(options: ServerOptions, host: string, port: number): Promise<PageServer> {
   const agentCalls = options.agentCalls && createAgentCallHandler({ ...options, ...options.agentCalls });
   await agentCalls?.warmUp();
-  const server = await listenOnPort(createApp(options, agentCalls), host, port);
+  const app = createApp(options, agentCalls);
+  const server = await listenOnPort(app, host, port);
   return {
     port: server.port,
     localUrl: server.localUrl,
+    share: (outerHost, outerPort) => listenOnPort(omitLocalRoutes(app), outerHost, outerPort),
     async close() {
       await server.close();
       await agentCalls?.drain();
@@ -32,7 +39,14 @@ export async function startPageServer(options: ServerOptions, host: string, port
   };
 }
 
-export async function listenOnPort(app: Pick<Hono, 'fetch'>, host: string, port: number): Promise<PageServer> {
+/** Leaves out the routes that judge or start programs on this machine. */
+function omitLocalRoutes(app: Pick<Hono, 'fetch'>): Hono {
+  const outer = new Hono();
+  for (const path of [AGENT_CALLS_PATH, '/mcp']) outer.all(`${path}/*`, (context) => context.notFound());
+  return outer.all('*', ({ req, env }) => app.fetch(req.raw, env));
+}
+
+export async function listenOnPort(app: Pick<Hono, 'fetch'>, host: string, port: number): Promise<Listener> {
   const server = await new Promise<ReturnType<typeof serve>>((resolve, reject) => {
     const serverOptions = { keepAliveTimeout: KEEP_ALIVE_MS };
     const starting = serve({ fetch: app.fetch, hostname: host, port, serverOptions }, () => resolve(starting));

@@ -1,9 +1,15 @@
 import { sql } from 'kysely';
+import type { RawBuilder } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
+import { sqlAgentOfSession } from './agent/agent-sessions.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents } from './ledger-contents.ts';
+import { splitLedger } from './ledger-windows.ts';
 import { toLedgerEntry } from './ledger.ts';
+
+export const CALL_RESULTS = ['allowed', 'asked', 'denied'] as const;
+export type CallResult = (typeof CALL_RESULTS)[number];
 
 export interface LedgerSearchQuery {
   readonly run?: string | undefined;
@@ -11,6 +17,14 @@ export interface LedgerSearchQuery {
   readonly type?: LedgerEntryType | undefined;
   /** Types to leave out. */
   readonly except?: readonly LedgerEntryType[] | undefined;
+  /** Whether to leave out entries that only repeat the event of another one. */
+  readonly omitsEchoes?: boolean | undefined;
+  /** Occurs in a field or in the run, in any case. */
+  readonly text?: string | undefined;
+  /** Has acted or asked, or is the account that changed. */
+  readonly person?: string | undefined;
+  /** Finds the calls of sessions and of stages. */
+  readonly calls?: CallResult | undefined;
   /** ISO 8601, UTC. */
   readonly from?: string | undefined;
   /** The end of the period, which is excluded. */
@@ -23,32 +37,113 @@ export interface LedgerSearchQuery {
 /** Returns matching ledger entries, the latest first. */
 export type SearchLedger = (query: LedgerSearchQuery) => Promise<LedgerEntry[]>;
 
+type Condition = RawBuilder<unknown>;
+
+const PERSON_FIELDS = ['by', 'requester', 'principal', 'founder'];
+const STAGE_VERDICTS = { allowed: 'allow', denied: 'deny' } as const;
+
 export function createLedgerSearch(database: Database): SearchLedger {
-  return async ({ run, agent, type, except = [], from, to, after, limit }) => {
-    const isNarrowed = run !== undefined || agent !== undefined || type !== undefined;
-    const hasPeriod = from !== undefined || to !== undefined;
-    const byTime = hasPeriod && !isNarrowed;
+  const select = (conditions: readonly Condition[], order: Condition, limit: number): Promise<LedgerEntry[]> =>
+    database.read(async (db) => {
+      const where = conditions.length === 0 ? sql`` : sql`where ${sql.join(conditions, sql` and `)}`;
+      const { rows } = await sql<Tables['ledger']>`
+        select * from ledger ${where} order by ${order} limit ${limit}`.execute(db);
+      return addContents(db, rows.map(toLedgerEntry));
+    });
+
+  async function hasSessions(agent: string): Promise<boolean> {
+    const found = sql`select 1 from agent_sessions where ${sqlAgentOfSession(database)} = ${agent} limit 1`;
+    return (await database.read((db) => found.execute(db))).rows.length > 0;
+  }
+
+  return async (query) => {
+    const { run, agent, type, from, to, after, limit } = query;
+    const inSessions = agent !== undefined && (await hasSessions(agent));
+    const unindexed = listUnindexed(query, inSessions);
+    const isNarrowed = run !== undefined || agent !== undefined || type !== undefined || unindexed.length > 0;
+    const byTime = (from !== undefined || to !== undefined) && !isNarrowed;
     // `coalesce` keeps SQLite from using the index of times. The indexes of runs, agents and types are already in the
     // order of positions.
     const time = byTime ? sql`time` : sql`coalesce(time, '')`;
     const conditions = [
       run !== undefined && sql`run = ${run}`,
-      agent !== undefined && sql`agent = ${agent}`,
+      agent !== undefined && !inSessions && sql`agent = ${agent}`,
       type !== undefined && sql`type = ${type}`,
-      except.length > 0 && sql`type not in (${sql.join(except)})`,
+      query.except !== undefined && query.except.length > 0 && sql`type not in (${sql.join(query.except)})`,
       from !== undefined && sql`${time} >= ${from}`,
       to !== undefined && sql`${time} < ${to}`,
       after !== undefined &&
         (byTime
           ? sql`(time, position) < (select time, position from ledger where position = ${after})`
           : sql`position < ${after}`),
+      query.omitsEchoes === true && sql`not (${sqlIsEcho(query)})`,
     ].filter((condition) => condition !== false);
-    const where = conditions.length === 0 ? sql`` : sql`where ${sql.join(conditions, sql` and `)}`;
     const order = byTime ? sql`time desc, position desc` : sql`position desc`;
-    return database.read(async (db) => {
-      const { rows } = await sql<Tables['ledger']>`
-        select * from ledger ${where} order by ${order} limit ${limit}`.execute(db);
-      return addContents(db, rows.map(toLedgerEntry));
-    });
+    if (unindexed.length === 0) return select(conditions, order, limit);
+    const found: LedgerEntry[] = [];
+    for await (const window of splitLedger(database, query)) {
+      found.push(...(await select([window, ...conditions, ...unindexed], order, limit - found.length)));
+      if (found.length === limit) break;
+    }
+    return found;
   };
+}
+
+function listUnindexed({ text, person, calls, agent }: LedgerSearchQuery, inSessions: boolean): Condition[] {
+  const ofPerson = PERSON_FIELDS.map((field) => sqlHas(`"${field}":${JSON.stringify(person)}`));
+  return [
+    // The entries of calls name their agent only in their run.
+    inSessions && sql`(agent = ${agent} or ${sqlIsInSessionOf(agent ?? '')})`,
+    person !== undefined && sql`(${sql.join(ofPerson, sql` or `)})`,
+    calls !== undefined && sqlIsCall(calls),
+    text !== undefined && sqlMentions(JSON.stringify(text).slice(1, -1)),
+  ].filter((condition) => condition !== false);
+}
+
+export function sqlIsInSessionOf(agent: string): Condition {
+  const start = `session/${agent}/`;
+  return sql`substr(run, 1, length(cast(${start} as text))) = ${start}`;
+}
+
+export function sqlIsCall(result: CallResult): Condition {
+  const inSession = sql`type || '' = ${`call.${result}`}`;
+  // A stage's call that asks has an entry of a session too.
+  if (result === 'asked') return inSession;
+  const verdict = sqlHas(`"verdict":"${STAGE_VERDICTS[result]}"`);
+  return sql`(${inSession} or (type || '' = 'agent.event' and ${sqlHas('"event":"call"')} and ${verdict}))`;
+}
+
+function sqlMentions(text: string): Condition {
+  const pattern = sql`lower(cast(${`%${text.replaceAll(/[!%_]/g, '!$&')}%`} as text)) escape '!'`;
+  return sql`(lower(body) like ${pattern} or lower(run) like ${pattern} or lower(coalesce(agent, '')) like ${pattern}
+    or exists (select 1 from ledger_contents as kept where kept.position = ledger.position
+      and lower(kept.content) like ${pattern}))`;
+}
+
+/** Unlike `like`, this respects case in SQLite too. */
+function sqlHas(text: string): Condition {
+  return sql`replace(body, ${text}, '') <> body`;
+}
+
+function sqlIsEcho({ text }: LedgerSearchQuery): Condition {
+  const echoes = [
+    // Its request has an entry.
+    sql`type = 'call.asked'`,
+    // The claim of the call has an entry.
+    sql`type = 'effect.settled' and ${sqlHas('"kind":"tool_call"')} and ${sqlHas('"status":"completed"')}`,
+    sql`type = 'draft.ended' and ${sqlHasNeighbour(['approval.ended'])}`,
+    // A decision lacks the title, so a search finds it only through the end of its request.
+    text === undefined &&
+      sql`type = 'approval.ended' and ${sqlHasNeighbour(['approval.decision', 'approval.superseded'])}`,
+  ].filter((echo) => echo !== false);
+  return sql.join(
+    echoes.map((echo) => sql`(${echo})`),
+    sql` or `,
+  );
+}
+
+/** Returns whether the same change has written an entry of one of these types. */
+function sqlHasNeighbour(types: readonly LedgerEntryType[]): Condition {
+  return sql`exists (select 1 from ledger as near where near.position between ledger.position - 3 and ledger.position + 3
+    and near.type || '' in (${sql.join(types)}) and near.run || '' = ledger.run and near.time || '' = ledger.time)`;
 }

@@ -36,7 +36,10 @@ import { createRuns } from './run/runs.ts';
 import { createLoginSessions } from './approval/login-sessions.ts';
 import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
+import { createCallLog } from './call/call-log.ts';
 import { createToolCalls } from './call/tool-calls.ts';
+import { createUnknownCalls } from './call/unknown-calls.ts';
+import { createWatchedCalls } from './call/watched-calls.ts';
 import { createTokens } from './approval/tokens.ts';
 import { createTrackedItems } from './dispatch/tracked-items.ts';
 import { createRules } from './agent/rules.ts';
@@ -121,6 +124,9 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     pauses: createPauses(database),
     accessSettings: createSavedAccessSettings(database),
     toolCalls: createToolCalls(database),
+    callLog: createCallLog(database),
+    unknownCalls: createUnknownCalls(database),
+    watchedCalls: createWatchedCalls(database),
     tokens: createTokens(database),
     sessions: createLoginSessions(database),
     identities: createIdentities(database),

@@ -6,8 +6,10 @@ import type { NativeConnection, WorkerOptions } from '@temporalio/worker';
 import { createCalls } from '../calls/gate.ts';
 import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
+import { omitFacts } from '../activities/omit-facts.ts';
 import { createReadActivities } from '../activities/read-activities.ts';
 import { validateAgentUser } from '../activities/agent/agent-user.ts';
+import { listDatabaseHosts } from '../activities/agent/sandbox-ports.ts';
 import { createArtifactStore } from '../activities/artifact-store.ts';
 import { getDraftKeyPath, createKeyFileReader } from '../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../activities/dispatch/draft-keys.ts';
@@ -67,6 +69,8 @@ type WorkingRole = Exclude<WorkerRole, 'mail'>;
 export interface WorkersOptions {
   readonly connection: NativeConnection;
   readonly namespace: string;
+  /** The address of Temporal, which the sandbox keeps closed. That of an embedded server is in the data folder. */
+  readonly address?: string | undefined;
   readonly config: Config;
   readonly store: Store;
   readonly roles: readonly WorkerRole[];
@@ -207,9 +211,9 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
         ...WORKFLOW_STEP,
         activities: {
           ...createRunActivities(deps),
-          ...createEndAgentActivities(deps),
+          ...createEndAgentActivities({ store, workspaces: getWorkspacesFolder(config) }),
           ...createOrderActivities(deps),
-          ...createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' }),
+          ...omitFacts(createReadActivities({ ...shared, isEnding: () => worker.getState() !== 'RUNNING' })),
           ...createNotificationActivities(deps),
           ...createCheckActivities(deps),
           ...createCommitStatusActivities(deps),
@@ -299,6 +303,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
+              ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl)],
               loadRules: (project) => loadHookRules(project, config.dataFolder),
               calls: createCalls({ ...shared, client }),
               // The agents' user cannot use the home folder of this user.

@@ -64,11 +64,12 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       let isWorking = false;
       const temporal = { connection, namespace };
       monitoring = await startMonitoring(config, { roles: working, store, temporal, isWorking: () => isWorking });
+      const { address = DEFAULT_ADDRESS } = connectionOptions;
       const common = { connection, namespace, config };
       const workers =
         store === undefined
           ? await createMailWorkers(common)
-          : await createWorkers({ ...common, store, roles, makeDraftKey: false });
+          : await createWorkers({ ...common, address, store, roles, makeDraftKey: false });
       const signals = exitOnSecondStopSignal((signal) => {
         say(`${signal}: waiting for running work to finish. Send the signal again to stop immediately.`);
         isWorking = false;
@@ -77,7 +78,6 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       try {
         const running = superviseWorkers(workers);
         isWorking = true;
-        const { address = DEFAULT_ADDRESS } = connectionOptions;
         if (roles.includes('worker')) say(describeNamespaceTrust(config.trustNamespace ?? false));
         say(`Working as ${working.join(', ')} in namespace ${namespace} of ${address}.`);
         await running;

@@ -1,7 +1,8 @@
-import { CancellationScope, isCancellation, setCurrentDetails } from '@temporalio/workflow';
+import { CancellationScope, isCancellation, patched, setCurrentDetails } from '@temporalio/workflow';
 import type { AgentOutcome } from '../contract/agent/agent.ts';
 import type { AgentEndReason, NextAgentStep } from '../contract/agent/next.ts';
 import type { Phase } from '../policy/agent/phase.ts';
+import { awaitAction } from './agent/await-action.ts';
 import { runTurn } from './agent/run-turn.ts';
 import { endAgent, finishAgent, prepareAgent } from './shared/activities.ts';
 import { toEndReason } from './shared/failures.ts';
@@ -21,8 +22,9 @@ export async function agentRun(): Promise<AgentOutcome> {
     while (next.do !== 'end' && next.do !== 'give up') {
       next = await execute(next, secret);
       if (next.do !== 'finish') break;
+      if (next.awaits !== undefined && patched('review waits in the workflow')) await awaitAction(next.awaits);
       showPhases('VERIFY', 'PACKAGE', 'REPORT');
-      next = await finishAgent({ secret });
+      next = await finishAgent({ secret, startsActions: true });
     }
     if (next.do === 'end') {
       showPhases('EXIT');

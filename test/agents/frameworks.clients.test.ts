@@ -1,6 +1,17 @@
 import { describe, expect, it } from 'vitest';
 import { describeOnSharedDatabases } from '../support/databases.ts';
-import { approve, CHECKS, receiptOf, runApproved, useFrameworks } from './support/framework-checks.ts';
+import {
+  amountsOf,
+  approve,
+  approveAll,
+  checkCommands,
+  checkDelegation,
+  checkNode,
+  CHECKS,
+  receiptOf,
+  runApproved,
+  useFrameworks,
+} from './support/framework-checks.ts';
 import { FRAMEWORKS } from './support/frameworks.ts';
 
 describeOnSharedDatabases('frameworks', (useDatabase) => {
@@ -63,15 +74,67 @@ describeOnSharedDatabases('frameworks', (useDatabase) => {
       ),
   );
 
-  it('langgraph pays once in a node that is retried and resumed', (context) =>
+  it.concurrent.for([
+    ['ai7', [{ refunded: 0 }, { refunded: 250 }]],
+    ['langgraph', [{ refunded: 0 }]],
+  ] as const)('%s keeps streaming while it is watched', ([framework, parts], context) =>
     frameworks.check(
-      'langgraph',
-      async (agent, world) => {
-        const { id, isPaused } = await runApproved(agent, world, { variant: 'node' });
+      framework,
+      async (agent) => expect(await agent.run({ variant: 'stream', watch: true })).toMatchObject({ parts }),
+      context,
+    ),
+  );
 
-        expect(isPaused).toBe(true);
-        expect(await agent.run({ variant: 'node', resume: true })).toMatchObject({ isPaused: false });
+  it.concurrent.for([
+    ...(['mastra', 'langgraph', 'python', 'openai'] as const).map(
+      (framework) => [framework, 'pays once if a sub-agent gets its job twice', checkDelegation] as const,
+    ),
+    ...(['langgraph', 'python'] as const).flatMap((framework) => [
+      [framework, 'executes the repeatable calls of a retried node once', checkNode] as const,
+      [framework, 'keeps the commands of stored results', checkCommands] as const,
+    ]),
+  ])('%s %s', async ([framework, , check], context) => {
+    await expect(frameworks.check(framework, check, context)).resolves.toBeUndefined();
+  });
+
+  it.concurrent.for(['langgraph', 'python'] as const)('%s resumes two paused calls', (framework, context) =>
+    frameworks.check(
+      framework,
+      async (agent, world) => {
+        const options = { variant: 'tasks', pause: true, amounts: [200, 250] } as const;
+        await agent.run(options);
+        await approveAll(agent, world, 2);
+
+        expect(await agent.run({ ...options, resume: true })).toMatchObject({ isPaused: false });
+        expect(amountsOf(agent)).toEqual([200, 250]);
+      },
+      context,
+    ),
+  );
+
+  it('mastra pays once for a supervisor that is not registered', (context) =>
+    frameworks.check(
+      'mastra',
+      async (agent, world) => {
+        const { id } = await runApproved(agent, world, { variant: 'unregistered' });
+
         expect(agent.payments()).toEqual([`250 ${id}`]);
+      },
+      context,
+    ));
+
+  it('python keeps content and artifact apart, also in a repeat and a denial', (context) =>
+    frameworks.check(
+      'python',
+      async (agent) => {
+        const options = { variant: 'artifact', amounts: [5, 5] } as const;
+
+        expect(await agent.run(options)).toMatchObject({ parts: [5, 5] });
+        expect(await agent.run({ ...options, amounts: [6], isShipped: true })).toMatchObject({
+          parts: [null],
+          told: expect.stringContaining('the order has shipped'),
+        });
+        expect(amountsOf(agent)).toEqual([5]);
       },
       context,
     ));

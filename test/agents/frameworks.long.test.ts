@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { CHECKS, CI_CHECKS, useFrameworks } from './support/framework-checks.ts';
+import { CHECKS, CI_CHECKS, MORE_CI_CHECKS, useFrameworks } from './support/framework-checks.ts';
 import { compileAgents, FRAMEWORKS } from './support/frameworks.ts';
 
 const frameworks = useFrameworks();
@@ -8,10 +8,10 @@ it('keeps the exact types of the tools of each framework', async () => {
   expect(await compileAgents(frameworks.project())).toBe('');
 });
 
-it.for(FRAMEWORKS.map((framework) => [framework, CHECKS.get(CI_CHECKS[framework])] as const))(
+it.for([...FRAMEWORKS.map((each) => [each, CHECKS.get(CI_CHECKS[each]), CI_CHECKS[each]] as const), ...MORE_CI_CHECKS])(
   '%s %s',
-  async ([framework], context) => {
+  async ([framework, , check], context) => {
     expect.hasAssertions();
-    await frameworks.check(framework, CI_CHECKS[framework], context);
+    await frameworks.check(framework, check, context);
   },
 );

@@ -24,7 +24,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
     expect(read('c.txt')).toBe('old text');
   });
 
-  it('reads a wait as an ordinary result, and cannot change its rules or undo the wrapping', async () => {
+  it('reads a wait, and cannot change its rules or undo the wrapping', async () => {
     const { workplace, use, read, path, approve } = mcp;
     const rules = 'wait: 1s\nextends: built-in\nallow:\n  - tool: files/move_file\n';
     writeFileSync(path('mandate.rules.yaml'), rules);
@@ -43,7 +43,7 @@ describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
         expect.stringContaining(text),
       ),
     );
-    expect(results[0]).not.toMatch(/error|schema/i);
+    expect(results[0]).not.toMatch(/schema/i);
     expect([read('d.txt'), read('mandate.rules.yaml')]).toEqual(['late', rules]);
   });
 

@@ -195,7 +195,13 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     await task.start(DONE, { agent: { budget: { maxRounds: 1 } }, verify: [endless] });
     const asked = await task.request('budget');
 
-    expect(asked.action.payload).toEqual({ budget: 'maxRounds', used: 1, limit: 1, newLimit: 2 });
+    expect(asked.action.payload).toEqual({
+      budget: 'maxRounds',
+      used: 1,
+      limit: 1,
+      newLimit: 2,
+      artifacts: [(await task.record())?.lastChange?.diff],
+    });
     expect((await task.record())?.feedback?.message).toContain('did not finish within 1 s');
     expect(isGone(Number(readFileSync(path.join(task.tree(), '..', 'pid'), 'utf8')))).toBe(true);
   });
@@ -210,11 +216,12 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     expect(task.pushed()).toBe('');
   });
 
-  it('fails with the last message of an agent that changed nothing', async () => {
+  it('completes with the accepted answer of an agent that changed nothing', async () => {
     const task = await create();
     await task.start([{ say: 'ALREADY-FIXED' }]);
+    await (await task.request('answer')).approve();
 
-    expect(await errorOf(task)).toMatch(/changed no file.*ALREADY-FIXED/);
+    expect([(await task.result()).status, task.pushed()]).toEqual(['completed', '']);
   });
 
   it('fails with the output of a program that prints no JSON', async () => {
@@ -232,7 +239,11 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
       /opencode-ai@1/,
     ],
     ['a missing login', (task) => rmSync(path.join(task.home, '.claude', '.credentials.json')), /claude auth login/],
-    ['a branch that exists', (task) => void task.git(task.folder, 'push', 'origin', `main:${BRANCH}`), /mandate\/cart/],
+    [
+      'the default branch',
+      (task) => ({ repository: { path: task.folder, branch: 'main' } }),
+      /main is the default branch/,
+    ],
     ['a folder that is no repository', (task) => ({ repository: { path: task.home } }), /repository/],
     [
       'a faulty rules file',

@@ -114,7 +114,9 @@ function denyFirst(lines: readonly Line[], line: Line): LoadedRules {
 function enter(name: EntranceName, agent: string, call: Partial<ToolCallInput>, load: () => LoadedRules): Call {
   const tool = name.endsWith('hook') ? 'mcp__bank__pay' : 'bank/pay';
   const given = ToolCall.parse({ session: 's', tool, input: {}, attempt: randomUUID(), ...call });
-  return createCall({ agent, given, entrance: createEntrance(name, agent, given, load), connection: {} }, 'ana');
+  return createCall({ agent, given, entrance: createEntrance(name, agent, given, load), connection: {} }, [
+    { id: 'ana' },
+  ]);
 }
 
 function createEntrance(name: EntranceName, agent: string, given: ToolCall, load: () => LoadedRules): Entrance {

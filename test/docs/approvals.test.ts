@@ -18,7 +18,7 @@ interface Schema {
 describe('the page about approvals', () => {
   it.each([
     ['A request', ApprovalRequest],
-    ['The rule', ApprovalRule],
+    ['Counting decisions', ApprovalRule],
     ['Approval rules', WrittenRule],
   ])('lists every field of "%s" with its default', (title, part) => {
     const listed = (tables.get(title) ?? []).map((cells) => `${cells[0]} ${cells[2]}`);

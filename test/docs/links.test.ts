@@ -4,7 +4,7 @@ import { fileURLToPath } from 'node:url';
 import { expect, it } from 'vitest';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
-const pages = [...readdirSync(ROOT), ...['docs', 'examples', 'deploy'].flatMap(filesIn)].filter(
+const pages = [...readdirSync(ROOT), ...['docs', 'decisions', 'examples', 'deploy'].flatMap(filesIn)].filter(
   (name) => name.endsWith('.md') && !name.includes('node_modules'),
 );
 
@@ -18,9 +18,11 @@ it.each(pages)('%s has only working links and anchors', (page) => {
   expect(broken).toEqual([]);
 });
 
-it('the README links to every page of the manual', () => {
-  const linked = linksOf('README.md').map((link) => path.normalize(link.replace(/#.*/, '')));
-  const manual = pages.filter((page) => page.startsWith('docs') && !page.includes('decisions'));
+it('the index, or its page about pipelines, links to every page of the manual', () => {
+  const linked = ['README.md', 'docs/README.md', 'docs/guides/pipelines.md'].flatMap((page) =>
+    linksOf(page).map((link) => path.join(path.dirname(page), link.replace(/#.*/, ''))),
+  );
+  const manual = pages.filter((page) => page.startsWith('docs'));
 
   expect(manual.filter((page) => !linked.includes(page))).toEqual([]);
 });

@@ -24,7 +24,7 @@ const SECTIONS: readonly (readonly [string, Part | undefined])[] = [
   ['Budget', schema.$defs['ErrorBudget']],
   ['Plan', schema.$defs['AgentStage']?.properties['plan'] as Part | undefined],
   ['Check', schema.$defs['Check']],
-  ['Action rule', schema.$defs['ActionRule']],
+  ['Allowed action', schema.$defs['ActionRule']],
   ['Gate stage', schema.$defs['GateStage']],
   ['Votes', schema.$defs['Votes']],
   ['forEach stage', schema.$defs['ForEachStage']],

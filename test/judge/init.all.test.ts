@@ -204,7 +204,7 @@ it('writes a personal hook that blocks nobody else', async () => {
   expect(runHook(hook, denied, { ...colleague, MANDATE_DATA: join(root, 'data') })).toContain('rewrite-shared-branch');
   renameSync(join(root, 'data'), join(root, 'moved'));
   for (const command of [hook, ...events]) expect(runHook(command, denied, colleague)).toBe('');
-  expect(runHook(hook, 'npm test', { PATH, HOME })).toContain('install Mandate');
+  expect(runHook(hook, 'npm test', { PATH, HOME })).toContain('mandate uninstall');
 });
 
 it('judges calls with a Node program alone on Windows', async () => {

@@ -6,12 +6,12 @@ import { expect, it, onTestFinished } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { describeOnEachDatabase } from '../support/databases.ts';
 import { until } from '../support/until.ts';
-import { findRequestId, FOR_BANK, McpWorld } from './support/mcp-world.ts';
+import { FOR_BANK, McpWorld } from './support/mcp-world.ts';
 import { installRealServers } from './support/real-servers.ts';
 
 const servers = await installRealServers();
 
-describeOnEachDatabase('the gateway', (fresh) => {
+describeOnEachDatabase('the relay', (fresh) => {
   async function withWorld(work: (world: McpWorld) => Promise<void>): Promise<void> {
     const { location } = await fresh();
     const world = await McpWorld.open('url' in location ? { DATABASE_URL: location.url } : {});
@@ -23,7 +23,7 @@ describeOnEachDatabase('the gateway', (fresh) => {
     }
   }
 
-  it('governs the reference servers, and delivers large results without a warning', () =>
+  it('governs a real server, and delivers large results without a warning', () =>
     withWorld(async (world) => {
       const project = world.addProject(
         'ask:\n  - { tool: files/read_text_file, when: "input.path.endsWith(\'.log\')" }\n',
@@ -49,22 +49,10 @@ describeOnEachDatabase('the gateway', (fresh) => {
         ]);
         expect(text.length).toBe(bytes);
       }
-
-      const everything = await project.connect(['--for', `node '${servers.everything}'`, '--env', 'API_TOKEN'], {
-        API_TOKEN: 'very-secret',
-      });
-      expect(JSON.parse((await everything.call('get-env')).text)).toHaveProperty('API_TOKEN', '[redacted API_TOKEN]');
-      const { client } = everything;
-      const argument = { name: 'department', value: 'En' };
-      expect(
-        (await client.complete({ ref: { type: 'ref/prompt', name: 'completable-prompt' }, argument })).completion
-          .values,
-      ).toEqual(['Engineering']);
-      expect((await client.listResourceTemplates()).resourceTemplates).not.toEqual([]);
       expect(await world.stop()).not.toMatch(/WARN|ERROR/);
     }));
 
-  it('executes each call once, wherever Mandate is killed', () =>
+  it('executes each call once and keeps its server, wherever Mandate is killed', () =>
     withWorld(async (world) => {
       const project = world.addProject('allow:\n  - tool: bank/note\n');
       const [bank, own] = [
@@ -72,14 +60,17 @@ describeOnEachDatabase('the gateway', (fresh) => {
         await project.connect([], {}, { versionNegotiation: { mode: 'auto' } }),
       ];
       const asked = [bank.call('pay', { to: 'ada' }), own.call('request_approval', { action: 'Close the books' })];
-      const running = bank.call('note', { to: 'bob', fault: 'silence' });
+      const state = (await bank.call('balance', { fault: 'state' })).text;
+      const running = bank.call('note', { to: 'bob', until: 'go' });
       await Promise.all([
         world.findRequest('ada'),
         world.findRequest('the books'),
-        until('the call', () => project.calls().length > 0),
+        until('the call', () => project.calls().includes('note bob 0')),
       ]);
 
       await world.stop('SIGKILL');
+      project.write('go', '');
+      expect((await running).text).toBe('note bob 0 done');
       await world.start();
       await world.decide('ada');
       await world.decide('the books');
@@ -90,18 +81,17 @@ describeOnEachDatabase('the gateway', (fresh) => {
       expect(
         (approved?.isError ? await own.call('request_approval', { action: 'Close the books' }) : approved)?.text,
       ).toMatch(/^Approved by/);
-      expect((await running).text).toContain('It is not known whether this call took effect');
-      const unknown = await bank.call('note', { to: 'bob', fault: 'silence' });
-      expect(await world.listUnknown()).toEqual([findRequestId(unknown)]);
-      expect(await world.listRequests('')).toEqual([]);
-      expect(project.calls()).toEqual(['note bob 0', 'pay ada 0']);
+      expect((await bank.call('note', { to: 'bob', until: 'go' })).text).toBe('note bob 0 done');
+      expect((await bank.call('balance', { fault: 'state' })).text).toBe(state.replace('1 calls', '5 calls'));
+      expect([await world.listUnknown(), await world.listRequests('')]).toEqual([[], []]);
+      expect(project.calls().slice(1, -1)).toEqual(['note bob 0', 'pay ada 0', 'note bob 0']);
     }));
 });
 
 it('does not repeat a call that a restored database lacks', async () => {
   const world = await McpWorld.open();
   onTestFinished(() => world.remove());
-  const project = world.addProject('allow:\n  - tool: bank/pay\n');
+  const project = world.addProject('wait: 1s\nallow:\n  - tool: bank/pay\n');
   const data = world.cli.folder;
   const listDatabase = (folder: string): string[] =>
     readdirSync(folder).filter((name) => name.startsWith('mandate.db'));
@@ -133,11 +123,11 @@ it('starts Mandate for the example, but not after people have stopped it', async
   await world.decide('bank/pay');
   expect((await example).stdout).toMatch(/Balance: 1000.*Paid 20.*Denied by rule.*Paid 500.*Balance: 480/s);
 
-  const project = world.addProject();
+  const project = world.addProject('deny:\n  - tool: bank/note\n');
   await (await project.launch(FOR_BANK)).call('balance');
   await world.cli.run(['dev', '--stop']);
   const session = await project.launch(FOR_BANK);
-  expect((await session.client.listTools()).tools).toHaveLength(5);
+  expect((await session.client.listTools()).tools).toHaveLength(4);
   expect(await session.call('pay')).toEqual({
     text: expect.stringMatching(/Mandate is not running.*"mandate dev".*not executed/),
     isError: true,

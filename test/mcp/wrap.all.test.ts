@@ -1,14 +1,19 @@
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { HOOK_FOLDER, STOPPED_FILE } from '../../src/cli/agent/hook-server.ts';
 import { CLIENT_FORMATS } from '../../src/cli/mcp/clients.ts';
+import { addAllowLine } from '../../src/cli/mcp/reversible.ts';
 import { readEntries, writeEntry } from '../../src/cli/mcp/settings-file.ts';
 import { findTarget } from '../../src/cli/mcp/target.ts';
 import { listWrappedFiles } from '../../src/config/mcp/wrapped.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
-import { createRedactor } from '../../src/server/mcp/credentials.ts';
+import { createRedactor } from '../../src/mcp/credentials.ts';
+import { built } from '../cli/support/built.ts';
+import { until } from '../support/until.ts';
 import { BANK, McpWorld } from './support/mcp-world.ts';
 
 const SECRET = 'secret-of-the-bank';
@@ -111,6 +116,67 @@ describe('mandate mcp wrap', () => {
     expect(JSON.parse(project.read('.mcp.json') ?? '')).toEqual({ mcpServers: { ...servers, later: bank } });
   });
 
+  // Only the `script` of util-linux has these options.
+  it.runIf(spawnSync('script', ['--version']).status === 0)(
+    'offers at a terminal to allow tools as reversible',
+    async () => {
+      const project = world.addProject();
+      const bank = { command: 'node', args: [BANK] };
+      rmSync(join(project.folder, 'mandate.rules.yaml'));
+      const command = `'${process.execPath}' '${await built()}' mcp wrap`;
+      const env = { PATH: process.env['PATH'], HOME: project.folder, MANDATE_DATA: world.cli.folder };
+      const wrap = async (servers: object, answers: readonly string[]): Promise<void> => {
+        project.write('.mcp.json', JSON.stringify({ mcpServers: servers }));
+        const terminal = spawn('script', ['-qec', command, '/dev/null'], { cwd: project.folder, env });
+        onTestFinished(() => void terminal.kill());
+        const ended = once(terminal, 'close');
+        let output = '';
+        terminal.stdout.on('data', (part: Buffer) => (output += part.toString()));
+        for (const answer of ['', ...answers]) {
+          await until('a question', () => /Y\/n\]|keeps asking:/.test(output));
+          output = '';
+          terminal.stdin.write(`${answer}\n`);
+        }
+        expect(await ended).toEqual([0, null]);
+      };
+
+      await wrap({ bank, other: bank }, ['nothing', 'note', '']);
+      const created = project.read('mandate.rules.yaml') ?? '';
+      expect(created.match(/^ *[^#\s].*/gm)?.join('\n')).toMatch(
+        /^extends: built-in\n.*\nallow:\n {2}- \{ tool: 'bank\/note', irreversible: false \}$/s,
+      );
+
+      project.write('mandate.rules.yaml', 'allow: []\ndeny:\n  - tool: delete_*\n');
+      await wrap({ third: bank }, ['all']);
+      expect(project.read('mandate.rules.yaml')).toContain("[{ tool: 'third/pay|third/note', irreversible: false }]");
+    },
+  );
+
+  it.each([
+    ['', 'allow:\n  - LINE\n'],
+    ['wait: 1m # short', 'wait: 1m # short\nallow:\n  - LINE\n'],
+    ['\uFEFFallow: # ours\r\n# why\r\n- ls\r\n', '\uFEFFallow: # ours\r\n- LINE\r\n# why\r\n- ls\r\n'],
+    ['allow:\n  # - ls\ndeny: [rm]\n', 'allow:\n  - LINE\n  # - ls\ndeny: [rm]\n'],
+    ['allow: [ls] # ours\n', 'allow: [LINE, ls] # ours\n'],
+  ])('adds a line to the rules %j', (text, changed) => {
+    expect(addAllowLine(text, { tool: 'a/b', irreversible: false })).toBe(
+      changed.replace('LINE', "{ tool: 'a/b', irreversible: false }"),
+    );
+  });
+
+  it.each(['{ "deny": ["rm"] }', 'allow: &both [ls]\nask: *both\n'])('leaves the rules %j alone', (text) => {
+    expect(() => addAllowLine(text, { tool: 'a/b', irreversible: false })).toThrow('Add this line');
+  });
+
+  it('reads the OAuth client of a server, if Mandate can receive its redirect', () => {
+    const read = (oauth: object): unknown => CLIENT_FORMATS[0]?.read({ url: 'https://shop.example', oauth });
+
+    expect(read({ clientId: 'ours', callbackPort: 8_080, scopes: ['a', 'b'] })).toMatchObject({
+      oauth: { clientId: 'ours', redirectUrl: 'http://localhost:8080/callback', scope: 'a b' },
+    });
+    expect(() => read({ CLIENT_ID: 'ours' })).toThrow('needs a redirectUri');
+  });
+
   it.each([
     '[mcp_servers]\r\na = { command = "x" }\r\nb.command = "y"\r\n',
     'mcp_servers.a.command = "x"\nmcp_servers.b.command = "y"\nmcp_servers.a.env.K = "v"',
@@ -177,13 +243,13 @@ describe('mandate mcp --for', () => {
       AWS_REGION: 'eu-west-1',
       KEY_FILE: '/etc/key',
       GH_PAT: 'ghp1',
-      OTHER: 'Zx81-aa9f',
+      OTHER: 'Zx81aa9fZx81aa9f',
     };
     const kept = 'production eu-west-1 /etc/key --verbose postgres://app:';
 
     expect(
       createRedactor({ command: 'x', args, env })({
-        list: [kept, 'k-123456 t-123456 p@ss-word p%40ss-word ghp1 Zx81-aa9f', 7],
+        list: [kept, 'k-123456 t-123456 p@ss-word p%40ss-word ghp1 Zx81aa9fZx81aa9f', 7],
       }),
     ).toEqual({
       list: [kept, expect.stringMatching(/^(?:\[redacted [\w-]+\] ?){6}$/), 7],

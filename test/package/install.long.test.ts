@@ -9,7 +9,7 @@ import { followPage } from './tutorial.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));
 const INSTALL_MS = 1_200_000;
-const TUTORIALS = ['README.md', 'docs/start/task.md', 'docs/start/coding-agent.md', 'docs/start/tools.md'];
+const TUTORIALS = ['docs/start/task.md', 'docs/start/coding-agent.md', 'docs/start/tools.md'];
 
 /** A program of a user who also uses Temporal. Each marked line must be an error, so none of the types is `any`. */
 const PROGRAM = `

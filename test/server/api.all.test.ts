@@ -133,6 +133,7 @@ describe('the API for the owner of a token', () => {
     expect(await decide('approve', ask.requestId)).toMatchObject({ outcome: 'accepted' });
     expect(await decide('reject', ask.requestId)).toMatchObject({ outcome: 'AlreadyDecided' });
     expect(await call('requestResult', ask)).toMatchObject({ status: 'approved' });
+    expect(await call('takeBack', ask, { proof: 'mp1.x' })).toMatchObject({ outcome: 'Invalid' });
     expect(await call('askAgain', ask, { proof: 'mp1.x' })).toMatchObject({ outcome: 'Invalid' });
 
     const { runId } = await call('start', {}, aRunRequest([aGate(), anAgentStage()]));
@@ -215,6 +216,9 @@ describe('the API for the owner of a token', () => {
     });
     expect(await call('orderRules', {}, { order: 'undo' })).toMatchObject({ outcome: 'accepted' });
     expect(await call('seenNames', {})).toMatchObject({ people: expect.arrayContaining(['gus']) });
+    const past = { since: '2020-01-01T00:00:00Z' };
+    expect(await call('pastCalls', {}, past)).toMatchObject({ pruned: 0 });
+    await expect(checked(ana)('pastCalls', {}, past)).rejects.toThrow(/Ask gus/);
 
     const schedule = { name: 'nightly', cron: '0 2 * * *' };
     await call('setSchedule', {}, { ...schedule, run: aRunRequest([aGate()]) });

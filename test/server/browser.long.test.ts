@@ -55,7 +55,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     await page.keyboard.type('people');
     await page.keyboard.press('Enter');
 
-    await page.waitForURL(/run=people/);
+    await page.waitForURL(/q=people/);
     expect(wasShown).toBe(false);
     expect(await page.evaluate("document.fonts.load('1em Inter').then(([font]) => font.status)")).toBe('loaded');
   });
@@ -175,6 +175,8 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
       '/agents/x',
       '/mandates',
       '/limits',
+      '/rules',
+      '/rules/built-in',
       '/ledger',
       '/ledger/1',
       '/stop',

@@ -68,6 +68,43 @@ describeOnEachDatabase('the page', (fresh) => {
     expect(all).not.toContain('Answer them');
   });
 
+  it('filters open and decided requests by project and agent, and offers those that exist', async () => {
+    const world = await open();
+    const ask = (title: string, context: Record<string, string>) =>
+      world.ask({ ...ASKED, title, context, irreversible: true });
+    await ask('First one', { project: 'shop', agent: 'packer' });
+    await ask('Second one', { project: 'shop', agent: 'clerk' });
+    const id = await ask('Third one, "project":"shop"', { project: 'shop_2', agent: 'packer' });
+    const ana = await world.signIn('ana');
+    const read = async (query: string): Promise<string> => (await world.get(`/inbox?${query}`, ana)).text();
+    const list = async (query: string): Promise<string[]> => (await read(query)).match(/\w+(?= one)/g) ?? [];
+
+    expect(await read('agent=clerk')).toContain('href="/inbox?tab=mine&amp;project=shop_2&amp;agent=clerk"');
+    expect((await list('project=shop')).toSorted()).toEqual(['First', 'Second']);
+    expect(await list('project=shop&agent=packer')).toEqual(['First']);
+    const form = fieldsOf(await (await world.get(`/requests/${id}`, ana)).text());
+    await world.send(`/requests/${id}`, { ...form, verdict: 'reject', reason: 'no' }, ana);
+    expect([await list('tab=decided&project=shop_2'), await list('tab=decided&project=shop')]).toEqual([['Third'], []]);
+  });
+
+  it('shows a plan as Markdown under the name of its agent, and a text that is sent literally', async () => {
+    const world = await open();
+    const text = '## Steps\n**Round** it';
+    const plan = { kind: 'plan', target: {}, payload: { plan: text } };
+    const ids = [
+      await world.ask({ ...ASKED, action: plan, actingAgent: 'claude', editable: ['plan'] }),
+      await world.ask({ ...POST, action: { ...POST.action, payload: { body: text } } }),
+    ];
+    const ana = await world.signIn('ana');
+
+    const [ofPlan, ofComment] = await Promise.all(
+      ids.map(async (id) => (await world.get(`/requests/${id}`, ana)).text()),
+    );
+
+    expect(ofPlan).toMatch(/claude asks you to approve this plan.*<strong>Round<\/strong>.*<textarea[^>]*>\n## Steps/s);
+    expect(ofComment).toContain('<p>## Steps<br/>**Round** it</p>');
+  });
+
   it('lists critical requests first, and marks them', async () => {
     const world = await open();
     await world.ask({ ...POST, title: 'Answer soon', timeoutSeconds: 60 });
@@ -77,7 +114,10 @@ describeOnEachDatabase('the page', (fresh) => {
     const inbox = await (await world.get('/inbox', ana)).text();
     const page = await (await world.get(`/requests/${id}`, ana)).text();
 
-    expect(Array.from(inbox.matchAll(/<h2>([\w ]+) </g), ([, name]) => name)).toEqual(['Critical', 'Within the hour']);
+    expect(Array.from(inbox.matchAll(/<h2>([\w ]+) </g), ([, name]) => name)).toEqual([
+      'Critical',
+      'Due within the hour',
+    ]);
     expect(page).toContain('>Critical</span>');
   });
 

@@ -1,13 +1,20 @@
+import type { CallDeps } from '../../src/calls/deps.ts';
 import { createCalls } from '../../src/calls/gate.ts';
 import type { Calls } from '../../src/calls/gate.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 
+type Parts = Pick<Mandate, 'client' | 'config' | 'store'>;
+
 /** Governs calls as `mandate serve` does, with ana as the person who runs the agents. */
-export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'store'>, rulesFile?: string): Calls {
+export function createCallsOn(mandate: Parts, rulesFile?: string): Calls {
+  return createCalls(createCallDeps(mandate, rulesFile));
+}
+
+export function createCallDeps(mandate: Parts, rulesFile?: string): CallDeps {
   const { client, config, store } = mandate;
   const rules = createAgentRules(store, rulesFile);
-  return createCalls({
+  return {
     ...config,
     client,
     store,
@@ -16,5 +23,5 @@ export function createCallsOn(mandate: Pick<Mandate, 'client' | 'config' | 'stor
     limits: { limits: config.hardening, perAgent: config.hardening?.perAgent },
     loadRules: rules.load,
     loadAppliedRules: rules.loadApplied,
-  });
+  };
 }

@@ -8,7 +8,7 @@ import { deriveDraftId, submitProposal, waitForDraftOutcome } from '../../src/ac
 import { createArtifactStore } from '../../src/activities/artifact-store.ts';
 import { createHandlers } from '../../src/activities/enforcement/handlers.ts';
 import { AgentRunInput } from '../../src/contract/agent/agent.ts';
-import { CHANGE_OUTPUTS } from '../../src/contract/agent/change.ts';
+import { Base, CHANGE_OUTPUTS } from '../../src/contract/agent/change.ts';
 import type { DecisionLine, ProposalEvent } from '../../src/contract/agent/protocol.ts';
 import { actionWorkflowId, agentWorkflowId } from '../../src/contract/ids.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
@@ -28,6 +28,10 @@ interface Options {
   /** Settings of Mandate. */
   readonly env?: Record<string, string>;
   readonly roles?: readonly ('worker' | 'executor')[];
+  /** Makes the stage a follow-up on this branch. */
+  readonly existing?: string;
+  /** Makes the checkout push to the fork `ana/site`. */
+  readonly isFork?: boolean;
 }
 
 type Work = Parameters<typeof deliver>[0];
@@ -37,7 +41,7 @@ export interface DeliveryWorld extends GitWorld {
   readonly mandate: Mandate;
   readonly runId: string;
   readonly branch: string;
-  /** Returns the commit of a branch on the remote, or an empty text. */
+  /** Returns the commit of a branch on the remote or as `ana:BRANCH` on the fork, or an empty text. */
   tipOf(branch: string): string;
   propose(proposal: ProposalEvent): Promise<DecisionLine | undefined>;
   stateOf(proposal: string): Promise<RequestState | undefined>;
@@ -58,15 +62,31 @@ export async function startDeliveryWorld({
   token,
   env,
   roles = ['worker', 'executor'],
+  existing,
+  isFork = false,
 }: Options = {}): Promise<DeliveryWorld> {
   const world = createGitWorld();
   const { git, folder, remote } = world;
+  const fork = path.join(world.root, 'fork.git');
   const tipOf = (branch: string): string =>
-    git(remote, 'for-each-ref', '--format=%(objectname)', `refs/heads/${branch}`);
+    git(
+      branch.startsWith('ana:') ? fork : remote,
+      'for-each-ref',
+      '--format=%(objectname)',
+      `refs/heads/${branch.replace('ana:', '')}`,
+    );
   const github = await startFakePulls((branch) => tipOf(branch) !== '');
   onTestFinished(() => github.close());
   git(folder, 'remote', 'set-url', 'origin', github.remote);
   git(folder, 'config', `url.${remote}.insteadOf`, github.remote);
+  if (isFork) {
+    const address = github.remote.replace('/octo/', '/ana/');
+    git(world.root, 'clone', '--bare', remote, fork);
+    git(folder, 'remote', 'add', 'fork', address);
+    git(folder, 'config', `url.${fork}.insteadOf`, address);
+    git(folder, 'config', 'remote.pushDefault', 'fork');
+  }
+  if (existing !== undefined) git(isFork ? fork : remote, 'branch', existing, 'main');
 
   const tokens = token === undefined ? {} : { [token]: github.token };
   const variables = { ...world.options.env, GH_TOKEN: '', GITHUB_TOKEN: '', ...tokens };
@@ -78,14 +98,14 @@ export async function startDeliveryWorld({
 
   const { store, config, client } = mandate;
   const runId = `run-${randomBytes(6).toString('hex')}`;
-  const spec = createSpec(runId, folder);
+  const spec = createSpec(runId, folder, existing);
   const id = agentWorkflowId(runId, 'work');
   await store.agents.getOrCreate(id, { run: runId, agent: 'coder' }, () => {
     const opened = openedAgent(spec);
     opened.agent = { ...opened.agent, phase: 'VERIFY' };
     return opened;
   });
-  const clone = await world.clone();
+  const clone = await world.clone({ branch: existing });
   const artifacts = createArtifactStore(path.join(mandate.folder, 'artifacts'));
   const draftOf = (proposal: string): string => deriveDraftId(id, proposal, 'secret');
   const stateOf = async (proposal: string) => (await store.requests.get(draftOf(proposal)))?.state;
@@ -111,14 +131,14 @@ export async function startDeliveryWorld({
     github,
     mandate,
     runId,
-    branch: `mandate/${runId}`,
+    branch: existing ?? `mandate/${runId}`,
     tipOf,
     propose,
     stateOf,
     async work(files, { round = 1, isVerified = true } = {}) {
       const { bundleFile, diffFile, ...made } = await clone.change(files);
       const summary = 'I created round2.js, and the tests pass.';
-      const { remoteName: _name, ...base } = clone.base;
+      const base = Base.parse(clone.base);
       const change = { ...made, base, title: 'Round to cents', summary, isSandboxed: true };
       await save(CHANGE_OUTPUTS.change, { content: change });
       const keep = async (name: string, file: string) => {
@@ -139,11 +159,12 @@ export async function startDeliveryWorld({
   };
 }
 
-function createSpec(runId: string, folder: string): AgentRunInput {
+function createSpec(runId: string, folder: string, branch: string | undefined): AgentRunInput {
   const stage = {
     kind: 'agent',
     name: 'work',
     agent: { id: 'coder', adapter: 'claude', objective: 'Round the total.' },
+    ...(branch !== undefined && { repository: { branch } }),
     verify: [{ name: 'check', command: ['true'] }],
     actions: [
       { kind: 'git_push', approval: { approvers: [{ id: 'ana' }], editable: ['pullRequest'] } },

@@ -1,4 +1,4 @@
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -21,10 +21,10 @@ export interface GitWorld {
   readonly git: (cwd: string, ...args: string[]) => string;
   /** Commits files, by default in the checkout, and returns the commit. */
   readonly commit: (changed: Files, where?: string) => string;
-  /** Pushes a commit to `main` from another checkout. */
-  readonly pushElsewhere: (changed: Files) => string;
+  /** Pushes a commit to an existing branch from another checkout. */
+  readonly pushElsewhere: (changed: Files, branch?: string) => string;
   /** Creates the agent's clone. */
-  readonly clone: () => Promise<Clone>;
+  readonly clone: (wanted?: Omit<Parameters<typeof findBase>[0], 'folder'>) => Promise<Clone>;
 }
 
 interface Clone {
@@ -33,8 +33,13 @@ interface Clone {
   /** Writes files as the agent, and commits the tree. */
   readonly change: (
     changed?: Files,
-    more?: { setUp?: string },
+    more?: Partial<Parameters<typeof commitTree>[0]>,
   ) => Promise<NonNullable<Awaited<ReturnType<typeof commitTree>>>>;
+}
+
+/** Returns whether this machine has a program. */
+export function hasProgram(name: string): boolean {
+  return spawnSync('sh', ['-c', `command -v ${name}`]).status === 0;
 }
 
 export function writeFiles(folder: string, files: Files, mode?: number): void {
@@ -78,15 +83,15 @@ export function createGitWorld(
     options,
     git,
     commit,
-    pushElsewhere: (changed) => {
+    pushElsewhere: (changed, branch = 'main') => {
       const other = mkdtempSync(path.join(root, 'other-'));
-      git(root, 'clone', remote, other);
+      git(root, 'clone', '--branch', branch, remote, other);
       const id = commit(changed, other);
       git(other, 'push');
       return id;
     },
-    clone: async () => {
-      const base = await findBase({ folder }, options);
+    clone: async (wanted) => {
+      const base = await findBase({ folder, ...wanted }, options);
       await createClone({ ...places, base }, options);
       const work = { ...places, base, message: 'Round to cents', into: path.join(root, 'work', 'out') };
       return {

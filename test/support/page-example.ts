@@ -40,6 +40,7 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
   const [publish = ''] = await waiting(release.runId, 1);
   const [gate = ''] = await waiting((await mandate.start(patchWithGate())).runId, 1);
   const push = await mandate.ask(PUSH);
+  const plan = await mandate.ask(PLAN);
   for (const request of [ROUTE, ...REFUNDS, CHANGE]) await mandate.ask(request);
   await until('the release to be at work', async () => (await store.runs.getState(release.runId))?.phase === 'EXECUTE');
 
@@ -50,6 +51,7 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     comment: `/requests/${(await waiting(triaging.runId, 3))[0] ?? ''}`,
     publish: `/requests/${publish}`,
     confirm: `/requests/${publish}/confirm?digest=${digestOf(PUBLISH)}`,
+    plan: `/requests/${plan.requestId}`,
     gate: `/requests/${gate}`,
     runs: '/runs',
     ended: `/runs/${before.runId}`,
@@ -60,6 +62,7 @@ export async function fillPage({ client, store }: Mandate): Promise<Readonly<Rec
     agents: '/agents',
     agent: '/agents/support-triage',
     mandates: '/mandates',
+    rules: '/rules',
     limits: '/limits',
     unknown: '/unknown',
     ledger: '/ledger',
@@ -201,6 +204,40 @@ const PUSH: ApprovalRequestInput = {
     kind: 'shell',
     target: { repository: 'kestrel/storefront' },
     payload: { command: 'git push --force-with-lease origin checkout-retries' },
+  },
+};
+
+const PLAN: ApprovalRequestInput = {
+  ...APPROVAL,
+  timeoutSeconds: 150_000,
+  title: 'Plan for: Retry payments that time out',
+  requester: 'priya',
+  actingAgent: 'claude',
+  editable: ['plan'],
+  context: { agent: 'claude', project: 'billing' },
+  action: {
+    kind: 'plan',
+    target: {},
+    payload: {
+      plan: `## Cause
+\`charge()\` gives up after **one** time-out, although the provider accepts an idempotency key.
+
+## Steps
+1. Send the order's id as \`Idempotency-Key\`.
+2. Retry time-outs twice:
+   - after 1 s
+   - after 4 s
+3. Test it against the fake provider.
+
+| file | change |
+| --- | --- |
+| \`src/charge.ts\` | key and retries |
+| \`test/charge.test.ts\` | two new tests |
+
+\`\`\`sh
+npm test -- charge
+\`\`\``,
+    },
   },
 };
 

@@ -1,22 +1,28 @@
 import { randomUUID } from 'node:crypto';
 import { readFileSync } from 'node:fs';
-import { createServer } from 'node:http';
 import type { RequestListener } from 'node:http';
-import type { AddressInfo } from 'node:net';
-import { text } from 'node:stream/consumers';
 import { fileURLToPath } from 'node:url';
+import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'vitest';
+import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
-import { CallError, govern, NothingHappened } from '../../src/tools.ts';
-import type { GovernOptions, ToolContext } from '../../src/tools.ts';
+import { govern, NothingHappened } from '../../src/tools.ts';
+import type { GovernOptions } from '../../src/tools.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
+import { createToolHelpers, errorOf, startServer } from './support.ts';
+import type { Input } from './support.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/tools/', import.meta.url));
-const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8').replace('allow:', 'allow:\n  - tool: ping');
+const MORE_RULES = `  - { tool: cancel, when: context.status != "pending" }
+  - { tool: refund, when: has(input.limited) && input.amount != context.amount }
+allow:
+  - { tool: ping }
+  - { tool: note, irreversible: false }
+  - { tool: cancel }`;
+const RULES = readFileSync(`${EXAMPLE}mandate.rules.yaml`, 'utf8').replace('allow:', MORE_RULES);
 
 let world: CallWorld;
 beforeAll(async () => {
@@ -24,57 +30,8 @@ beforeAll(async () => {
 });
 afterAll(() => world.stop());
 
-type Input = Record<string, unknown>;
-type Tool = (input: Input, context: ToolContext) => unknown;
-
-// A busy machine must not look like an absent Mandate.
-const access = () => ({ url: world.url, agentKey: world.key, retrySeconds: 200, session: randomUUID() });
-
-/** Returns a governed function in a new session. `ping` is allowed, and a `refund` of 250 asks. */
-function aTool(name: 'ping' | 'refund', options: GovernOptions<Input> = {}, run: Tool = () => 'ok') {
-  const [spy, all] = [vi.fn<Tool>(run), { ...access(), name, ...options }];
-  const asked = async (): Promise<string> =>
-    until(
-      'the request',
-      async () => (await world.client.inbox({ run: `session/support/${String(all.session)}` }))[0]?.requestId,
-    );
-  return { call: govern((input: Input, context) => spy(input, context), all), spy, asked };
-}
-
-async function approve(id: string, more: object = {}): Promise<void> {
-  await world.client.decide(id, { by: 'ana', verdict: 'approve', ...more });
-  // A busy worker applies the decision after the answer.
-  await until('the approval', async () => (await world.client.request(id)).status === 'approved');
-}
-
-const errorOf = async (call: Promise<unknown>): Promise<CallError> => {
-  const error = await call.then(
-    (result) => ({ result }),
-    (thrown: unknown) => thrown,
-  );
-  expect(error).toBeInstanceOf(CallError);
-  return error as CallError;
-};
-
-async function startServer(listener: RequestListener): Promise<string> {
-  const server = createServer(listener);
-  await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
-  onTestFinished(() => server.close().closeAllConnections());
-  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-}
-
-/** Passes requests on to Mandate, and loses the answers that `isLost` picks. */
-function startProxy(isLost: (path: string, body: string) => boolean | Promise<boolean>): Promise<string> {
-  return startServer((request, response) => {
-    void (async () => {
-      const [path, body] = [(request.url ?? '').replace('/api', ''), await text(request)];
-      const answer = await world.post(path, body);
-      const answered = await answer.text();
-      if (await isLost(path, body)) response.destroy();
-      else response.writeHead(answer.status).end(answered);
-    })();
-  });
-}
+// `ping` is allowed, and a `refund` of 250 asks.
+const { access, aTool, approve, startProxy } = createToolHelpers(() => world);
 
 describe('equal calls', () => {
   it('executes twenty at once one time, and gives each the result', async () => {
@@ -227,6 +184,40 @@ describe('waiting', () => {
     expect([await call({}), await call({})]).toEqual(['ok', 'ok']);
     expect(spy).toHaveBeenCalledOnce();
   });
+
+  it('leaves no unknown outcome of a claim whose answer was lost for too long', async () => {
+    const lost = new Set<string>();
+    const url = await startProxy(async (_, body, answer) => {
+      const { attempt } = JSON.parse(body) as { attempt: string };
+      if (lost.has(attempt)) return false;
+      lost.add(attempt);
+      await world.report((JSON.parse(answer) as { id: string }).id, { attempt, outcome: 'unknown', error: 'overdue' });
+      return true;
+    });
+    const script = `import mandate_tools
+print(mandate_tools.govern(session="${randomUUID()}", name="ping", retry_seconds=200)(lambda: "ok")())`;
+    const env = {
+      ...environment(),
+      MANDATE_URL: url,
+      PYTHONPATH: fileURLToPath(new URL('../../src', import.meta.url)),
+    };
+
+    expect(await aTool('ping', { url }).call({})).toBe('ok');
+    expect((await execa('python3', ['-B', '-c', script], { env })).stdout).toBe('ok');
+  });
+});
+
+it('refuses the call of a Mastra sub-agent whose conversation is not known', async () => {
+  const execute = vi.fn<(input: Input, context: object) => string>(() => 'ok');
+  const tool = govern({ id: 'ping', requireApproval: false, execute }, { ...access(), session: undefined });
+  const requestContext = new Map([['MastraMemory', { memoryConfig: { lastMessages: false, generateTitle: false } }]]);
+  const thread = `chat-${randomUUID()}-${randomUUID()}`;
+  const call = async (threadId: string): Promise<unknown> =>
+    tool.execute({}, { agent: { threadId, resourceId: 'kim-helper' }, requestContext });
+
+  expect(await call(thread)).toBe('ok');
+  expect((await errorOf(call(`${thread}-${randomUUID()}`))).message).toContain('as session');
+  expect(execute).toHaveBeenCalledOnce();
 });
 
 describe('errors of the tool', () => {
@@ -356,6 +347,51 @@ it('runs the example', async () => {
 
   expect(stdout.match(/pays \d+/g)).toEqual(['pays 40', 'pays 200']);
   expect(stdout).toContain('Denied by rule');
+});
+
+// Each result, and how often the tool has run by then.
+const RELEASED_RESULTS = ['40 1', '40 1', 'denied 1', '200 2', 'failed 3', 'failed 4', 'unknown 5', 'unknown 5'];
+
+describe('the copies of version 0.1.0', () => {
+  const read = (file: string): Buffer => gunzipSync(readFileSync(new URL(`../releases/${file}.gz`, import.meta.url)));
+
+  it('allows, repeats, denies, waits, edits and fails in JavaScript', async () => {
+    const session = randomUUID();
+    const program = `${read('tools-0.1.0.js').toString()}
+      let runs = 0;
+      const refund = govern(function refund({ amount }) {
+        runs += 1;
+        if (amount < 3) throw new (amount === 1 ? NothingHappened : Error)('refused');
+        return amount;
+      }, { session: '${session}', retrySeconds: 200 });
+      for (const amount of [40, 40, 9000, 250, 1, 1, 2, 2])
+        console.log([await refund({ amount }).catch((error) => error.status), runs].join(' '));`;
+    const running = execa(process.execPath, ['--input-type=module'], { env: environment(), input: program });
+    await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
+
+    expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
+  });
+
+  it('does the same in Python', async () => {
+    const session = randomUUID();
+    const program = `${read('mandate_tools-0.1.0.py').toString()}
+runs = []
+@govern(session="${session}", retry_seconds=200, raises=True)
+def refund(amount):
+    runs.append(amount)
+    if amount < 3:
+        raise (NothingHappened if amount == 1 else ValueError)("refused")
+    return amount
+for amount in [40, 40, 9000, 250, 1, 1, 2, 2]:
+    try:
+        print(refund(amount), len(runs))
+    except CallError as error:
+        print(error.status, len(runs))`;
+    const running = execa('python3', ['-'], { env: environment(), input: program });
+    await approve(await aTool('refund', { session }).asked(), { edits: { amount: 200 } });
+
+    expect((await running).stdout.split('\n')).toEqual(RELEASED_RESULTS);
+  });
 });
 
 it('passes the tests of the Python file', async () => {

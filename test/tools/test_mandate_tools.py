@@ -1,14 +1,19 @@
-"""Started by govern.all.test.ts, with a Mandate that allows `ping` and asks about a `refund` above 100."""
+"""Started by govern.all.test.ts, with a Mandate that allows `ping`, the reversible `note` and the `cancel` of a
+pending order, and asks about a `refund` above 100.
+"""
 import asyncio
+import contextlib
 import dataclasses
 import datetime
 import decimal
+import io
 import socket
 import threading
 import unittest
 import uuid
+from unittest import mock
 
-from mandate_tools import CallError, NothingHappened, get_action_id, govern
+from mandate_tools import CallError, NothingHappened, flush_reports, get_action_id, govern
 
 
 def governed(**options):
@@ -123,11 +128,92 @@ class Govern(unittest.TestCase):
             task.cancel()
             await asyncio.gather(task, return_exceptions=True)
 
+        before = set(threading.enumerate())
         asyncio.run(cancel())
-        for thread in threading.enumerate():
-            if thread.daemon:
-                thread.join()
+        for thread in set(threading.enumerate()) - before:
+            thread.join()
         self.assertEqual((self.runs[:], asyncio.run(ping())), ([], {"runs": 1}))
+
+    def test_facts_deny_and_are_no_part_of_the_identity(self):
+        order = {"status": "shipped"}
+        cancel = governed(name="cancel", context=lambda arguments, tool: {**order, "of": [arguments, tool]})(self.tool)
+        self.assertEqual(self.error_of(cancel).status, "denied")
+        order["status"] = "pending"
+        cancel()
+        order["status"] = "cancelled"
+        self.assertEqual(cancel(), {"runs": 1})
+
+    def test_facts_are_looked_up_again_for_an_edit_and_the_wait_is_printed(self):
+        seen = []
+
+        async def context(arguments):
+            seen.append(arguments["amount"])
+            return {"amount": arguments["amount"]}
+
+        @governed(name="refund", session="python-edits", context=context)
+        async def refund(amount, wanted, limited=True):
+            return amount
+
+        with contextlib.redirect_stderr(io.StringIO()) as printed:
+            self.assertEqual(asyncio.run(refund(decimal.Decimal(300), 150.5)), decimal.Decimal("150.5"))
+        self.assertEqual((seen[0], seen[-1]), (300, decimal.Decimal("150.5")))
+        self.assertEqual(printed.getvalue().count("refund waits for a person"), 1)
+
+    def test_a_failed_look_up_claims_nothing_and_keeps_a_stored_result(self):
+        never = threading.Event()
+        self.addCleanup(never.set)
+        for seconds, bad in [(10, lambda _: 1 / 0), (0.1, lambda _: never.wait()), (10, {"a": "x" * 10**7}), (10, [1])]:
+            session = uuid.uuid4()
+            ping = governed(session=session, context=bad)(self.tool)
+            with mock.patch("mandate_tools._CONTEXT_SECONDS", seconds):
+                error = self.error_of(ping)
+                self.assertEqual((error.status, error.__cause__ is None), ("failed", False))
+                self.assertEqual(governed(session=session)(self.tool)(), ping())
+        self.assertEqual(len(self.runs), 4)
+
+    def test_an_accepted_error_or_that_of_a_reversible_tool_permits_another_call(self):
+        tests = [ConnectionError, (KeyError, OSError), lambda error: "hang up" in str(error)]
+        for options in [{"name": "note"}, *({"nothing_happened": each} for each in tests)]:
+            ping = governed(**options)(self.hang_up)
+            self.assertEqual([self.error_of(ping).status for _ in range(2)], ["failed"] * 2)
+        self.assertEqual(len(self.runs), 8)
+
+    def test_other_errors_stay_unknown_and_are_quoted(self):
+        for test in [KeyError, lambda error: "yes", lambda error: 1 / 0]:
+            ping = governed(nothing_happened=test)(self.hang_up)
+            for error in [self.error_of(ping), self.error_of(ping)]:
+                self.assertEqual((error.status, "socket hang up" in error.message), ("unknown", True))
+        self.assertEqual(len(self.runs), 3)
+
+    def test_a_repeatable_call_has_the_id_of_the_frameworks_context(self):
+        Context = dataclasses.make_dataclass("Context", ["tool_call_id"])
+        ping = governed(repeatable=True, ignore="context")(lambda context: self.tool())
+        self.assertEqual([ping(Context(each))["runs"] for each in "aab"], [1, 1, 2])
+
+    def test_a_repetition_can_ask(self):
+        ping = governed(repeatable="ask", wait_seconds=0)(self.tool)
+        ping()
+        self.assertEqual(self.error_of(ping).status, "waiting")
+
+    def test_watching_changes_nothing(self):
+        self.addCleanup(flush_reports)
+        bad = [{"context": lambda _: 1 / 0}, {"url": "localhost"}, {"agent_key": "mdk_wrong"}, {"session": None}]
+        for options in [{"name": "cancel"}, *bad]:
+            self.runs.clear()
+            ping = governed(watch=True, **options)(self.tool)
+            self.assertEqual([ping(), ping(), ping(object())], [{"runs": 1}, {"runs": 2}, {"runs": 3}])
+            self.assertRaises(ConnectionError, governed(watch=True, **options)(self.hang_up))
+
+    def test_a_watched_coroutine_does_not_wait_for_its_look_up(self):
+        async def context(_):
+            await asyncio.Event().wait()
+
+        @governed(watch=True, context=context)
+        async def ping():
+            return self.tool()
+
+        self.assertEqual(asyncio.run(ping()), {"runs": 1})
+        flush_reports()
 
 
 unittest.main()

@@ -1,12 +1,15 @@
 import type { NextAgentStep, PreparedAgent } from '../../contract/agent/next.ts';
+import { hasAgentEnded } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { newId } from '../../lib/new-id.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import type { AgentDeps } from './agent-deps.ts';
+import type { FinishInput } from './coding/finish.ts';
 import { finishStage } from './finish.ts';
 import { getNextAgentStep, ensureAgent } from './agent-record.ts';
 import { runPreflight } from './preflight.ts';
+import { forgetShell, withShell } from './shell.ts';
 import { withTaskLock } from './task-lock.ts';
 import { runAgentActivity } from './turn/agent-work.ts';
 import type { AgentWork } from './turn/agent-work.ts';
@@ -17,27 +20,31 @@ import type { TurnInput } from './turn/turn.ts';
 export interface AgentActivities {
   prepareAgent(): Promise<PreparedAgent>;
   takeTurn(input: TurnInput): Promise<NextAgentStep>;
-  /** Workflows of earlier releases pass no input. */
-  finishAgent(input?: Pick<TurnInput, 'secret'>): Promise<NextAgentStep>;
+  finishAgent(input?: FinishInput): Promise<NextAgentStep>;
 }
 
 export function createAgentActivities(deps: AgentDeps): AgentActivities {
   const { store } = deps;
-  const runAgentStep = (step: (id: string, work: AgentWork) => Promise<AgentRecord>): Promise<NextAgentStep> =>
+  const runAgentStep = (
+    step: (id: string, deps: AgentDeps, work: AgentWork) => Promise<AgentRecord>,
+  ): Promise<NextAgentStep> =>
     runAgentActivity(async (work) => {
       const { workflowId: id } = requireCallFromWorkflow();
       const retrying = <T>(step: () => Promise<T>): Promise<T> =>
         retryWhileUnavailable(() => !work.signal.aborted, step);
       const agent = await retrying(() => ensureAgent(id, store));
-      const after = await withTaskLock(id, agent, deps, work, (its) => step(id, its));
+      const after = await withTaskLock(id, agent, deps, work, async (its) =>
+        step(id, await withShell(deps, agent.spec), its),
+      );
+      if (hasAgentEnded(after)) await forgetShell(after.spec, deps.workspaces);
       return retrying(() => getNextAgentStep(id, after, store));
     });
   return {
     prepareAgent: async () => ({
-      ...(await runAgentStep((id, work) => runPreflight(id, deps, work))),
+      ...(await runAgentStep(runPreflight)),
       secret: newId(),
     }),
-    takeTurn: (input) => runAgentStep((id, work) => takeTurn(id, input, deps, work)),
-    finishAgent: (input) => runAgentStep((id, work) => finishStage(id, input?.secret, deps, work)),
+    takeTurn: (input) => runAgentStep((id, its, work) => takeTurn(id, input, its, work)),
+    finishAgent: (input = {}) => runAgentStep((id, its, work) => finishStage(id, input, its, work)),
   };
 }

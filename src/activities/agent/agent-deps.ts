@@ -1,8 +1,10 @@
 import type { HookRules } from '../../judge/hook/faults.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
+import type { PassedSecret } from '../../policy/passed-secrets.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
 import type { Calls } from '../../calls/gate.ts';
 import type { EnforcementDeps } from '../enforcement/enforce.ts';
+import type { Copies } from './coding/copies.ts';
 
 /** Dependencies of the role `agents`. They include neither the draft key nor a provider's credentials. */
 export interface AgentDeps extends EnforcementDeps {
@@ -13,6 +15,14 @@ export interface AgentDeps extends EnforcementDeps {
   readonly tierRules: TierRules;
   /** The sandbox hides this folder. */
   readonly dataFolder: string;
+  /** The hosts and ports of Temporal and the database, which the sandbox keeps closed. */
+  readonly ownHosts?: readonly string[];
+  /** What the user has passed to a coding agent's stage. No record and no commit may have the `secrets`. */
+  readonly passed?: {
+    readonly variables: Readonly<Record<string, string>>;
+    readonly copies: Copies;
+    readonly secrets: readonly PassedSecret[];
+  };
   /** Returns the rules for coding agents of a checkout, and the mistakes in their file. */
   readonly loadRules: (project: string) => HookRules;
   /** Governs the calls of coding agents that need a person. */

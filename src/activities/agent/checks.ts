@@ -3,18 +3,23 @@ import type { AgentEvent, FindingEvent } from '../../contract/agent/protocol.ts'
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Check } from '../../contract/run/pipeline.ts';
 import { keepLastBytes, truncate } from '../../contract/text.ts';
+import { maskSecrets } from '../../policy/passed-secrets.ts';
 import type { TemplateContext } from '../../policy/run/template-context.ts';
 import { renderCommand, createCommandContext, validateTemplate } from '../../policy/run/template.ts';
+import { listDeclaredHosts } from '../../policy/sandbox-access.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { excerptLog } from './command/error-in-log.ts';
 import { readEventLine } from './command/event-line.ts';
 import { waitForExit, startProgram } from './command/process.ts';
-import type { ProcessExit, Program, StartFailure } from './command/process.ts';
+import type { ProcessExit, Program } from './command/process.ts';
 import { keepLogTail } from './command/streams.ts';
+import type { LogTail } from './command/streams.ts';
 import { getWorkspacePath, selectAgentEnvironment } from './agent-user.ts';
 import { listLatestStageArtifacts } from './package.ts';
-import { confineTo, withSandbox } from './sandbox.ts';
-import type { Confinement, ProgramLaunch } from './sandbox.ts';
+import { confineTo, isSandboxed, withSandbox } from './sandbox.ts';
+import type { ProgramLaunch } from './sandbox.ts';
+import { explainRefusals } from './sandbox-refusals.ts';
+import type { Confinement } from './sandbox-settings.ts';
 
 const OUTPUT_BYTES = 64 * 1024;
 const KILL_GRACE_MS = 2_000;
@@ -24,6 +29,8 @@ const FEEDBACK_BYTES = 8 * 1024;
 /** Where checks run. */
 export interface CheckPlace extends Omit<ProgramLaunch, 'command'> {
   readonly confinement: Confinement;
+  /** Called when a check has started, with a function that returns its output so far. */
+  readonly onStarted?: (check: Check, readOutput: () => string) => void;
 }
 
 /**
@@ -76,20 +83,30 @@ function describeMissingArtifacts({ name }: Check, names: TemplateContext, { sta
 /** Runs a check whose templates are filled in, in the sandbox if its agent has one. */
 export function runCheck(
   check: Check,
-  { confinement, ...place }: CheckPlace,
+  { confinement, onStarted, ...place }: CheckPlace,
   { stage }: AgentRunInput,
-  { user }: AgentDeps,
+  { user, passed }: AgentDeps,
   signal: AbortSignal,
 ): Promise<CheckResult> {
-  return withSandbox(stage.agent, { ...place, command: check.command }, confinement, async (launch) =>
-    watchCheck(check, await startProgram({ ...launch, user, killGraceMs: KILL_GRACE_MS }), signal),
-  );
+  return withSandbox(stage.agent, { ...place, command: check.command }, confinement, async (launch, listRefused) => {
+    const program = await startProgram({ ...launch, user, killGraceMs: KILL_GRACE_MS });
+    if ('failure' in program) return { name: check.name, passed: false, detail: program.message };
+    const output = keepLogTail([program.stdout, program.stderr], OUTPUT_BYTES, passed?.secrets);
+    onStarted?.(check, () => output.readTail());
+    const result = await watchCheck(check, program, output, signal);
+    if (result.passed || !isSandboxed(stage.agent)) return result;
+    const refused = maskSecrets(listRefused(), passed?.secrets);
+    const advice = explainRefusals(output.readTail(), refused, listDeclaredHosts(stage.agent));
+    if (advice.length === 0) return result;
+    return {
+      ...result,
+      detail: `${result.detail}. ${advice.join('. ')}`,
+      output: [result.output, ...advice].join('\n'),
+    };
+  });
 }
 
-async function watchCheck(check: Check, program: Program | StartFailure, signal: AbortSignal): Promise<CheckResult> {
-  if ('failure' in program) return { name: check.name, passed: false, detail: program.message };
-  const pipes = [program.stdout, program.stderr];
-  const output = keepLogTail(pipes, OUTPUT_BYTES);
+async function watchCheck(check: Check, program: Program, output: LogTail, signal: AbortSignal): Promise<CheckResult> {
   program.stdin.end();
   const endCheckProgram = (): void => void program.end();
   signal.addEventListener('abort', endCheckProgram);
@@ -107,7 +124,7 @@ async function watchCheck(check: Check, program: Program | StartFailure, signal:
     proposed: proposal && { proposalId: proposal.id, kind: proposal.action.kind },
     finding: finding && omitType(finding),
   });
-  for (const pipe of pipes) pipe.destroy();
+  for (const pipe of [program.stdout, program.stderr]) pipe.destroy();
   signal.throwIfAborted();
   if (exit?.code === 0) return { name: check.name, passed: true, detail: tail, ...reported };
   const why =

@@ -9,6 +9,7 @@ import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { cancelWorkflow } from '../cancel-workflow.ts';
 import { listCallWorkflows } from '../../policy/agent/call-workflows.ts';
 import { recoverInterruptedTurn } from './recover-turn.ts';
+import { forgetShell } from './shell.ts';
 import { withdrawAgentDrafts } from './turn/drafts.ts';
 import { buildAgentOutcome, ensureAgent, requireAgentRecord, toRevocation } from './agent-record.ts';
 
@@ -25,12 +26,20 @@ export const NOT_REPEATABLE =
 // How long to wait until the agent's drafts are withdrawn. Effects that have started are not stopped.
 const WITHDRAWAL_MS = 30_000;
 
-export function createEndAgentActivities({ store }: { readonly store: Store }): EndAgentActivities {
+export function createEndAgentActivities({
+  store,
+  workspaces,
+}: {
+  readonly store: Store;
+  readonly workspaces?: string;
+}): EndAgentActivities {
   return {
     async endAgent(why) {
       const { workflowId: id } = requireCallFromWorkflow();
       await ensureAgent(id, store);
-      return buildAgentOutcome(id, await endAgent(id, why, store, WITHDRAWAL_MS), store);
+      const agent = await endAgent(id, why, store, WITHDRAWAL_MS);
+      if (workspaces !== undefined) await forgetShell(agent.spec, workspaces);
+      return buildAgentOutcome(id, agent, store);
     },
     recoverTurn: (why) => recoverInterruptedTurn(requireCallFromWorkflow().workflowId, why, store),
   };

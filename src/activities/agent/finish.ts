@@ -9,6 +9,7 @@ import type { AgentWork } from './turn/agent-work.ts';
 import { injectDueFault } from './chaos.ts';
 import { runPhaseChecks } from './checks.ts';
 import { finishChange } from './coding/finish.ts';
+import type { FinishInput } from './coding/finish.ts';
 import { waitUntilDraftsSettled } from './turn/drafts.ts';
 import { wouldTimeoutCancelRun, expiredDraftIds, NOBODY_DECIDED, requireAgentRecord } from './agent-record.ts';
 import { findDamagedOutputs, saveOutputManifest } from './package.ts';
@@ -16,12 +17,12 @@ import { findDamagedOutputs, saveOutputManifest } from './package.ts';
 /** Runs VERIFY, PACKAGE and REPORT until the agent's EXIT. Fails the agent if its outputs were changed in between. */
 export async function finishStage(
   id: string,
-  secret: string | undefined,
+  input: FinishInput,
   deps: AgentDeps,
   work: AgentWork,
 ): Promise<AgentRecord> {
   try {
-    return await tryFinishing(id, secret, deps, work);
+    return await tryFinishing(id, input, deps, work);
   } catch (error) {
     if (!(error instanceof OutputChecksumMismatch)) throw error;
     return deps.store.agents.update(id, (changing) =>
@@ -30,12 +31,7 @@ export async function finishStage(
   }
 }
 
-async function tryFinishing(
-  id: string,
-  secret: string | undefined,
-  deps: AgentDeps,
-  work: AgentWork,
-): Promise<AgentRecord> {
+async function tryFinishing(id: string, input: FinishInput, deps: AgentDeps, work: AgentWork): Promise<AgentRecord> {
   const { store } = deps;
   const { signal } = work;
   await waitUntilDraftsSettled(id, store.agents, work);
@@ -48,8 +44,8 @@ async function tryFinishing(
   if (!isAgentClosed(agent) && agent.hasWorked && agent.phase !== 'PACKAGE')
     agent = await (agent.coding === undefined
       ? runClosingPhases(id, agent, deps, signal)
-      : finishChange(id, agent, secret, deps, work));
-  if (isAgentClosed(agent) || agent.asking !== undefined || !agent.hasWorked) return agent;
+      : finishChange(id, agent, input, deps, work));
+  if (isAgentClosed(agent) || agent.asking !== undefined || !agent.hasWorked || agent.phase !== 'PACKAGE') return agent;
   await storeStageReport(agent, deps);
   return store.agents.update(id, (changing) => changing.completeAgent());
 }

@@ -4,6 +4,7 @@ import { isAgentClosed, isAgentWorking } from '../../policy/agent/record.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { renderCommand, createCommandContext } from '../../policy/run/template.ts';
+import { listDeclaredHosts } from '../../policy/sandbox-access.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { digestProtectedPaths, validateBaselineFileCounts } from './baseline.ts';
 import { injectDueFault } from './chaos.ts';
@@ -11,11 +12,13 @@ import { runPhaseChecks } from './checks.ts';
 import { ensureAgent } from './agent-record.ts';
 import { checkClient } from './coding/check-client.ts';
 import { TASK_CLIENTS } from './coding/clients.ts';
-import { prepareClone } from './coding/clone.ts';
-import type { Prepared } from './coding/clone.ts';
+import { describeOutput, recordBaseFailures } from './coding/base-checks.ts';
+import { prepareClone } from './coding/prepare.ts';
+import type { Prepared } from './coding/prepare.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import type { ProgramSearchResult } from '../../lib/find-program.ts';
 import { findSandboxFault, isSandboxed } from './sandbox.ts';
+import { findPortFault } from './sandbox-ports.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 
 /** Runs BOOTSTRAP and PREFLIGHT, and also PLAN if the pipeline is the plan. */
@@ -29,7 +32,7 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
   const wrong = checks.find(({ ok }) => !ok);
   const baseline = wrong === undefined ? await digestProtectedPaths(spec) : {};
   const fault = wrong === undefined ? validateBaselineFileCounts(baseline) : `${wrong.name}: ${wrong.detail}`;
-  const prepared = fault === undefined ? await prepareWork(spec, deps, signal) : { fault };
+  const prepared = fault === undefined ? await prepareWork(id, spec, deps, signal) : { fault };
   return store.agents.update(id, (changing) => {
     changing.addFact('preflight.checked', { ok: wrong === undefined, checks: checks.map((each) => ({ ...each })) });
     if ('fault' in prepared) return changing.markAsFailing(`PREFLIGHT failed: ${prepared.fault}`);
@@ -37,13 +40,18 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
     if (prepared.warning !== undefined)
       changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message: prepared.warning });
     const failed = changing.recordChecks('PREFLIGHT', prepared.results);
+    if (failed !== undefined && prepared.coding !== undefined) {
+      const message = `${failed.name} failed:\n${describeOutput(failed, spec.runId)}`;
+      changing.addFact('agent.event', { phase: 'PREFLIGHT', event: 'warning', message });
+    }
     if (failed !== undefined) changing.failAfterCheck('PREFLIGHT', failed);
     if (isAgentWorking(changing.agent)) changing.beginWork(baseline);
+    recordBaseFailures(changing, prepared.onBase ?? []);
   });
 }
 
-async function prepareWork(spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
-  if (spec.stage.agent.adapter !== 'command') return prepareClone(spec, deps, signal);
+async function prepareWork(id: string, spec: AgentRunInput, deps: AgentDeps, signal: AbortSignal): Promise<Prepared> {
+  if (spec.stage.agent.adapter !== 'command') return prepareClone(id, spec, deps, signal);
   return { results: await runPhaseChecks(spec, 'PREFLIGHT', deps, signal) };
 }
 
@@ -58,7 +66,7 @@ async function checkPrerequisites(input: AgentRunInput, deps: AgentDeps): Promis
   const { hostEnv, artifacts } = deps;
   const { inputs, stage, baseDirectory: folder = process.cwd() } = input;
   const entries = await readdir(folder).catch(() => undefined);
-  const absent = stage.agent.environment.filter((name) => hostEnv[name] === undefined);
+  const absent = stage.agent.environment.filter((name) => (deps.passed?.variables ?? hostEnv)[name] === undefined);
   const intact = input.artifacts.map(async ({ name, path: file, digest }) => {
     const wrong = `the file ${file} is missing or was changed; share the data folder between machines, or run the stage that produced the file again`;
     return toCheckedPrerequisite(`artifact ${name}`, (await artifacts.isIntact(digest)) ? file : undefined, wrong);
@@ -81,7 +89,7 @@ async function checkPrerequisites(input: AgentRunInput, deps: AgentDeps): Promis
     toCheckedPrerequisite(
       'environment',
       absent.length === 0 ? stage.agent.environment.join(', ') : undefined,
-      `the environment of the agents' worker lacks ${absent.join(', ')}; set each missing variable, then restart the worker`,
+      `the environment of the agents' worker lacks ${absent.join(', ')}; set each missing variable, then restart the worker, or repeat mandate do with --env`,
     ),
   ];
 }
@@ -107,14 +115,12 @@ async function checkAgent(
   return toCheckedPrerequisite('client', `${command.length > 0 ? program : name} ${checked.version}`);
 }
 
-async function checkSandbox(
-  { stage }: AgentRunInput,
-  { hostEnv, user, dataFolder }: AgentDeps,
-): Promise<CheckedPrerequisite[]> {
+async function checkSandbox({ stage }: AgentRunInput, deps: AgentDeps): Promise<CheckedPrerequisite[]> {
+  const { hostEnv, user, dataFolder } = deps;
   if (!isSandboxed(stage.agent)) return [];
   const fault =
     user === undefined
-      ? await findSandboxFault(hostEnv, dataFolder)
+      ? ((await findSandboxFault(hostEnv, dataFolder)) ?? (await findPortFault(listDeclaredHosts(stage.agent), deps)))
       : `the sandbox runs as the worker's user, but ${SEPARATE_USER}`;
   return [toCheckedPrerequisite('sandbox', fault === undefined ? 'available' : undefined, fault)];
 }

@@ -20,9 +20,11 @@ export const CREDENTIALS = [
   '.pgpass',
   '.vault-token',
   '.cargo/credentials.toml',
+  '.cache/huggingface/token',
   '.gem/credentials',
   '.terraform.d/credentials.tfrc.json',
   '.local/share/keyrings',
+  'Library/Keychains',
   '.password-store',
   '.bash_history',
   '.zsh_history',
@@ -49,8 +51,11 @@ export const REGISTRIES = [
   'api.nuget.org',
 ];
 
+/** Matches what the sandbox shares of the user's cache folder: downloads from hosts that it cannot reach. */
+export const SHARED_DOWNLOADS =
+  /^(?:ms-playwright.*|puppeteer|Cypress|selenium|electron|prisma|mongodb-binaries|huggingface|torch)$/;
+
 const CACHES = [
-  'XDG_CACHE_HOME',
   'npm_config_cache',
   'PNPM_HOME',
   'YARN_CACHE_FOLDER',
@@ -58,11 +63,16 @@ const CACHES = [
   'BUN_INSTALL_CACHE_DIR',
   'GOCACHE',
   'GOMODCACHE',
+  'GOPATH',
   'CARGO_HOME',
   'GRADLE_USER_HOME',
 ];
 
-/** Returns the variables that move the caches of package managers out of the home folder, which is read-only. */
+/** Returns the variables that move the caches of package managers, whose usual folders may exist and be read-only. */
 export function cacheVariables(folder: string): Record<string, string> {
-  return Object.fromEntries(CACHES.map((name) => [name, path.join(folder, name.toLowerCase())]));
+  return {
+    ...Object.fromEntries(CACHES.map((name) => [name, path.join(folder, name.toLowerCase())])),
+    // Java ignores HOME. Maven's older versions split this variable at blanks.
+    ...(!/\s/.test(folder) && { MAVEN_OPTS: `-Dmaven.repo.local=${path.join(folder, 'maven')}` }),
+  };
 }

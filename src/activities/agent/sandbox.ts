@@ -1,43 +1,40 @@
 import { execFile } from 'node:child_process';
-import { existsSync, realpathSync } from 'node:fs';
-import { mkdir, mkdtemp, readFile, realpath, rm, writeFile } from 'node:fs/promises';
+import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { homedir, tmpdir } from 'node:os';
+import { homedir } from 'node:os';
 import path from 'node:path';
+import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
 import { listLoginFiles, listMovedPaths } from '../../files/client-places.ts';
+import type { Env } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { listDeclaredHosts, LOCAL_NAMES, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import type { StartOptions } from './command/process.ts';
 import { findProgram } from '../../lib/find-program.ts';
-import { cacheVariables, CREDENTIALS, REGISTRIES } from './sandbox-lists.ts';
-
-type Env = Readonly<Record<string, string | undefined>>;
+import { createSocketFolder } from '../../lib/socket-folder.ts';
+import { ensureHome } from './sandbox-home.ts';
+import { cacheVariables } from './sandbox-lists.ts';
+import { isRelayable, listOwnHosts, relayPorts } from './sandbox-ports.ts';
+import type { OwnAddresses } from './sandbox-ports.ts';
+import { createSettings, resolveExisting } from './sandbox-settings.ts';
+import type { Confinement } from './sandbox-settings.ts';
 
 /** How a program is started, with or without the sandbox. */
 export type ProgramLaunch = Pick<StartOptions, 'command' | 'cwd' | 'env' | 'ownsDescendants'>;
 
-/** What a program in the sandbox may use. It can read everything else except `hidden` and credentials. */
-export interface Confinement {
-  readonly write: readonly string[];
-  /** Paths inside hidden folders that the program may read. */
-  readonly read: readonly string[];
-  readonly hidden: readonly string[];
-  /** Hosts besides the package registries, each with an optional port. */
-  readonly hosts: readonly string[];
-  /** The folder for the caches of package managers. */
-  readonly cache: string;
-}
-
 const PACKAGE = '@anthropic-ai/sandbox-runtime';
 const LINUX_PROGRAMS = { bwrap: 'bubblewrap', socat: 'socat', rg: 'ripgrep' };
-const SCRATCH_PREFIX = 'mandate-box-';
 // The runtime exits with 0 if SIGTERM has ended its program. So success crosses it as another code.
 const INSIDE = 'cd "$0" && "$@"; code=$?; case $code in 0) exit 200 ;; 200) exit 1 ;; esac; exit $code';
 const OUTSIDE = '"$@"; code=$?; case $code in 200) exit 0 ;; 0) exit 143 ;; esac; exit $code';
-const LOOPBACK = /^(?:localhost|127\.|\[::1\])/;
+const APPARMOR = `On Ubuntu, run:
+  printf 'abi <abi/4.0>,\\nprofile bwrap /usr/bin/bwrap flags=(unconfined) {\\n  userns,\\n}\\n' | sudo tee /etc/apparmor.d/bwrap
+  sudo apparmor_parser --replace /etc/apparmor.d/bwrap`;
+// The certificates that macOS ships as a file. Its own service for them is closed, because it can fetch any address.
+const MACOS_CERTIFICATES = '/etc/ssl/cert.pem';
 
 export function isSandboxed({ sandbox }: Pick<AgentSpec, 'sandbox'>): boolean {
   return sandbox !== undefined && sandbox !== false;
@@ -47,13 +44,19 @@ export function isSandboxed({ sandbox }: Pick<AgentSpec, 'sandbox'>): boolean {
 export function confineTo(
   folder: string,
   artifacts: readonly { readonly path: string }[],
-  { dataFolder, hostEnv }: { readonly dataFolder: string; readonly hostEnv: Env },
+  deps: OwnAddresses & { readonly hostEnv: Env },
 ): Confinement {
+  const { dataFolder, hostEnv } = deps;
   const logins = listLoginFiles((place) => listMovedPaths(place, hostEnv));
-  const hidden = [dataFolder, hostEnv['MANDATE_CONFIG'], ...logins].flatMap((each) =>
-    each ? [path.resolve(each)] : [],
-  );
-  return { write: [folder], read: artifacts.map((each) => each.path), hidden, hosts: [], cache: `${folder}.cache` };
+  const hidden = [dataFolder, hostEnv['MANDATE_CONFIG'], hostEnv['GOOGLE_APPLICATION_CREDENTIALS'], ...logins];
+  return {
+    write: [folder],
+    read: artifacts.map((each) => each.path),
+    hidden: hidden.flatMap((each) => (each ? [path.resolve(each)] : [])),
+    hosts: [],
+    closed: listOwnHosts(deps),
+    cache: `${folder}.cache`,
+  };
 }
 
 /** Returns why the sandbox does not work on this machine, and what to install. */
@@ -76,67 +79,102 @@ export async function findSandboxFault(env: Env, dataFolder = ''): Promise<strin
     return undefined;
   } catch (error) {
     const said = errorMessage(error).trim().split('\n').at(-1);
-    return `The sandbox cannot start (${said}). Allow bubblewrap to create user namespaces; on Ubuntu, that needs an AppArmor profile.`;
+    return `The sandbox cannot start (${said}). Allow bubblewrap to create user namespaces. ${APPARMOR}`;
   }
 }
 
-/** Calls `use` with a launch inside the sandbox if the agent has one, and otherwise with the launch itself. */
+/**
+ * Calls `use` with a launch inside the sandbox if the agent has one, and otherwise with the launch itself.
+ * `listRefused` returns the hosts to which the sandbox has refused a connection.
+ */
 export async function withSandbox<T>(
   agent: Pick<AgentSpec, 'sandbox'>,
   launch: ProgramLaunch,
   confinement: Confinement,
-  use: (launch: ProgramLaunch) => Promise<T>,
+  use: (launch: ProgramLaunch, listRefused: () => string[]) => Promise<T>,
 ): Promise<T> {
-  if (!isSandboxed(agent)) return use(launch);
+  if (!isSandboxed(agent)) return use(launch, () => []);
   const runtime = findRuntime();
   if (runtime === undefined) throw new Error(await findSandboxFault(launch.env));
-  // The path is short, because programs create sockets in it.
-  const scratch = await realpath(await mkdtemp(path.join(tmpdir(), SCRATCH_PREFIX)));
+  const { cache, closed, homeFiles = new Map() } = confinement;
+  const realHome = launch.env['HOME'] ?? homedir();
+  const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(realHome);
+  const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts([registry])];
+  const hosts = named.filter((host) => !spell(host).some((each) => closed.includes(each)));
+  const scratch = await createSocketFolder('mandate-box-');
+  const inScratch = (name: string): string => path.join(scratch, name);
+  const relays = await relayPorts(hosts.filter(isRelayable), scratch);
   try {
-    const tmp = path.join(scratch, 'tmp');
-    await Promise.all([mkdir(tmp), mkdir(confinement.cache, { recursive: true })]);
-    const home = launch.env['HOME'] ?? homedir();
-    const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(home);
-    const declared = typeof agent.sandbox === 'object' ? agent.sandbox.hosts : [];
-    const hosts = [...confinement.hosts, ...declared, ...listHosts([registry])];
-    const settings = path.join(scratch, 'settings.json');
-    const write = [...confinement.write, confinement.cache, tmp];
-    await writeFile(settings, JSON.stringify(await createSettings({ ...confinement, hosts, write }, home)));
+    const [tmp, start] = [inScratch('tmp'), inScratch('start')];
+    await Promise.all([tmp, start, cache].map((each) => mkdir(each, { recursive: true })));
+    const home = await ensureHome(cache, realHome, homeFiles);
+    const { TMPDIR: _replaced, ...env } = launch.env;
     const inside = {
       // Version managers link to their programs from /run, which is hidden.
-      PATH: resolveExisting((launch.env['PATH'] ?? '').split(path.delimiter)).join(path.delimiter),
+      PATH: resolveExisting((env['PATH'] ?? '').split(path.delimiter)).join(path.delimiter),
+      HOME: home,
       TMPDIR: tmp,
+      TMPPREFIX: path.join(tmp, 'zsh'),
       CLAUDE_CODE_TMPDIR: tmp,
-      ...cacheVariables(confinement.cache),
-      ...(registry !== undefined && { npm_config_registry: registry }),
-      // The sandbox has a loopback of its own. That of the machine is only reachable through the proxy.
-      ...(hosts.some((host) => LOOPBACK.test(host)) && { NO_PROXY: '', no_proxy: '' }),
+      ...omitNames(cacheVariables(cache), env),
+      ...(registry !== undefined && omitNames({ npm_config_registry: registry }, env)),
+      ...(process.platform === 'darwin' && omitNames({ SSL_CERT_FILE: MACOS_CERTIFICATES }, env)),
+      ...(hosts.some(needsProxy) && { NO_PROXY: '', no_proxy: '' }),
     };
+    const used = [...launch.command, launch.cwd, ...Object.values(env), runtime, fileURLToPath(CODE_FOLDER)];
+    const allowed = {
+      ...confinement,
+      hosts: hosts.flatMap(spell),
+      write: [...confinement.write, cache, tmp],
+      read: [...confinement.read, scratch],
+    };
+    await writeFile(inScratch('settings.json'), JSON.stringify(createSettings(allowed, realHome, used)));
+    await writeFile(inScratch('watch.mjs'), createWatcher(runtime, inScratch('refused')));
+    const outside = [process.execPath, '--import', pathToFileURL(inScratch('watch.mjs')).href, runtime];
     const variables = Object.entries(inside).map(([name, value]) => `${name}=${value}`);
-    const enter = ['sh', '-c', INSIDE, launch.cwd, ...launch.command];
-    return await use({
-      command: [
-        'sh',
-        '-c',
-        OUTSIDE,
-        'sh',
-        process.execPath,
-        runtime,
-        '--settings',
-        settings,
-        '--',
-        'env',
-        ...variables,
-        ...enter,
-      ],
-      // The runtime creates placeholder files in its working folder, which must not become part of the agent's work.
-      cwd: scratch,
-      env: { ...launch.env, TMPDIR: scratch },
-      ownsDescendants: true,
-    });
+    const enter = ['sh', '-c', `box=$1; shift\n${relays.script}${INSIDE}`, launch.cwd, scratch, ...launch.command];
+    const options = ['--settings', inScratch('settings.json'), '--'];
+    return await use(
+      {
+        command: ['sh', '-c', OUTSIDE, 'sh', ...outside, ...options, 'env', ...variables, ...enter],
+        // Below its working folder, the runtime creates placeholder files, and on macOS forbids `git init`.
+        cwd: start,
+        env: { ...env, TMPDIR: scratch },
+        ownsDescendants: true,
+      },
+      () => [...new Set(readOptionalText(inScratch('refused')).match(/(?<=^deny network-outbound )\S+/gm))],
+    );
   } finally {
+    relays.close();
     await rm(scratch, { recursive: true, force: true }).catch(() => undefined);
   }
+}
+
+/** Returns a local port under each name of this machine. */
+function spell(host: string): string[] {
+  const { port, isLocal } = parseHost(host);
+  return isLocal && port !== undefined ? [...new Set([host, ...LOCAL_NAMES.map((name) => `${name}:${port}`)])] : [host];
+}
+
+/** Returns whether a local host is reachable only through the proxy, which clients skip for local hosts by default. */
+function needsProxy(host: string, _index: number, hosts: readonly string[]): boolean {
+  const isOpen = process.platform === 'darwin' && hosts.some(opensAllPorts);
+  return parseHost(host).isLocal && !isRelayable(host) && !isOpen;
+}
+
+/** Leaves out the defaults for which the user has passed a value. */
+function omitNames(defaults: Env, env: Env): Env {
+  return Object.fromEntries(Object.entries(defaults).filter(([name]) => env[name] === undefined));
+}
+
+/** Returns a module for the process of the runtime, which tells nobody what it refuses. */
+function createWatcher(runtime: string, file: string): string {
+  const library = pathToFileURL(path.join(runtime, '../sandbox/sandbox-manager.js')).href;
+  return `import { writeFileSync } from 'node:fs';
+import { SandboxManager } from ${JSON.stringify(library)};
+SandboxManager.getSandboxViolationStore().subscribe((all) =>
+  writeFileSync(${JSON.stringify(file)}, all.map(({ line }) => line).join('\\n')));
+`;
 }
 
 /** Returns the host and port of each valid URL. */
@@ -146,44 +184,6 @@ export function listHosts(urls: readonly (string | undefined)[]): string[] {
     const { hostname, port, protocol } = new URL(url);
     return hostname === '' ? [] : [`${hostname}:${port || (protocol === 'http:' ? 80 : 443)}`];
   });
-}
-
-async function createSettings({ write, read, hidden, hosts }: Confinement, home: string): Promise<object> {
-  const credentials = CREDENTIALS.map((name) => path.join(home, name));
-  const closed = resolveExisting([...hidden, ...credentials, ...(await listSockets())]);
-  return {
-    // Hooks and many tools need Unix sockets, so those of the machine are hidden instead.
-    network: { allowedDomains: [...REGISTRIES, ...hosts], deniedDomains: [], ...allowSockets([...write, ...read]) },
-    filesystem: {
-      denyRead: closed,
-      allowRead: [
-        ...resolveExisting([...read, ...write]),
-        ...['/run/current-system'].filter((each) => existsSync(each)),
-      ],
-      allowWrite: resolveExisting(write),
-      denyWrite: [],
-    },
-  };
-}
-
-/** The runtime mounts a path only where it really is. */
-function resolveExisting(paths: readonly string[]): string[] {
-  return paths.flatMap((each) => (!path.isAbsolute(each) ? [each] : existsSync(each) ? [realpathSync(each)] : []));
-}
-
-function allowSockets(folders: readonly string[]): object {
-  return process.platform === 'linux'
-    ? { allowAllUnixSockets: true }
-    : { allowUnixSockets: folders, allowLocalBinding: false };
-}
-
-/** Returns where programs such as Docker, systemd, databases and the SSH agent listen, which would act for the agent. */
-async function listSockets(): Promise<string[]> {
-  if (process.platform !== 'linux') return [];
-  const table = await readFile('/proc/net/unix', 'utf8').catch(() => '');
-  const paths = new Set(table.match(/(?<= )\/.+$/gm));
-  // The sockets of other runs come and go, and those of their hooks need a secret.
-  return ['/run', ...[...paths].filter((each) => !/^\/(?:var\/)?run\/|\/mandate-(?:box|hook)-/.test(each))];
 }
 
 /** The file itself is hidden, because it may hold a token for publishing. */

@@ -6,6 +6,8 @@ import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { ActionApproval } from '../../contract/run/pipeline.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
+import { originOfTask, titleOfTask } from '../../policy/agent/task-name.ts';
 import {
   isRoutingUpdateWithoutRule,
   toApprovalSettings,
@@ -29,6 +31,8 @@ import { askAboutGap } from './gap-path.ts';
 import { isRunRequesterTrusted, explainMissingProof } from './requester.ts';
 import type { ActionCheck, ApprovalPath, RequestDeps } from './request-deps.ts';
 import { prepareQuestion } from './prepare-question.ts';
+
+const MAX_RISK = 200;
 
 interface ApprovalPathOptions {
   readonly mayUseStandingApproval: boolean;
@@ -81,11 +85,14 @@ async function choosePath(
     ? await askOperators(stated, approval !== 'none', deps)
     : stated;
   const terms = mustAsk && named.onTimeout === 'approve' ? { ...named, onTimeout: 'reject' as const } : named;
-  const asked = await prepareQuestion(
-    toApprovalRequest(addUncheckedNote(request, unchecked), terms, { ...admitted, ...omitUndefined({ details }) }),
-    nowMs,
-    deps,
+  const proposer = action.kind === 'git_push' ? await deps.store.agents.findProposingAgent(draftId) : undefined;
+  const question = toApprovalRequest(
+    addUncheckedNote(request, unchecked),
+    terms,
+    { ...admitted, ...omitUndefined({ details }) },
+    proposer?.coding && proposer,
   );
+  const asked = await prepareQuestion(question, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
 }
 
@@ -159,26 +166,33 @@ function createDefaultApprovalTerms(
   return ActionApproval.parse(settings ?? { approvers: [{ id: requester }], rule: { requesterMayDecide: true } });
 }
 
+/** The review of a coding agent's work is titled with its task, which the agent has not written. */
 function toApprovalRequest(
   request: DispatchInput,
   approval: ActionApproval,
   admitted: AdmittedAction & ActionCheck,
+  coder: AgentRecord | undefined,
 ): ApprovalRequest {
   const { action, agent, requester, run, stage, title, declared } = request;
   // A process without the definition of the kind does not know its risk.
   const { undo, details } = admitted;
   const risk = approval.risk ?? (undo === undefined && details === undefined ? undefined : admitted.risk);
-  const risks = [risk, details].filter((each) => each !== undefined);
+  const risks = [risk, details].filter((each) => each !== undefined).join(' ');
+  const titled = coder === undefined ? approval : { ...approval, title: approval.title ?? titleOfTask(coder) };
   return {
     ...approval,
-    title: approval.title ?? title ?? admitted.summary,
+    title: titled.title ?? title ?? admitted.summary,
     action,
     requester,
     actingAgent: agent,
     irreversible: !admitted.reversible,
-    context: buildApprovalContext(request, approval, admitted, mergeRestrictedClasses(admitted.nonDelegable, declared)),
+    context: {
+      ...buildApprovalContext(request, titled, admitted, mergeRestrictedClasses(admitted.nonDelegable, declared)),
+      ...(coder && { ...originOfTask(coder), summary: admitted.summary }),
+      ...(risks.length > MAX_RISK && omitUndefined({ details })),
+    },
     run,
-    ...omitUndefined({ stage, risk: risks.length === 0 ? undefined : truncate(risks.join(' '), 200) }),
+    ...omitUndefined({ stage, risk: risks === '' ? undefined : truncate(risks, MAX_RISK) }),
   };
 }
 

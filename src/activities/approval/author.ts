@@ -1,3 +1,4 @@
+import { INVITATION_LABEL } from '../../contract/approval/principal.ts';
 import type { Principal } from '../../contract/approval/principal.ts';
 import type { ProvenBy } from '../../contract/approval/proof.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -65,6 +66,8 @@ async function authenticateByToken(
   const lost = validateToken(token, new Date(times.arrivedAtMs).toISOString());
   if (lost !== undefined) return createUnprovenResult(lost);
   const { id, principal: owner } = token;
+  if (token.label === INVITATION_LABEL)
+    return createUnprovenResult(`Token ${id} is an invitation. Open its link in a browser to get your personal token.`);
   const isGenuine = proven !== undefined && isValidProof(proof, proven, token.publicKey);
   const genuine = isGenuine ? { genuine: true as const } : {};
   const principal = await store.principals.get(owner);

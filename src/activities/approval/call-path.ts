@@ -1,3 +1,4 @@
+import { basename, dirname } from 'node:path';
 import type { Action } from '../../contract/action.ts';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
@@ -12,6 +13,7 @@ import { getTool } from '../../policy/call/call-request.ts';
 import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { chooseSource } from '../../policy/rule-source.ts';
 import { askAboutGap } from './gap-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
@@ -36,9 +38,22 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   const given = { ...question, action };
   const { data: request, error } = ApprovalRequest.safeParse(given);
   if (error !== undefined) return { kind: 'refused', reason: summarizeIssues(error, given) };
-  const context = { ...request.context, rule, because, ...omitUndefined({ line, rulesVersion, concern }) };
+  const project = draft.call.folder === '' ? await findProject(agent, deps) : undefined;
+  const context = {
+    ...omitUndefined({ project }),
+    ...request.context,
+    rule,
+    because,
+    ...omitUndefined({ line, rulesVersion, concern }),
+  };
   const asked = await prepareQuestion({ ...request, context }, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
+}
+
+/** Returns the name of the folder whose rules file judges the calls of an agent with a key. */
+async function findProject(agent: string, { store }: RequestDeps): Promise<string | undefined> {
+  const { file, kind } = chooseSource(await store.rules.listSources(agent), agent) ?? {};
+  return kind === 'file' && file ? basename(dirname(file)) : undefined;
 }
 
 /** Raises the terms of a question to those of the operator's approval rules. */

@@ -1,5 +1,6 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
+import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { Outcome } from '../../policy/dispatch/draft-state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
@@ -10,6 +11,9 @@ import { buildDraftUpdate } from '../approval/request-change.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
+
+// The error of a push quotes little of git, and ends with the command that rescues the commit.
+const MAX_PUSH_ERROR = 4_000;
 
 /** The rows of the claim and the start of the execution, in case a restored database loses them. */
 export interface WrittenClaim extends ClaimCopy {
@@ -35,8 +39,9 @@ export function recordOutcome(
   written?: WrittenClaim,
 ): Promise<{ readonly nextStep: RequestProgress; readonly first: boolean }> {
   const by = source.kind === 'person' ? source.id : source.kind;
+  const maxLength = findBuiltIn(draft.kind) === 'git_push' ? MAX_PUSH_ERROR : undefined;
   const outcomeDetails: Outcome =
-    'happened' in acted ? { receipt: acted.happened } : { error: sanitizeError(acted.failed) };
+    'happened' in acted ? { receipt: acted.happened } : { error: sanitizeError(acted.failed, maxLength) };
   const outcome = 'receipt' in outcomeDetails ? 'completed' : 'completed_with_error';
   const nowMs = Date.now();
   return store.requests.settleRequestEffect(

@@ -1,8 +1,13 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
+import type { PushTarget } from '../../contract/agent/delivery.ts';
 import { removeCredentials } from './address.ts';
+import { findForge } from './forge.ts';
 import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
-import { addAccess, listBranches, readRemoteUrl } from './remote.ts';
+import { addAccess, listBranches, readPushUrl, readRemoteUrl } from './remote.ts';
+import type { Branches } from './remote.ts';
 
 interface Wanted {
   /** A folder of the user's checkout. */
@@ -11,43 +16,153 @@ interface Wanted {
   readonly remote?: string | undefined;
   /** A branch of the remote. Default: its default branch. */
   readonly base?: string | undefined;
+  /** The name of the remote to push to. Default: as git's settings say, or else `remote`. */
+  readonly pushRemote?: string | undefined;
+  /** The branch to push to. If it exists, the agent starts from its tip. */
+  readonly branch?: string | undefined;
+  /** False if the work is not pushed. */
+  readonly isPushed?: boolean;
 }
 
-interface FoundBase extends Base {
-  /** The remote's name in the checkout. */
+export interface FoundBase extends Base {
+  /** The name in the checkout of the remote that the work is merged into. */
   readonly remoteName: string;
+  /** The name of the remote that gets the commit, if it is another. */
+  readonly pushName?: string;
+}
+
+/** A remote of the checkout, as it is now. */
+interface Remote extends Branches {
+  readonly name: string;
+  readonly url: string;
 }
 
 // The first version that takes settings from the environment and can ignore the global ones.
 const OLDEST_GIT = { major: 2, minor: 32 };
 const MAX_NAMED = 3;
+// The name that GitHub's manual and command line give to the repository of which `origin` is a fork.
+const UPSTREAM = 'upstream';
 
 /** Returns the commit from which an agent starts, as the remote has it now. Only reads the checkout. */
-export async function findBase({ folder, remote: wanted, base }: Wanted, options: GitOptions): Promise<FoundBase> {
-  const checkout = { ...options, cwd: folder, asUser: true };
+export async function findBase(wanted: Wanted, options: GitOptions): Promise<FoundBase> {
+  const checkout = { ...options, cwd: wanted.folder, asUser: true };
   await requireCheckout(checkout);
   const current = await readCurrentBranch(checkout);
-  const remoteName = await chooseRemote(wanted, current, checkout);
-  const remote = removeCredentials(await readRemoteUrl(remoteName, checkout));
-  const { commits, defaultBranch } = await listBranches(remote, '*', await addAccess(folder, remote, options));
-  if (commits.size === 0) {
-    throw new GitError(`The remote ${remoteName} is empty. Push a first commit: git push -u ${remoteName} HEAD`);
+  const names = (await git(['remote'], checkout)).split('\n').filter(Boolean);
+  const first = await openRemote(await chooseRemote(wanted.remote, current, names, checkout), checkout, options);
+  const mayBeFork = wanted.remote === undefined && first.name !== UPSTREAM && names.includes(UPSTREAM);
+  const upstream = mayBeFork
+    ? await findUpstream(first, chooseTip(first, wanted.base, current), checkout, options)
+    : undefined;
+  const source = upstream ?? first;
+  const tip = chooseTip(source, wanted.base, current);
+
+  const pushName = (await choosePushRemote(wanted, current, names, checkout)) ?? first.name;
+  const pushUrl = removeCredentials(await readPushUrl(pushName, checkout));
+  if (wanted.isPushed !== false && path.isAbsolute(pushUrl) && pushUrl !== source.url && !existsSync(pushUrl)) {
+    throw new GitError(
+      `The remote ${pushName} takes no pushes: its push address is ${path.relative(wanted.folder, pushUrl)}. Name your fork: git config remote.pushDefault NAME`,
+    );
   }
+  const named = { remoteName: source.name, ...(pushName !== source.name && { pushName }) };
+  const fresh = { ...tip, ...named, ...(pushUrl !== source.url && { pushRemote: pushUrl }) };
+  const { branch } = wanted;
+  if (branch === undefined) return fresh;
+  const destination =
+    [source, first].find(({ url }) => url === pushUrl) ??
+    (await listBranches(pushUrl, '*', await addAccess(wanted.folder, pushUrl, options)));
+  const refusal = refuseDefaultBranch({ remote: pushName, branch }, destination);
+  if (refusal !== undefined) throw new GitError(refusal);
+  const commit = destination.commits.get(branch);
+  if (commit === undefined) return fresh;
+  const isItself = pushUrl === tip.remote && branch === tip.branch;
+  return { remote: pushUrl, branch, commit, mergesInto: isItself ? chooseTip(source) : tip, ...named };
+}
+
+/** Returns why a branch gets no push because it is the default branch of its remote, or undefined. */
+export function refuseDefaultBranch({ remote, branch }: PushTarget, { defaultBranch }: Branches): string | undefined {
+  // Not every server names its default branch.
+  if (!(defaultBranch === undefined ? ['main', 'master'] : [defaultBranch]).includes(branch)) return undefined;
+  return `The branch ${branch} is the default branch of ${remote}, and Mandate never pushes to it. Name another with --branch (or "repository.branch"), or leave that out for a new branch.`;
+}
+
+/** Returns the remote and branch from which an agent starts, as the checkout names them. */
+export function nameStart(found: FoundBase): string {
+  return `${nameStartRemote(found)}/${found.branch}`;
+}
+
+function nameStartRemote({ mergesInto, remoteName, pushName = remoteName }: FoundBase): string {
+  return mergesInto === undefined ? remoteName : pushName;
+}
+
+async function openRemote(name: string, checkout: GitCall, options: GitOptions): Promise<Remote> {
+  const url = removeCredentials(await readRemoteUrl(name, checkout));
+  return { name, url, ...(await listBranches(url, '*', await addAccess(checkout.cwd, url, options))) };
+}
+
+function chooseTip({ name, url, commits, defaultBranch }: Remote, base?: string, current?: string): Base {
+  if (commits.size === 0)
+    throw new GitError(`The remote ${name} is empty. Push a first commit: git push -u ${name} HEAD`);
   const candidates =
     base === undefined
       ? [defaultBranch, current, 'main', 'master']
-      : [base, base.startsWith(`${remoteName}/`) ? base.slice(remoteName.length + 1) : undefined];
-  const branch = candidates.find((name) => name !== undefined && commits.has(name));
+      : [base, base.startsWith(`${name}/`) ? base.slice(name.length + 1) : undefined];
+  const branch = candidates.find((each) => each !== undefined && commits.has(each));
   const commit = commits.get(branch ?? '');
-  if (branch === undefined || commit === undefined) {
-    const choice = `choose one of its branches as the base: ${nameSome([...commits.keys()])}`;
-    throw new GitError(
-      base === undefined
-        ? `The remote ${remoteName} has no default branch. Please ${choice}.`
-        : `The branch ${base} is not on the remote ${remoteName}. Either ${choice}, or push it: git push -u ${remoteName} ${base}`,
-    );
-  }
-  return { remote, remoteName, branch, commit };
+  if (branch !== undefined && commit !== undefined) return { remote: url, branch, commit };
+  const choice = `choose one of its branches as the base: ${nameSome([...commits.keys()])}`;
+  throw new GitError(
+    base === undefined
+      ? `The remote ${name} has no default branch. Please ${choice}.`
+      : `The branch ${base} is not on the remote ${name}. Either ${choice}, or push it: git push -u ${name} ${base}`,
+  );
+}
+
+/** Returns the upstream of a fork. A mirror on another server is no fork, nor is a copy with commits of its own. */
+async function findUpstream(
+  fork: Remote,
+  tip: Base,
+  checkout: GitCall,
+  options: GitOptions,
+): Promise<Remote | undefined> {
+  const [own, other] = [fork.url, await readRemoteUrl(UPSTREAM, checkout)].map((url) => findForge(url)?.host);
+  if (own !== other) return undefined;
+  const isBehind = ['merge-base', '--is-ancestor', tip.commit, `refs/remotes/${UPSTREAM}/${tip.branch}`];
+  const upstream = await openRemote(UPSTREAM, checkout, options).catch((error: unknown) => {
+    if (error instanceof GitError) return undefined;
+    throw error;
+  });
+  const commit = upstream?.commits.get(tip.branch);
+  if (commit === undefined) return undefined;
+  return commit === tip.commit || (await askGit(isBehind, checkout)) !== undefined ? upstream : undefined;
+}
+
+/** Returns the remote that the user or git's settings name for pushes. */
+async function choosePushRemote(
+  { remote, pushRemote, branch }: Wanted,
+  current: string | undefined,
+  names: readonly string[],
+  checkout: GitCall,
+): Promise<string | undefined> {
+  const ofBranches = [branch, current].flatMap((each) => (each === undefined ? [] : [`branch.${each}.pushRemote`]));
+  const values = await Promise.all(
+    [...ofBranches, 'remote.pushDefault'].map((each) => askGit(['config', each], checkout)),
+  );
+  const name = pushRemote ?? values.find(Boolean);
+  if (name === undefined)
+    return remote === undefined && branch !== undefined ? findOwnRemote(branch, names, checkout) : undefined;
+  if (names.includes(name)) return name;
+  throw new GitError(
+    `The repository has no remote ${removeCredentials(name)} to push to; it has ${names.join(', ')}. Correct "repository.pushRemote", or git's setting: git config --get-regexp 'pushremote|pushdefault'`,
+  );
+}
+
+/** Returns the remote to which a branch of the checkout was pushed. It may also track another branch, its base. */
+async function findOwnRemote(branch: string, names: readonly string[], checkout: GitCall): Promise<string | undefined> {
+  const [name, tracked] = await Promise.all(
+    ['remote', 'merge'].map((each) => askGit(['config', `branch.${branch}.${each}`], checkout)),
+  );
+  return tracked === `refs/heads/${branch}` ? names.find((each) => each === name) : undefined;
 }
 
 async function requireCheckout(checkout: GitCall): Promise<void> {
@@ -73,9 +188,9 @@ function readCurrentBranch(checkout: GitCall): Promise<string | undefined> {
 async function chooseRemote(
   wanted: string | undefined,
   current: string | undefined,
+  names: readonly string[],
   checkout: GitCall,
 ): Promise<string> {
-  const names = (await git(['remote'], checkout)).split('\n').filter(Boolean);
   if (names.length === 0) {
     throw new GitError(`The repository ${checkout.cwd} has no remote to push to. Add one: git remote add origin URL`);
   }
@@ -84,32 +199,29 @@ async function chooseRemote(
   const name = candidates.find((each) => each !== undefined && names.includes(each));
   if (name !== undefined) return name;
   throw new GitError(
-    `The repository has no remote ${wanted ?? 'origin'}; it has ${names.join(', ')}. Name one in "repository.remote", or let your branch track one: git push -u ${names[0]} HEAD`,
+    `The repository has no remote ${wanted ?? 'origin'}; it has ${names.join(', ')}. Name one with --remote (or "repository.remote"), or let your branch track one: git push -u ${names[0]} HEAD`,
   );
 }
 
 /** Returns what the checkout has and an agent that starts from this base will not see. */
-export async function listWarnings(
-  folder: string,
-  { remoteName, branch, commit }: FoundBase,
-  options: GitOptions,
-): Promise<string[]> {
+export async function listWarnings(folder: string, found: FoundBase, options: GitOptions): Promise<string[]> {
+  const { branch, commit, mergesInto } = found;
   const checkout = { ...options, cwd: folder, asUser: true };
   const count = async (...excluded: string[]): Promise<number> =>
     Number((await askGit(['rev-list', '--count', '--ignore-missing', 'HEAD', '--not', ...excluded], checkout)) ?? 0);
-  const start = `${remoteName}/${branch}`;
-  const [current, status, unpushed, ahead, submodules, lfs] = await Promise.all([
+  const start = nameStart(found);
+  const [current, status, unpushed, ahead, submodules = ''] = await Promise.all([
     readCurrentBranch(checkout),
     tryGit(['status', '--porcelain', '-z', '--no-renames'], checkout),
-    count(commit, `--remotes=${remoteName}`),
+    count(commit, `--remotes=${found.remoteName}`, `--remotes=${found.pushName ?? found.remoteName}`),
     count(commit, `refs/remotes/${start}`),
-    askGit(['cat-file', '-e', 'HEAD:.gitmodules'], checkout),
-    askGit(['grep', '--quiet', 'filter=lfs', 'HEAD', '--', ':/.gitattributes'], checkout),
+    askGit(['submodule', 'status', '--', ':/'], checkout),
   ]);
   const changed = splitEntries(status.stdout.toString()).map((entry) => entry.slice('XY '.length));
   const commits = (number: number): string => (number === 1 ? '1 commit' : `${number} commits`);
-  const isElsewhere = current !== undefined && current !== branch;
-  const useCurrent = isElsewhere ? `, and choose ${current} as the base` : '';
+  const isElsewhere = current !== undefined && current !== branch && mergesInto === undefined;
+  const empty = [...submodules.matchAll(/^-\w+ (.+)$/gm)].map(([, name = '']) => name);
+  const useCurrent = isElsewhere ? `, and add --base ${current} or --branch ${current}` : '';
   return [
     changed.length > 0 &&
       `The agent will not see your uncommitted changes (${nameSome(changed)}). To include them, commit and push them first.`,
@@ -118,14 +230,13 @@ export async function listWarnings(
     unpushed === 0 &&
       ahead > 0 &&
       isElsewhere &&
-      `The agent starts from ${start}, without ${commits(ahead)} of your branch. To include your work, choose ${current} as the base.`,
-    submodules !== undefined &&
-      'Submodules are empty in the clone of the agent, and changes in them are not delivered.',
-    lfs !== undefined && 'Files in Git LFS are only pointers in the clone of the agent.',
+      `The agent starts from ${start}, without ${commits(ahead)} of your branch. To include your work, add --base ${current} or --branch ${current}.`,
+    empty.length > 0 &&
+      `The agent will not see the submodules that your checkout lacks (${nameSome(empty)}). To include them, run git submodule update --init --recursive.`,
   ].filter((warning) => warning !== false);
 }
 
-function nameSome(names: readonly string[]): string {
+export function nameSome(names: readonly string[]): string {
   const named = names.slice(0, MAX_NAMED).join(', ');
   return names.length > MAX_NAMED ? `${named} and ${names.length - MAX_NAMED} more` : named;
 }

@@ -1,10 +1,14 @@
-import { existsSync } from 'node:fs';
-import { appendFile, mkdir, stat, writeFile } from 'node:fs/promises';
+import { randomUUID } from 'node:crypto';
+import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+import { readAuthor, signOff, writeCommit } from './author.ts';
 import { createDiff, digestOfBytes, listChanges, SUBMODULE } from './diff.ts';
-import { askGit, git, gitBytes, GitError } from './git.ts';
+import type { TreeEntry } from './diff.ts';
+import { git, gitBytes, GitError } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
+import { findPlainLfsFile } from './lfs.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from './repository.ts';
 import { treeDigest } from './tree.ts';
 import type { Workspace } from './tree.ts';
@@ -12,14 +16,25 @@ import type { Workspace } from './tree.ts';
 interface Work extends Workspace {
   readonly base: Base;
   readonly message: string;
-  /** A folder of the user's checkout, for the name of the author. */
+  /** A folder of the user's checkout, for the name and the key of the author. */
   readonly folder: string;
   /** The folder for the bundle and the diff. */
   readonly into: string;
+  readonly isSignedOff?: boolean | undefined;
+  /** The commit of the previous round. The new one gets another id, because a refused push is not proposed again. */
+  readonly replaces?: string | undefined;
+  /** Sees the change before it is committed. Returns the final message, or throws. */
+  readonly accept?: (change: {
+    readonly message: string;
+    readonly files: readonly TreeEntry[];
+    readonly diff: Buffer;
+  }) => Promise<string>;
 }
 
 interface Committed {
   readonly commit: string;
+  readonly message: string;
+  readonly isSigned: boolean;
   readonly files: number;
   readonly added: number;
   readonly removed: number;
@@ -36,35 +51,36 @@ const MAX_MB = 100;
  * changed. The same files and message give the same commit again.
  */
 export async function commitTree(work: Work, options: GitOptions): Promise<Committed | undefined> {
-  const { base, message, into } = work;
+  const { base, into, replaces } = work;
   const own = inGitFolder(work.gitFolder, options);
   const tree = await treeDigest(work, options);
   if (tree === (await git(['rev-parse', `${base.commit}^{tree}`], own))) return undefined;
-  await requireDeliverable(tree, work, own);
-
-  const date = await recallDate(`${tree}\n${message}`, work.gitFolder);
-  const { name, email } = await readIdentity(work.folder, options);
-  const identity = ['AUTHOR', 'COMMITTER'].flatMap((role) =>
-    Object.entries({ NAME: name, EMAIL: email, DATE: date }).map(([part, value]) => [`GIT_${role}_${part}`, value]),
-  );
-  const commit = await git(['commit-tree', '-p', base.commit, tree], {
-    ...own,
-    variables: { ...own.variables, ...Object.fromEntries(identity) },
-    input: `${message.replaceAll('\0', '').trim()}\n`,
-  });
-
-  const { bytes, ...counts } = await createDiff(base.commit, commit, own).catch((error: unknown) => {
+  const changes = await listChanges(base.commit, tree, own);
+  await requireDeliverable(tree, changes, work, own);
+  const { bytes, ...counts } = await createDiff(base.commit, tree, own).catch((error: unknown) => {
     throw error instanceof GitError ? refuse(error.message, work) : error;
   });
+
+  const author = await readAuthor(work.folder, options);
+  const given = work.message.replaceAll('\0', '').trim();
+  const complete = work.isSignedOff ? await signOff(given, author, own) : given;
+  const message = (await work.accept?.({ message: complete, files: changes, diff: bytes })) ?? complete;
+  const commit = await recallCommit(`${tree} ${replaces ?? ''}\n${message}`, work.gitFolder, async () =>
+    writeCommit({ tree, parents: [base.commit], message, author }, await dateAfter(replaces, own)),
+  );
   const files = { bundleFile: path.join(into, 'change.bundle'), diffFile: path.join(into, 'change.diff') };
   await mkdir(into, { recursive: true });
   await writeFile(files.diffFile, bytes);
   await writeFile(files.bundleFile, await createBundle(base.commit, commit, own));
-  return { commit, ...counts, ...files };
+  return { commit, message, isSigned: author.signing !== undefined, ...counts, ...files };
 }
 
-async function requireDeliverable(tree: string, work: Work, own: GitCall): Promise<void> {
-  const changes = await listChanges(work.base.commit, tree, own);
+async function requireDeliverable(
+  tree: string,
+  changes: readonly TreeEntry[],
+  work: Work,
+  own: GitCall,
+): Promise<void> {
   const nested = changes.find(({ mode }) => mode === SUBMODULE);
   if (nested !== undefined) {
     throw refuse(
@@ -91,25 +107,37 @@ async function requireDeliverable(tree: string, work: Work, own: GitCall): Promi
       work,
     );
   }
+  const plain = await findPlainLfsFile(tree, changes, own);
+  if (plain !== undefined) {
+    throw refuse(
+      `The file ${plain} belongs in Git LFS, to which Mandate does not upload. Restore or remove it, and say so in your last message.`,
+      work,
+    );
+  }
 }
 
 function refuse(reason: string, { tree }: Work): GitError {
   return new GitError(`${reason} The work is in ${tree}.`);
 }
 
-/** Returns the time at which a content was first committed, which an empty file remembers. */
-async function recallDate(content: string, gitFolder: string): Promise<string> {
-  const file = path.join(gitFolder, `date-${digestOfBytes(content).slice('sha256:'.length)}`);
-  await appendFile(file, '');
-  return `${Math.floor((await stat(file)).mtimeMs / 1_000)} +0000`;
+/** Returns a call whose commits are later than this one, also within the same second. */
+async function dateAfter(commit: string | undefined, own: GitCall): Promise<GitCall> {
+  if (commit === undefined) return own;
+  const earlier = Number(await git(['log', '-1', '--format=%ct', commit, '--'], own));
+  const seconds = Math.max(earlier + 1, Math.floor(Date.now() / 1_000));
+  return { ...own, variables: { ...own.variables, GIT_COMMITTER_DATE: `@${seconds}` } };
 }
 
-async function readIdentity(folder: string, options: GitOptions): Promise<{ name: string; email: string }> {
-  // Otherwise git makes up an address from the name of the machine.
-  const call = { ...options, cwd: folder, asUser: true, config: [['user.useConfigOnly', 'true'] as const] };
-  const identity = existsSync(folder) ? await askGit(['var', 'GIT_AUTHOR_IDENT'], call) : undefined;
-  const [, name = 'Mandate', email = 'mandate@localhost'] = /^(.+) <(.*)> /.exec(identity ?? '') ?? [];
-  return { name, email };
+/** Makes the commit of a content once. Its date and its signature would give another id each time. */
+async function recallCommit(content: string, gitFolder: string, make: () => Promise<string>): Promise<string> {
+  const file = path.join(gitFolder, `commit-${digestOfBytes(content).slice('sha256:'.length)}`);
+  const stored = readOptionalText(file);
+  if (stored !== '') return stored;
+  const commit = await make();
+  const draft = `${file}.${randomUUID()}`;
+  await writeFile(draft, commit);
+  await rename(draft, file);
+  return commit;
 }
 
 /** Returns a bundle of one commit. `git bundle create` would need a branch, whose lock can outlive a killed process. */

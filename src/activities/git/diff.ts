@@ -3,7 +3,7 @@ import { git, gitBytes, GitError, tryGit } from './git.ts';
 import type { GitCall } from './git.ts';
 
 /** A changed file as it is afterwards. Mode and id of a deleted file consist of zeros. */
-interface Entry {
+export interface TreeEntry {
   readonly name: string;
   readonly mode: string;
   readonly id: string;
@@ -34,8 +34,16 @@ const FORMAT = [
   '--ignore-submodules=none',
 ];
 
+/** Lists the files and submodules of a commit. */
+export async function listTree(commit: string, call: GitCall): Promise<TreeEntry[]> {
+  const entries = (await git(['ls-tree', '-r', '-z', '--full-tree', commit], call)).matchAll(
+    /(\d+) \w+ (\w+)\t([^\0]+)\0/g,
+  );
+  return [...entries].map(([, mode = '', id = '', name = '']) => ({ name, mode, id }));
+}
+
 /** Lists the files that differ between two trees or commits. */
-export async function listChanges(from: string, to: string, call: GitCall): Promise<Entry[]> {
+export async function listChanges(from: string, to: string, call: GitCall): Promise<TreeEntry[]> {
   const raw = await git(['diff-tree', '-r', '-z', '--no-renames', '--ignore-submodules=none', from, to, '--'], call);
   const entries = [...raw.matchAll(/:\d+ (\d+) \w+ (\w+) \w+\0([^\0]+)\0/g)];
   return entries.map(([, mode = '', id = '', name = '']) => ({ name, mode, id }));

@@ -15,7 +15,7 @@ export interface Forge {
 const PRODUCTS = {
   github: {
     hosts: /^github\.|\.ghe\.com$/,
-    form: (base: string, head: string) => `compare/${encodePath(base)}...${head}?expand=1`,
+    form: (base: string, head: string) => `compare/${encodePath(base)}...${encodePath(head)}?expand=1`,
   },
   gitlab: {
     hosts: /^gitlab\./,
@@ -29,7 +29,7 @@ const PRODUCTS = {
   },
   gitea: {
     hosts: /^(?:codeberg|gitea|forgejo)\./,
-    form: (base: string, head: string) => `compare/${encodePath(base)}...${head}`,
+    form: (base: string, head: string) => `compare/${encodePath(base)}...${encodePath(head)}`,
   },
 } as const;
 
@@ -47,11 +47,18 @@ export function findForge(remote: string): Forge | undefined {
   return { product, host, repo: address.path, url: `${origin}/${address.path}` };
 }
 
-/** Returns the page on which a person opens the pull request for a branch, if the product is known. */
-export function findFormUrl({ product, url }: Forge, base: string, head: string): string | undefined {
-  return product && `${url}/${PRODUCTS[product].form(base, head)}`;
+/**
+ * Returns the page on which a person opens the pull request for a branch, if the product is known. GitLab and Bitbucket
+ * have that page in the fork.
+ */
+export function findFormUrl(forge: Forge, base: string, head: string, upstream = forge): string | undefined {
+  const { product, repo } = forge;
+  if (product === undefined) return undefined;
+  const isInUpstream = upstream.repo !== repo && (product === 'github' || product === 'gitea');
+  const [url, owner] = isInUpstream ? [upstream.url, `${repo.split('/')[0]}:`] : [forge.url, ''];
+  return `${url}/${PRODUCTS[product].form(base, owner + head)}`;
 }
 
 function encodePath(branch: string): string {
-  return branch.split('/').map(encodeURIComponent).join('/');
+  return branch.split('/').map(encodeURIComponent).join('/').replace('%3A', ':');
 }

@@ -1,6 +1,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
+import path from 'node:path';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
 
@@ -10,8 +11,6 @@ export interface GitOptions {
   readonly signal?: AbortSignal | undefined;
   /** Settings of git in addition to the user's global ones. */
   readonly config?: readonly Setting[] | undefined;
-  /** The remote whose access `config` already has. */
-  readonly accessTo?: string;
 }
 
 export type Setting = readonly [name: string, value: string];
@@ -132,6 +131,11 @@ function createEnvironment({ env, asUser = false, config = [], variables }: GitC
   return {
     GIT_ASKPASS: '',
     ...Object.fromEntries([...kept, ...numbered]),
+    // In an agent's clone, an entry such as node_modules/.bin would find a git that the agent has written.
+    PATH: env['PATH']
+      ?.split(path.delimiter)
+      .map((folder) => path.resolve(folder))
+      .join(path.delimiter),
     ...(asUser ? {} : { GIT_CONFIG_GLOBAL: devNull, GIT_CONFIG_NOSYSTEM: '1', GIT_ATTR_NOSYSTEM: '1' }),
     GIT_CONFIG_COUNT: String(settings.length),
     GIT_TERMINAL_PROMPT: '0',
@@ -151,6 +155,13 @@ function listSettings(env: GitOptions['env']): Setting[] {
     env[`GIT_CONFIG_KEY_${index}`] ?? '',
     env[`GIT_CONFIG_VALUE_${index}`] ?? '',
   ]);
+}
+
+/** Returns the values of a setting in the user's configuration, the one that applies last. */
+export async function listValues(name: string, checkout: GitCall, type?: 'path'): Promise<string[]> {
+  const args = ['config', '-z', ...(type === undefined ? [] : [`--type=${type}`]), '--get-all', name];
+  const values = splitEntries((await tryGit(args, checkout)).stdout.toString());
+  return NO_PROGRAMS.some(([own]) => own === name) ? values.slice(0, -1) : values;
 }
 
 /** Splits the output of a command with the option `-z`. */

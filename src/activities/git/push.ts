@@ -1,17 +1,19 @@
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import path from 'node:path';
 import type { Base } from '../../contract/agent/change.ts';
-import { NewBranch } from '../../contract/agent/delivery.ts';
+import { Branch } from '../../contract/agent/delivery.ts';
 import type { PushPayload, PushTarget } from '../../contract/agent/delivery.ts';
+import { pushRemoteOf } from '../../policy/agent/delivery.ts';
+import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
 import { askGit, GitError, tryGit } from './git.ts';
 import type { GitCall, GitOptions, GitResult } from './git.ts';
 import { addAccess, fetchCommit, listBranches } from './remote.ts';
-import { createGitFolder, unbundle } from './repository.ts';
+import type { Branches } from './remote.ts';
+import { unbundle, withGitFolder } from './repository.ts';
 
-interface Push extends PushTarget, Pick<PushPayload, 'base' | 'commit' | 'diff'> {
+interface Push extends PushTarget, Pick<PushPayload, 'base' | 'commit' | 'diff' | 'isFollowUp'> {
   readonly bundleFile: string;
+  /** The remote that has the base, and the access to it, if the push goes to another. */
+  readonly upstream?: { readonly remote: string; readonly options: GitOptions } | undefined;
 }
 
 interface Destination {
@@ -21,36 +23,54 @@ interface Destination {
   readonly branch: string;
 }
 
-/** Throws a `GitError` if a branch could not be created, so that an agent does not work in vain. Changes nothing. */
+/** Throws a `GitError` if a branch could not be pushed, so that an agent does not work in vain. Changes nothing. */
 export async function requirePushable({ folder, base, branch }: Destination, options: GitOptions): Promise<void> {
-  const [invalid] = NewBranch.safeParse(branch).error?.issues ?? [];
+  const [invalid] = Branch.safeParse(branch).error?.issues ?? [];
   if (invalid !== undefined) throw new GitError(`Mandate cannot push to "${branch}": ${invalid.message}.`);
-  const target = { remote: base.remote, branch };
-  const access = await addAccess(folder, base.remote, options);
-  const [{ commits }] = await Promise.all([
-    listBranches(base.remote, '*', access),
-    withGitFolder(base.commit, access, (own) => requireWriteAccess(target, own)),
-  ]);
-  const conflict = explainConflict(target, [...commits.keys()]);
+  const target = { remote: pushRemoteOf(base), branch };
+  const access = await addAccess(folder, target.remote, options);
+  await withGitFolder(base.commit, access, (own) => requireWriteAccess(target, own));
+  const push = { ...target, base: base.commit, isFollowUp: base.mergesInto && (true as const) };
+  const conflict = explainConflict(push, await listBranches(target.remote, '*', access));
   if (conflict !== undefined) throw new GitError(conflict);
 }
 
-/** Returns why a branch cannot be created beside the existing ones, or undefined. */
-export function explainConflict({ remote, branch }: PushTarget, existing: readonly string[]): string | undefined {
-  const other = existing.find((name) => `${name}/`.startsWith(`${branch}/`) || branch.startsWith(`${name}/`));
-  if (other === undefined) return undefined;
-  const cause = other === branch ? 'Mandate only creates new branches' : `git cannot create ${branch} beside it`;
-  return `The branch ${other} exists on ${remote}, and ${cause}. Set another name in "repository.branch", or delete it: git push ${remote} --delete ${other}`;
+/** Returns why a push does not fit the branches that its remote has, or undefined. */
+export function explainConflict(
+  push: Pick<Push, 'remote' | 'branch' | 'base' | 'isFollowUp'>,
+  branches: Branches,
+): string | undefined {
+  const { branch, base, isFollowUp } = push;
+  const { commits } = branches;
+  const refusal = refuseDefaultBranch(push, branches);
+  if (refusal !== undefined) return refusal;
+  if (isFollowUp)
+    return commits.get(branch) === base ? undefined : explainMoved(push, commits.has(branch) ? 'moved' : 'deleted');
+  const other = [...commits.keys()].find(
+    (name) => `${name}/`.startsWith(`${branch}/`) || branch.startsWith(`${name}/`),
+  );
+  return other && explainTaken(push, other);
+}
+
+function explainMoved({ remote, branch }: PushTarget, how: string): string {
+  return `The branch ${branch} of ${remote} was ${how} after the agent started, and Mandate never overwrites a branch.`;
+}
+
+function explainTaken({ remote, branch }: PushTarget, other: string): string {
+  const cause = other === branch ? 'this task was to create it' : `git cannot create ${branch} beside it`;
+  return `The branch ${other} exists on ${remote}, and ${cause}. Choose another name with --branch (or "repository.branch").`;
 }
 
 /**
- * Creates a branch with exactly one commit, if it is on the base and has the diff. Returns the reason if certainly
- * nothing was pushed, and throws if the outcome is unknown.
+ * Creates a branch with exactly one commit, or adds that commit to a branch, if it is on the base and has the diff.
+ * Returns the reason if certainly nothing was pushed, and throws if the outcome is unknown.
  */
 export function pushCommit(push: Push, options: GitOptions): Promise<string | undefined> {
   return withGitFolder(push.commit, options, async (own) => {
     try {
       await requireWriteAccess(push, own);
+      const refusal = refuseDefaultBranch(push, await listBranches(push.remote, push.branch, options));
+      if (refusal !== undefined) return refusal;
       await loadCommit(push, own);
       own.signal?.throwIfAborted();
     } catch (error) {
@@ -59,22 +79,35 @@ export function pushCommit(push: Push, options: GitOptions): Promise<string | un
       throw error;
     }
     const ref = `refs/heads/${push.branch}`;
-    // A lease on no commit only creates the branch.
-    const lease = `--force-with-lease=${ref}:`;
+    // A lease on no commit only creates the branch, and one on the commit's parent only fast-forwards it.
+    const lease = `--force-with-lease=${ref}:${push.isFollowUp ? push.base : ''}`;
     // Without negotiation, git would upload all files again if the base branch has moved.
     const config = [...(own.config ?? []), ['push.negotiate', 'true'] as const];
     const { ok, stdout, said } = await runPush(lease, push.remote, `${push.commit}:${ref}`, { ...own, config });
     if (ok) return undefined;
     const [, verdict, why] = /^!\t.*\t\[((?:remote )?rejected)\] (.*)$/m.exec(stdout.toString()) ?? [];
     if (verdict === undefined) throw new GitError(`The push to ${push.remote} was interrupted. Git said: ${said}`);
-    if (verdict === 'rejected' && why?.includes('stale info')) return explainConflict(push, [push.branch]);
+    if (verdict === 'rejected' && why?.includes('stale info'))
+      return push.isFollowUp ? explainMoved(push, 'moved or deleted') : explainTaken(push, push.branch);
     return `The remote ${push.remote} refused the push ${why}. Git said: ${said}`;
   });
 }
 
+/** Returns whether the tip of a branch is a commit, or one of the next commits after it. */
+export async function hasCommit(remote: string, tip: string, commit: string, options: GitOptions): Promise<boolean> {
+  if (tip === commit) return true;
+  return withGitFolder(commit, options, async (own) => {
+    await fetchCommit({ remote, commit: tip }, 'recent', own);
+    return (await askGit(['merge-base', '--is-ancestor', commit, tip], own)) !== undefined;
+  });
+}
+
 /** The base comes from the remote, so that the bundle can add nothing but its one commit. */
-async function loadCommit({ remote, base, commit, diff, bundleFile }: Push, own: GitCall): Promise<void> {
-  await fetchCommit({ remote, commit: base }, 'none', own);
+async function loadCommit({ remote, base, commit, diff, bundleFile, upstream }: Push, own: GitCall): Promise<void> {
+  if (upstream === undefined) await fetchCommit({ remote, commit: base }, 'none', own);
+  // A fork may be any number of commits behind, and then needs them too.
+  else
+    await fetchCommit({ remote: upstream.remote, commit: base }, 'whole', { ...own, config: upstream.options.config });
   await unbundle(bundleFile, own);
   if ((await askGit(['rev-list', '--parents', '--max-count=1', commit, '--'], own)) !== `${commit} ${base}`) {
     throw new GitError(`The bundle does not have ${commit} as the only commit on the base ${base}. Start a new run.`);
@@ -90,22 +123,11 @@ async function requireWriteAccess(target: PushTarget, own: GitCall): Promise<voi
   const { ok, said } = await runPush('--dry-run', target.remote, 'refs/heads/*:refs/heads/*', own);
   if (ok) return;
   throw new GitError(
-    `Git cannot push to ${target.remote}. It said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git push --dry-run ${target.remote} HEAD:refs/heads/${target.branch}`,
+    `Git cannot push to ${target.remote}. It said: ${said.replace(/\.?$/, '.')} Check that this works without a prompt: git push --dry-run ${target.remote} HEAD:refs/heads/${target.branch}\nTo push to a fork: git config remote.pushDefault NAME`,
   );
 }
 
 function runPush(option: string, remote: string, refspec: string, own: GitCall): Promise<GitResult> {
   const plain = ['--porcelain', '--no-follow-tags', '--recurse-submodules=no'];
   return tryGit(['push', ...plain, option, '--', remote, refspec], { ...own, asUser: true });
-}
-
-async function withGitFolder<T>(commit: string, options: GitOptions, use: (own: GitCall) => Promise<T>): Promise<T> {
-  const folder = await mkdtemp(path.join(tmpdir(), 'mandate-push-'));
-  try {
-    // The signal is left to `use`, which knows what its end means.
-    const own = await createGitFolder(folder, commit, { ...options, signal: undefined });
-    return await use({ ...own, signal: options.signal });
-  } finally {
-    await rm(folder, { recursive: true, force: true, maxRetries: 3 }).catch(() => undefined);
-  }
 }

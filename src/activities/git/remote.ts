@@ -6,20 +6,40 @@ import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
 import type { GitCall, GitOptions, Setting } from './git.ts';
 
 /** The branches of a remote. */
-interface Branches {
+export interface Branches {
   readonly commits: ReadonlyMap<string, string>;
   readonly defaultBranch: string | undefined;
 }
 
 const ANSWER_SECONDS = 45;
+const RECENT_COMMITS = 200;
 const ACCESS_SETTING = /^(?:(?:credential|http|url|ssh)\.|core\.sshcommand\n)/;
 
 /** Returns the address of a checkout's remote, with its credentials. */
 export async function readRemoteUrl(name: string, checkout: GitCall): Promise<string> {
-  const [written = ''] = (await askGit(['config', '--get-all', `remote.${name}.url`], checkout))?.split('\n') ?? [];
+  return resolveUrl(await readFirst(`remote.${name}.url`, checkout), ['--', name], checkout);
+}
+
+/**
+ * Returns the repository that `git push NAME` writes to, with its credentials. Some people fetch with HTTPS and push with
+ * SSH; that is one repository, and keeps one address.
+ */
+export async function readPushUrl(name: string, checkout: GitCall): Promise<string> {
+  const [url, written] = await Promise.all([
+    readRemoteUrl(name, checkout),
+    readFirst(`remote.${name}.pushurl`, checkout),
+  ]);
+  return written === '' || isSameRepository(written, url) ? url : resolveUrl(written, ['--push', '--', name], checkout);
+}
+
+async function readFirst(setting: string, checkout: GitCall): Promise<string> {
+  return (await askGit(['config', '--get-all', setting], checkout))?.split('\n')[0] ?? '';
+}
+
+async function resolveUrl(written: string, args: readonly string[], checkout: GitCall): Promise<string> {
   // Git applies `insteadOf` again at each use. Only an abbreviation such as `gh:` would not tell approvers the host.
   if (parseRemoteAddress(written)?.host.includes('.')) return written;
-  const url = await git(['remote', 'get-url', '--', name], checkout);
+  const url = await git(['remote', 'get-url', ...args], checkout);
   if (url.includes('://') || parseRemoteAddress(url) !== undefined) return url;
   const root = await askGit(['rev-parse', '--show-toplevel'], checkout);
   return path.resolve(root ?? checkout.cwd, url.replace(/^~(?=\/)/, checkout.env['HOME'] ?? homedir()));
@@ -30,7 +50,7 @@ export async function readRemoteUrl(name: string, checkout: GitCall): Promise<st
  * credentials in the remote's address. Adds nothing if the checkout is not on this machine.
  */
 export async function addAccess(folder: string, remote: string, options: GitOptions): Promise<GitOptions> {
-  if (options.accessTo === remote || !existsSync(folder)) return options;
+  if (!existsSync(folder)) return options;
   const checkout = { ...options, cwd: folder, asUser: true };
   const list = async (call: GitCall): Promise<string[]> =>
     splitEntries((await askGit(['config', '--list', '-z'], call)) ?? '').filter((entry) => ACCESS_SETTING.test(entry));
@@ -46,16 +66,16 @@ export async function addAccess(folder: string, remote: string, options: GitOpti
       return [name, value.length === 0 ? 'true' : value.join('\n')];
     });
   for (const name of names?.split('\n').filter(Boolean) ?? []) {
-    const url = await readRemoteUrl(name, checkout);
-    if (removeCredentials(url) !== remote) continue;
+    const urls = await Promise.all([readRemoteUrl(name, checkout), readPushUrl(name, checkout)]);
+    const url = urls.find((each) => removeCredentials(each) === remote);
+    if (url === undefined) continue;
     if (url !== remote) config.push([`url.${url}.insteadOf`, remote]);
-    // Some people fetch with HTTPS and push with SSH. Another repository would not be the approved target.
     const pushUrl = await askGit(['config', `remote.${name}.pushurl`], checkout);
     if (pushUrl !== undefined && isSameRepository(pushUrl, remote))
       config.push([`url.${pushUrl}.pushInsteadOf`, remote]);
     break;
   }
-  return { ...options, config: [...(options.config ?? []), ...config], accessTo: remote };
+  return { ...options, config: [...(options.config ?? []), ...config] };
 }
 
 function isSameRepository(one: string, other: string): boolean {
@@ -99,11 +119,11 @@ export async function findTip(remote: string, branch: string, options: GitOption
 /** Fetches a commit into the repository of the call. Throws if the remote does not have it. */
 export async function fetchCommit(
   { remote, commit }: { readonly remote: string; readonly commit: string },
-  history: 'whole' | 'none',
+  history: 'whole' | 'recent' | 'none',
   repository: GitCall,
 ): Promise<void> {
   const call = { ...repository, asUser: true, variables: { GIT_DIR: repository.cwd } };
-  const depth = history === 'none' ? ['--depth=1'] : [];
+  const depth = history === 'whole' ? [] : [`--depth=${history === 'none' ? 1 : RECENT_COMMITS}`];
   const args = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', ...depth, '--', remote, commit];
   // Older versions of the protocol only give out the tips of branches, and the branch may have moved.
   const { ok, said } = await tryGit(args, { ...call, config: [...(call.config ?? []), ['protocol.version', '2']] });

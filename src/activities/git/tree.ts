@@ -1,7 +1,8 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { listChanges, SUBMODULE } from './diff.ts';
-import { git, GitError, splitEntries, tryGit } from './git.ts';
+import type { TreeEntry } from './diff.ts';
+import { git, gitBytes, GitError, splitEntries, tryGit } from './git.ts';
 import type { GitCall, GitOptions } from './git.ts';
 import { inGitFolder } from './repository.ts';
 
@@ -15,16 +16,21 @@ export interface Workspace {
 /** Stores the files of a clone that git does not ignore, and returns the id of their tree. Never reads the clone's `.git`. */
 export async function treeDigest({ tree, gitFolder, setUp }: Workspace, options: GitOptions): Promise<string> {
   const own = inGitFolder(gitFolder, options);
-  // An index for each call leaves no lock behind if the process dies.
-  const scratch = await mkdtemp(path.resolve(gitFolder, 'index-'));
-  const index = path.join(scratch, 'index');
-  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(tree), GIT_INDEX_FILE: index };
-  const call = { ...own, cwd: tree, variables };
-  try {
+  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(tree) };
+  return withIndex({ ...own, cwd: tree, variables }, async (call, index) => {
     await cp(path.join(gitFolder, 'index'), index, { preserveTimestamps: true });
     await addFiles(call);
     if (setUp !== undefined) await dropSetUp(setUp, call);
-    return await git(['write-tree'], call);
+    return git(['write-tree'], call);
+  });
+}
+
+/** Calls `use` with a new index, which leaves no lock behind if the process dies. */
+export async function withIndex<T>(call: GitCall, use: (indexed: GitCall, index: string) => Promise<T>): Promise<T> {
+  const scratch = await mkdtemp(path.resolve(call.variables?.['GIT_DIR'] ?? path.join(call.cwd, '.git'), 'index-'));
+  const index = path.join(scratch, 'index');
+  try {
+    return await use({ ...call, variables: { ...call.variables, GIT_INDEX_FILE: index } }, index);
   } finally {
     await rm(scratch, { recursive: true, force: true });
   }
@@ -39,8 +45,27 @@ export async function listRewritten(
   const own = inGitFolder(checkout.gitFolder, options);
   const now = await treeDigest({ ...checkout, setUp: undefined }, options);
   const bySetUp = new Set((await listChanges('HEAD', checkout.setUp, own)).map(({ name }) => name));
-  const changed = await listChanges(now, commit, own);
-  return changed.filter(({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name)).map(({ name }) => name);
+  const changed = (await listChanges(now, commit, own)).filter(
+    ({ name, mode }) => Number(mode) !== 0 && !bySetUp.has(name),
+  );
+  if (changed.length === 0) return [];
+  const found = new Map((await listChanges(commit, now, own)).map((entry) => [entry.name, entry]));
+  const variables = { ...own.variables, GIT_WORK_TREE: path.resolve(checkout.tree) };
+  const rewritten: string[] = [];
+  for (const entry of changed) {
+    const { mode, id } = found.get(entry.name) ?? {};
+    // After the first such file, the verdict is certain.
+    const mayBeIntact = rewritten.length === 0 && mode === entry.mode && entry.mode.startsWith('100');
+    if (!mayBeIntact || id !== (await normalize(entry, { ...own, cwd: checkout.tree, variables })))
+      rewritten.push(entry.name);
+  }
+  return rewritten;
+}
+
+/** Returns the id that a file gets when it is checked out and added again. Its line ends may be older than its attributes. */
+async function normalize({ name, id }: TreeEntry, call: GitCall): Promise<string> {
+  const input = await gitBytes(['cat-file', '--filters', `--path=${name}`, id], call);
+  return git(['hash-object', '--stdin', `--path=${name}`], { ...call, input });
 }
 
 /** Adds all files, and an entry for each nested repository. Git would enter those, and run what they configure. */

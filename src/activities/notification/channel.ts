@@ -49,7 +49,7 @@ export interface Answer {
   readonly receivedAt: Date;
 }
 
-export interface Listener {
+export interface AnswerListener {
   /** Accepts an answer. Confirm it to the service afterwards, so that it is delivered again after an error. */
   readonly onAnswer: (answer: Answer) => Promise<void>;
   /** Reports a lost connection. The channel reconnects automatically. */
@@ -87,7 +87,7 @@ export interface Channel {
    */
   send(message: Message, signal: AbortSignal): Promise<string | undefined>;
   /** Receives answers over a separate connection until `signal` aborts. */
-  readonly receiveAnswersUntilAborted?: (listener: Listener) => Promise<void>;
+  readonly receiveAnswersUntilAborted?: (listener: AnswerListener) => Promise<void>;
   /** Replies to a person's answer. */
   reply?(to: string, text: string, previousMessageId: string | undefined, signal: AbortSignal): Promise<void>;
 }

@@ -1,4 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { mayBeIrreversible } from '../../policy/approval/request-undo.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
 import { isForApprovers, isDecisionNeeded, MAIL_CHANNEL } from '../../contract/notification.ts';
 import type { Delivery, Notification } from '../../contract/notification.ts';
@@ -121,13 +122,13 @@ export function findAddressId(channel: Channel, address: string): string {
  * them.
  */
 async function canDecideInChannel(
-  { needs, irreversible }: InboxItem,
+  item: InboxItem,
   channel: Channel,
   to: Message['to'],
   { store }: ComposeDeps,
 ): Promise<boolean> {
-  if (needs['reason'] === true && channel.takesReasons !== true) return false;
-  if (!irreversible || !usesLinkedAddresses(channel)) return true;
+  if (item.needs['reason'] === true && channel.takesReasons !== true) return false;
+  if (!mayBeIrreversible(item) || !usesLinkedAddresses(channel)) return true;
   const linked = await Promise.all(to.map(({ person }) => store.addresses.getActive(channel.name, person)));
   return linked.every((each) => each?.mayDecideIrreversible === true);
 }

@@ -8,7 +8,7 @@ import { phoneText } from '../../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
 import { TryLater, Undeliverable } from './channel.ts';
-import type { Answer, Channel, Listener, Message } from './channel.ts';
+import type { Answer, Channel, AnswerListener, Message } from './channel.ts';
 import { parsePhoneAddress } from './phone-address.ts';
 import type { PhoneAddress } from './phone-address.ts';
 import { reconnectUntilAborted } from './reconnect.ts';
@@ -149,7 +149,7 @@ function createMessageContent(message: Message, phone: PhoneAddress): object {
 function listenForAnswersUntilAborted(
   topicUrl: string,
   headers: Record<string, string>,
-  listener: Listener,
+  listener: AnswerListener,
 ): Promise<void> {
   let since = 'all';
   return reconnectUntilAborted({

@@ -1,6 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
+import { takeBack } from '../../calls/take-back.ts';
 import type { Order, OrderName, OrderResult, OrderSender, RunOrderResult } from '../../contract/orders.ts';
-import { orderSchema, provenFields } from '../../contract/orders.ts';
+import { isTaken, orderSchema, provenFields } from '../../contract/orders.ts';
 import { IncomingOrder } from '../../contract/run/order.ts';
 import type { RunOrderAnswer } from '../../contract/run/order.ts';
 import { newId } from '../../lib/new-id.ts';
@@ -34,6 +35,7 @@ export function createDirectSender(workers: Workers, deps: DirectDeps): OrderSen
       if (HANDLERS[name].isDirect?.(order) === true) return applyOrder(name, order, deps);
       return workers.connect(async (sender): Promise<OrderResult<Name>> => {
         const answer = sender.send(name, order);
+        if (name === 'takeBack') return stopIfLate(answer, () => takeBackNow(order as Order<'takeBack'>, deps));
         if (name !== 'orderAgent') return answer;
         return stopIfLate(answer, () => revokeAgent(order as Order<'orderAgent'>, deps));
       });
@@ -81,7 +83,8 @@ async function stopIfLate<Answer extends Stopped>(
   const stopped = (await isLate(answer)) ? await stop() : undefined;
   const answered = await answer;
   if (stopped === undefined) return answered;
-  if (answered.outcome === 'Recorded') return { ...answered, ...stopped, outcome: 'Recorded' };
+  if (answered.outcome === 'Recorded')
+    return { ...answered, ...stopped, outcome: isTaken(stopped) ? 'Recorded' : stopped.outcome };
   // A slow worker finds the change that this order has made.
   return answered.outcome === 'unchanged' && stopped.outcome === 'accepted'
     ? { ...answered, outcome: 'accepted' }
@@ -97,6 +100,15 @@ async function revokeAgent(given: Order<'orderAgent'>, deps: OrderDeps): Promise
   const isNew = await deps.store.trust.setRevoked({ ...given, orderId: data.orderId, by, time: now() });
   const message = `Agent ${given.agent} is revoked and cannot start anything. Its open requests are withdrawn ${START_WORKER}`;
   return { outcome: isNew ? 'accepted' : 'unchanged', message };
+}
+
+/** Takes an approval back in the database. The order keeps its id, so a worker only ends the call's workflow. */
+async function takeBackNow(given: Order<'takeBack'>, deps: OrderDeps): Promise<Stopped | undefined> {
+  const { data } = orderSchema('takeBack').safeParse(given);
+  if (data === undefined) return undefined;
+  const verifying = verifyOperator(data, provenFields('takeBack', data), arrivingNow(), deps, () => 'read');
+  const by = await findOperator(verifying, deps);
+  return by === undefined ? undefined : takeBack({ ...given, orderId: data.orderId, by, time: now() }, deps.store);
 }
 
 /**

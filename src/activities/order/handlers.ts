@@ -1,4 +1,7 @@
+import { takeBack } from '../../calls/take-back.ts';
+import { actionWorkflowId } from '../../contract/ids.ts';
 import type { OrderName } from '../../contract/orders.ts';
+import { signalRunWorkflowToContinue } from '../run/continue-run.ts';
 import { applyRules } from './apply-rules.ts';
 import { askAgain } from './ask-again.ts';
 import type { OrderHandler } from './handler.ts';
@@ -8,6 +11,15 @@ import { orderAgent } from './revoke.ts';
 /** What each order does. */
 export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {
   askAgain: { apply: askAgain, forApprovers: true },
+  takeBack: {
+    async apply(order, store) {
+      const answer = await takeBack(order, store);
+      // The workflow ends with the rejection, so that Temporal has it for a restored database.
+      if (answer.outcome === 'accepted') await signalRunWorkflowToContinue(actionWorkflowId(order.requestId));
+      return answer;
+    },
+    forApprovers: true,
+  },
   orderAgent: { apply: orderAgent },
   // Only a worker can wake the runs after a stop.
   orderAll: { apply: orderAll, isDirect: ({ order }) => order === 'stop' },

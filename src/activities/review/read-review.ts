@@ -1,32 +1,39 @@
 import { z } from 'zod';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import { Change, CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
+import { PushPayload } from '../../contract/agent/delivery.ts';
 import { maxRoundsOf } from '../../contract/agent/rounds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { agentWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { EndedRound, EvidenceCall, RecordedCheck, StageUsage } from '../../contract/run/evidence.ts';
 import type { Evidence, Review, StageActivity } from '../../contract/run/evidence.ts';
+import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { truncate } from '../../contract/truncate.ts';
+import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
+import { findUnfinishedChange } from '../../policy/agent/record.ts';
+import type { AgentRecord } from '../../policy/agent/record.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';
+import { listAccess } from '../../policy/sandbox-access.ts';
 import type { Store } from '../../store/open.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
 
-type Records = Pick<Store, 'ledger' | 'outputs' | 'runs'>;
+type Records = Pick<Store, 'agents' | 'ledger' | 'outputs' | 'runs'>;
 
 // These keep the answer of an activity small.
 const MAX_STAGES = 20;
 const MAX_DENIED = 20;
-const MAX_CHARACTERS = { call: 500, detail: 1_000, summary: 10_000 };
+const MAX_CHARACTERS = { call: 500, detail: 1_000, summary: 10_000, task: 10_000 };
 
 const NOW = Number.MAX_SAFE_INTEGER;
 
 /**
- * Returns the evidence for a gate or a proposed action, as it was when the request opened. Returns undefined for other
- * requests: any program can name a run, and must not borrow its checks.
+ * Returns the evidence for a gate, a proposed action or a coding agent's question, as it was when the request opened.
+ * Returns undefined for other requests: any program can name a run, and must not borrow its checks.
  */
 export async function readReview(item: InboxItem, store: Records): Promise<Review | undefined> {
   const { requestId, runId, action } = item;
@@ -35,6 +42,8 @@ export async function readReview(item: InboxItem, store: Records): Promise<Revie
   if (run === undefined || stage === undefined) return undefined;
   const isGate = stage.requestId === requestId;
   const now = createReader(store, run.runId, NOW);
+  const agent = isGate ? undefined : await store.agents.get(agentWorkflowId(run.runId, stage.name));
+  if (agent?.coding !== undefined && agent.requestId === requestId) return readQuestionReview(agent, stage, store);
   if (!isGate && (await now('proposal.accepted', { stage: stage.name, draftId: requestId }, 1)).length === 0)
     return undefined;
   const [opened] = await now('approval.requested', { requestId }, 1);
@@ -45,17 +54,50 @@ export async function readReview(item: InboxItem, store: Records): Promise<Revie
   const makers = earlier.filter(({ artifacts }) => artifacts.some(({ digest }) => digest === action.payload['diff']));
   const worked = isGate ? earlier : [...makers, stage];
   const stages: Evidence[] = [];
+  const { data: push } = PushPayload.safeParse(action.payload);
+  let command: string | undefined;
   for (const each of worked.slice(-MAX_STAGES)) {
     const read = createReader(store, await findOrigin(run, each, store), opened?.position ?? NOW);
     // Without a commit, a proposal is made in the middle of a round, which has no change yet.
     const commit = isGate ? undefined : (action.payload['commit'] ?? '');
-    const evidence = await readEvidence(each, read, await findChange(run.runId, each.name, commit, store));
+    const change = await findChange(run.runId, each.name, commit, store);
+    const its = findStageByPath(run.request.pipeline, each.path);
+    const evidence = addAccess(await readEvidence(each, read, change), its?.kind === 'agent' ? its : undefined);
+    if (change !== undefined && push !== undefined) command = toFetchCommand(change, push.bundle);
     if (hasContent(evidence) || (findBuiltIn(action.kind) === 'git_push' && each === worked[0])) stages.push(evidence);
   }
   const spec = findStageByPath(run.request.pipeline, stage.path);
   const mayRequestChanges = spec?.kind === 'agent' && maxRoundsOf(spec.agent) !== undefined;
   const leftOut = Math.max(worked.length - MAX_STAGES, 0);
-  return stages.length + leftOut > 0 || mayRequestChanges ? { stages, leftOut, mayRequestChanges } : undefined;
+  if (stages.length + leftOut === 0 && !mayRequestChanges) return undefined;
+  return { stages, leftOut, mayRequestChanges, ...omitUndefined({ task: agent?.coding && taskOf(agent), command }) };
+}
+
+/** Returns the evidence for a coding agent's answer, or for its question after the last round. */
+async function readQuestionReview(agent: AgentRecord, stage: StageRecord, store: Records): Promise<Review | undefined> {
+  const { runId } = agent.spec;
+  const now = createReader(store, runId, NOW);
+  const common = { leftOut: 0, task: taskOf(agent) };
+  if (agent.asking?.about === 'answer') {
+    const { summary: _answer, ...evidence } = await readEvidence(stage, now);
+    return { ...common, stages: [addAccess(evidence, agent.spec.stage)], mayRequestChanges: true };
+  }
+  const last = findUnfinishedChange(agent);
+  const change = last && (await findChange(runId, stage.name, last.commit, store));
+  if (last === undefined || change === undefined) return undefined;
+  const [ended] = await now('agent.event', { stage: stage.name, event: 'round' }, 1);
+  const evidence = await readEvidence(stage, createReader(store, runId, ended?.position ?? NOW), change);
+  const stages = [addAccess(evidence, agent.spec.stage)];
+  return { ...common, stages, mayRequestChanges: false, command: toFetchCommand(change, last.bundle) };
+}
+
+function addAccess(evidence: Evidence, stage: AgentStage | undefined): Evidence {
+  const notes = stage === undefined ? [] : listAccess(stage);
+  return notes.length === 0 ? evidence : { ...evidence, notes };
+}
+
+function taskOf({ spec }: AgentRecord): string {
+  return shorten(spec.stage.agent.objective.trim(), MAX_CHARACTERS.task);
 }
 
 /** Returns what the agents of a run are doing and have used, by stage. Omits stages that report nothing. */
@@ -127,8 +169,15 @@ async function readEvidence(
       summary:
         typeof summary === 'string' && summary.trim() !== '' ? shorten(summary, MAX_CHARACTERS.summary) : undefined,
       isSandboxed: change?.isSandboxed,
+      commit: change && describeCommit(change),
     }),
   };
+}
+
+function describeCommit({ message, isSigned, hooks }: Change): Evidence['commit'] {
+  if (message === undefined) return undefined;
+  const facts = [...(isSigned === true ? ['signed'] : []), ...(hooks?.passed ?? []).map((name) => `${name} passed`)];
+  return { message: shorten(message.trim(), MAX_CHARACTERS.summary), facts };
 }
 
 const ChangeOutput = z.object({ content: Change });

@@ -1,10 +1,13 @@
 import { mkdir } from 'node:fs/promises';
+import { homedir } from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
+import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { causeOfStatus, HOOK_SECONDS } from '../shared/task.ts';
 import type { ClientEvent, TaskAdapter } from '../shared/task.ts';
+import { readJsonSettings } from '../shared/user-files.ts';
 
 const Tokens = z.object({
   input_tokens: z.number().catch(0),
@@ -44,15 +47,46 @@ const Line = z.discriminatedUnion('type', [
   }),
 ]);
 
+const Login = z.object({ claudeAiOauth: z.object({ expiresAt: z.number() }) });
+const Settings = z.object({ env: z.record(z.string(), z.coerce.string()) }).catch({ env: {} });
+
 const WITHOUT_TERMINAL = ['--print', '--verbose', '--output-format', 'stream-json', '--strict-mcp-config'];
 const READING = 'Read,Grep,Glob';
 const WRITING = 'Bash,Edit,Write';
+// This command asks no model. `auth status` often ends before it has renewed the login.
+const RENEW = [
+  '--print',
+  '/cost',
+  '--tools',
+  '',
+  '--strict-mcp-config',
+  '--no-session-persistence',
+  '--settings',
+  '{"disableAllHooks":true}',
+];
+const RENEWAL_MS = 5 * 60_000;
 const STATE_FOLDERS = ['projects', 'session-env'];
 
 export const task: TaskAdapter = {
   hasLogin: (_env, succeeds) => succeeds(['auth', 'status']),
 
-  async start({ env, hookScript, session, isPlan, isSandboxed, usd }) {
+  // A renewal needs a lock in the client's folder, which the sandbox keeps read-only.
+  findRenewal(env) {
+    if (env['ANTHROPIC_API_KEY'] || env['ANTHROPIC_AUTH_TOKEN'] || env['CLAUDE_CODE_OAUTH_TOKEN']) return undefined;
+    const { data } = Login.safeParse(readJsonSettings(path.join(getClientFolder('claude', env), '.credentials.json')));
+    const isDue =
+      data === undefined ? process.platform === 'darwin' : data.claudeAiOauth.expiresAt < Date.now() + RENEWAL_MS;
+    return isDue ? RENEW : undefined;
+  },
+
+  findCloud(given) {
+    const file = path.join(getClientFolder('claude', given), 'settings.json');
+    const env = { ...given, ...Settings.parse(readJsonSettings(file)).env };
+    if (isSwitchedOn(env['CLAUDE_CODE_USE_BEDROCK'])) return { cloud: BEDROCK, env };
+    return isSwitchedOn(env['CLAUDE_CODE_USE_VERTEX']) ? { cloud: VERTEX, env } : undefined;
+  },
+
+  async start({ env, hookScript, session, model, isPlan, isSandboxed, usd }) {
     const hook = {
       type: 'command',
       command: `sh ${quoteForShell(hookScript)}`,
@@ -77,10 +111,13 @@ export const task: TaskAdapter = {
         '--settings',
         JSON.stringify(settings),
         ...(usd === undefined ? [] : ['--max-budget-usd', usd.toFixed(4)]),
+        ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--resume', session]),
       ],
       env: {},
       write: [...state, path.join(getClientFolder('claude', env), '.credentials.json')],
+      // On macOS, its login is in the keychain.
+      read: [path.join(env['HOME'] ?? homedir(), 'Library/Keychains')],
     };
   },
 

@@ -39,7 +39,7 @@ export const task: TaskAdapter = {
   },
 
   async start(turn) {
-    const { env, home, session, isPlan, isSandboxed } = turn;
+    const { env, home, session, model, isPlan, isSandboxed } = turn;
     const mirror = path.join(home, 'codex');
     await mirrorFolder(getClientFolder('codex', env), mirror, {
       link: /^(?:auth\.json|AGENTS.*\.md|rules|\.env)$/,
@@ -52,6 +52,7 @@ export const task: TaskAdapter = {
       'approval_policy="never"',
       'web_search="disabled"',
       `sandbox_mode="${mode}"`,
+      ...(model === undefined ? [] : [`model=${JSON.stringify(model)}`]),
     ];
     return {
       args: ['exec', ...(session === undefined ? [] : ['resume', session]), '--json', ...asOptions(settings), '-'],

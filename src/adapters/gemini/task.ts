@@ -1,7 +1,10 @@
 import path from 'node:path';
+import { parseEnv } from 'node:util';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
+import { readOptionalText } from '../../files/read-file.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
+import { isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { HOOK_SECONDS } from '../shared/task.ts';
 import type { ClientEvent, Problem, TaskAdapter } from '../shared/task.ts';
 import { mirrorFolder, readJsonSettings, recreateFile } from '../shared/user-files.ts';
@@ -48,17 +51,25 @@ export const task: TaskAdapter = {
     return readFrom(getClientFolder('gemini', env)).security?.auth?.selectedType !== undefined;
   },
 
+  findCloud(given) {
+    const folder = getClientFolder('gemini', given);
+    const env = { ...parseEnv(readOptionalText(path.join(folder, '.env'))), ...given };
+    const chosen = readFrom(folder).security?.auth?.selectedType;
+    const isChosen = chosen === undefined ? isSwitchedOn(env['GOOGLE_GENAI_USE_VERTEXAI']) : chosen === 'vertex-ai';
+    return isChosen ? { cloud: VERTEX, env } : undefined;
+  },
+
   refuseProject(tree) {
     const { enabled, disabled = [] } = readFrom(path.join(tree, '.gemini')).hooksConfig ?? {};
     if (enabled !== false && !disabled.includes(HOOK_NAME)) return undefined;
     return 'The file .gemini/settings.json turns hooks off, so Mandate could not judge the calls of Gemini CLI. Remove hooksConfig from the file, or choose another agent.';
   },
 
-  async start({ env, home, hookScript, session, isPlan }) {
+  async start({ env, home, hookScript, session, model, isPlan }) {
     const own = getClientFolder('gemini', env);
     const mirror = path.join(home, '.gemini');
     await mirrorFolder(own, mirror, {
-      link: /^(?:\.env|oauth_creds\.json|google_accounts\.json|GEMINI\.md|policies)$/,
+      link: /^(?:\.env|oauth_creds\.json|gemini-credentials\.json|google_accounts\.json|GEMINI\.md|policies)$/,
     });
     const hook = {
       name: HOOK_NAME,
@@ -77,11 +88,12 @@ export const task: TaskAdapter = {
         'stream-json',
         '--approval-mode',
         isPlan ? 'default' : 'yolo',
+        ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--resume', session]),
       ],
       // Its own sandbox is a container, in which the hook would not reach Mandate.
       env: { GEMINI_CLI_HOME: home, GEMINI_CLI_TRUST_WORKSPACE: 'true', GEMINI_SANDBOX: 'false' },
-      write: [mirror, path.join(own, 'oauth_creds.json')],
+      write: [mirror, path.join(own, 'oauth_creds.json'), path.join(own, 'gemini-credentials.json')],
       read: [path.join(own, '.env')],
     };
   },

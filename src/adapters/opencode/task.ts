@@ -46,7 +46,7 @@ export const task: TaskAdapter = {
       ? `opencode ${version} runs calls in a background service, without the hook of a run. Choose another agent, or install version 1: npm install --global opencode-ai@1`
       : undefined,
 
-  async start({ env, tree, home, hookScript, session, isPlan }) {
+  async start({ env, tree, home, hookScript, session, model, isPlan }) {
     const [config = '', data = '', state = ''] = ['config', 'data', 'state'].map((name) => path.join(home, name));
     const mirrors = [config, data, state].map((folder) => path.join(folder, 'opencode'));
     await mirrorFolder(locate(CONFIG, env), path.join(config, 'opencode'), {
@@ -65,6 +65,7 @@ export const task: TaskAdapter = {
         'json',
         '--agent',
         isPlan ? 'plan' : 'build',
+        ...(model === undefined ? [] : ['--model', model]),
         ...(session === undefined ? [] : ['--session', session]),
       ],
       env: {

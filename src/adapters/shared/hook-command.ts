@@ -7,6 +7,8 @@ import { quoteForShell } from '../../policy/plain-text.ts';
 
 const NOT_SET_UP =
   'The rules of this repository need Mandate, which is not set up for this user. Tell the person who runs you to install Mandate and to run "mandate init".';
+const NO_DATA =
+  'The data folder of Mandate is gone. Tell the person who runs you to run "mandate init" here, or "mandate uninstall" to remove this hook.';
 export const FAILURE = 'Mandate could not judge this call. Tell the person who runs you to run "mandate doctor".';
 
 /** `call` asks about a call of a tool, `event` reports the end of a turn or a session. */
@@ -63,7 +65,7 @@ export function createProjectHookCommand(client: AgentClient, kind: HookKind, ow
   const run = `[ -n "$data" ] && [ -r "$data/${HOOK_FOLDER}/hook.sh" ] && exec sh "$data/${HOOK_FOLDER}/hook.sh" ${client}`;
   if (kind === 'event') return `${loop} ${run} event; done; exit 0`;
   const isOtherUser = owner === undefined ? '' : `[ "$HOME" != ${quoteForShell(owner.home)} ] || `;
-  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${isOtherUser}${printRefusal(client, NOT_SET_UP)}`;
+  return `${loop} ${run}; done; [ -S "$MANDATE_RUN_SOCKET" ] || ${isOtherUser}${printRefusal(client, owner === undefined ? NOT_SET_UP : NO_DATA)}`;
 }
 
 /** Returns a command that does nothing if the client reads another file with the hook. The shell expands `file`. */

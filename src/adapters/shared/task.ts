@@ -1,10 +1,15 @@
 import type { Usage } from '../../contract/agent/usage.ts';
 import type { Env } from '../../files/client-places.ts';
+import type { Cloud } from './clouds.ts';
 
 /** How to start one turn of a client in a task, and how to read what it prints. */
 export interface TaskAdapter {
   /** Returns false if the client certainly has no login. `succeeds` runs the client with arguments. */
   hasLogin(env: Env, succeeds: (args: readonly string[]) => Promise<boolean>): Promise<boolean>;
+  /** Returns the arguments with which the client renews a login that may be due. It cannot do that in the sandbox. */
+  findRenewal?(env: Env): readonly string[] | undefined;
+  /** Returns the cloud that the user has chosen for models, and the variables with those from the client's settings. */
+  findCloud?(env: Env): { readonly cloud: Cloud; readonly env: Env } | undefined;
   /** Returns why a version cannot be governed. */
   refuseVersion?(version: string): string | undefined;
   /** Returns why the settings in a clone would turn the hook off. */
@@ -26,6 +31,8 @@ export interface ClientTurn {
   /** The script that asks Mandate about a call. */
   readonly hookScript: string;
   readonly session: string | undefined;
+  /** Default: the model in the user's settings. */
+  readonly model?: string | undefined;
   readonly isPlan: boolean;
   readonly isSandboxed: boolean;
   /** What is left of the budget. */

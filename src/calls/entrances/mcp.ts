@@ -1,9 +1,11 @@
+import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../../contract/json.ts';
 import { REQUEST_APPROVAL } from '../../contract/mcp.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Context } from '../../judge/context.ts';
-import { createLocalContext } from '../../judge/local-context.ts';
+import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
 import { isPlainMcpCall } from '../../judge/mcp.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
@@ -26,6 +28,7 @@ export const APPROVAL_TOOL = `mandate/${REQUEST_APPROVAL.name}`;
 const DEFAULTS = ['reading-tool', 'changing-tool'];
 
 const CONTEXTS = new WeakMap<McpRules, Context>();
+const PROJECTS = new WeakMap<McpRules, string>();
 
 /** Returns the entrance of a wrapped server's tool. A `concern` forces a question, and is shown to approvers. */
 export function createServerToolEntrance(
@@ -47,8 +50,10 @@ export function createServerToolEntrance(
       const followsApplied = session.loadAppliedRules !== undefined || undefined;
       return { ...(isSilent ? own : combineRulings(own, applied)), concern, followsApplied };
     },
-    describe: () => ({ folder: session.folder }),
+    describe: () => ({ folder: session.folder, question: { context: { project: nameProject(session) } } }),
     isDecidedFor: () => true,
+    offersSession: true,
+    awaitsSettlement: true,
   };
 }
 
@@ -62,11 +67,18 @@ export function createApprovalToolEntrance(session: McpRules, title: string): En
       // A line can choose the approvers, but cannot approve in their place.
       if (byLine.verdict === 'ask' || byLine.verdict === 'deny') return toRuling(byLine, source);
       const because = 'the agent asks for an approval';
-      return toRuling({ verdict: 'ask', rule: REQUEST_APPROVAL.name, because, terms: byLine.terms }, source);
+      const asked = omitUndefined({ isIrreversible: byLine.isIrreversible, title: byLine.title });
+      return toRuling({ verdict: 'ask', rule: REQUEST_APPROVAL.name, because, terms: byLine.terms, ...asked }, source);
     },
-    describe: () => ({ folder: session.folder, question: { title } }),
+    describe: () => ({ folder: session.folder, question: { title, context: { project: nameProject(session) } } }),
     isDecidedFor: () => true,
   };
+}
+
+function nameProject(session: McpRules): string {
+  const project = PROJECTS.get(session) ?? basename(findProjectFolder(session.folder));
+  PROJECTS.set(session, project);
+  return project;
 }
 
 function createJudge(

@@ -4,6 +4,7 @@ import type { AgentActivity, AgentTrust, AgentView } from '../../client.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
 import { sessionPlaceText } from '../../policy/agent/activity-text.ts';
+import { WATCHED, watchText } from '../../policy/call/watch-text.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';
 import { withReader } from '../access/reader.ts';
 import { resolveRequester } from '../access/requester.ts';
@@ -103,7 +104,8 @@ async function printAgents({ json = false }: { json?: boolean }): Promise<void> 
   );
 }
 
-function currentWorkText({ request, stage, session }: AgentActivity): string {
+function currentWorkText({ request, stage, session, watched }: AgentActivity): string {
+  if (watched !== undefined) return `${WATCHED}: ${watchText(watched)}`;
   if (request !== undefined) return `waits for request ${request.requestId}`;
   if (stage !== undefined) return `works in run ${stage.runId}`;
   return session === undefined ? 'idle' : `works in ${sessionPlaceText(session)}`;

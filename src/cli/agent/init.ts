@@ -170,7 +170,7 @@ function printNextSteps(
   print('Remove the hooks with: mandate init --undo');
   if (startsServer)
     print(
-      'Mandate starts in the background when a coding agent makes a call. Open the page for approvers with: mandate dev',
+      'Mandate starts in the background when a coding agent makes a call. Open the page for approvers with: mandate open',
     );
   for (const advice of changed.flatMap((client) => ADAPTERS[client].hook.advise?.(folders) ?? [])) print(advice);
 }

@@ -5,7 +5,8 @@ import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
-import { judgeTool } from '../../judge/tool-rules.ts';
+import { citeWithNumber } from '../../judge/rule-line.ts';
+import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
@@ -21,23 +22,42 @@ interface ToolOptions {
   readonly tool: string;
   /** Default: an agent whose key is created in this folder. */
   readonly agent: string | undefined;
+  /** The facts as JSON. */
+  readonly context: string | undefined;
+  /** A file to try instead of the agent's rules. */
+  readonly tried: LoadedSource | undefined;
   readonly json: boolean;
 }
 
 /** Prints what the server would do with an agent's call of a tool. */
-export async function printToolJudgement(inputText: string, { tool, agent, json }: ToolOptions): Promise<void> {
-  const inForce = await readRulesInForce(readConfig(process.env));
-  const source = agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent);
+export async function printToolJudgement(inputText: string, options: ToolOptions): Promise<void> {
+  const { tool, agent, context, tried, json } = options;
+  const call = { tool, input: parseObject(inputText, 'input'), context: parseObject(context ?? '{}', 'context') };
+  const inForce = tried === undefined ? await readRulesInForce(readConfig(process.env)) : { sources: [], agents: [] };
+  const source = tried ?? (agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const loaded = source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true };
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
-  const judgement = judgeTool({ tool, input: parseInput(inputText) }, loaded);
-  const { verdict, rule, line, because, budget, terms } = judgement;
+  const judgement = judgeTool(call, loaded);
+  const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
+  const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
   const names = abbreviateNameList(others.map((each) => each.agent));
   const asked = verdict === 'deny' || (verdict === 'allow' && budget === undefined) ? {} : terms;
   const rows: [string, string | undefined][] = [
     ['result', `${RESULTS[verdict]}: ${because}`],
-    ['rule', rule === '' ? undefined : `${rule}${line === undefined ? '' : ` (line ${line})`}`],
+    ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
+    ['error', fault],
+    [
+      'facts',
+      unset.length === 0
+        ? undefined
+        : `none; the tool's lines read ${abbreviateNameList(unset.map((path) => ['context', ...path].join('.')))}. Give them with: --context JSON`,
+    ],
+    ['title', verdict === 'deny' ? undefined : title],
+    [
+      'effect',
+      isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible',
+    ],
     ['budget', budget && `${budget.text}; beyond that, a person decides`],
     ['approvers', asked.approvers && `${asked.quorum ?? 1} of ${approversText(asked.approvers)}`],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
@@ -60,15 +80,16 @@ function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | un
   throw invalidInput(`No agent with a key is named ${name}.`, { field: 'agent', given: name, allowed, hint });
 }
 
-function parseInput(text: string): JsonObject {
-  const details = { field: 'input', hint: `For example: mandate judge --tool refund '{"amount": 200}'` };
+function parseObject(text: string, field: 'input' | 'context'): JsonObject {
+  const [what, more] = field === 'input' ? ['arguments', ''] : ['facts', ` --context '{"user": {"id": 7}}'`];
+  const details = { field, hint: `For example: mandate judge --tool refund '{"amount": 200}'${more}` };
   let value: unknown;
   try {
     value = parseStrictJsonInput(text);
   } catch (error) {
-    throw invalidInput(`The arguments are not valid JSON: ${errorMessage(error)}`, details);
+    throw invalidInput(`The ${what} are not valid JSON: ${errorMessage(error)}`, details);
   }
   const { data } = JsonObject.safeParse(value);
-  if (data === undefined) throw invalidInput('The arguments must be a JSON object.', details);
+  if (data === undefined) throw invalidInput(`The ${what} must be a JSON object.`, details);
   return data;
 }

@@ -1,4 +1,4 @@
-import { homedir } from 'node:os';
+import { existsSync } from 'node:fs';
 import type { Command, CommanderError } from 'commander';
 import { z } from 'zod';
 import { loadCodingAgentRules, RULES_FILE } from '../../rules/file.ts';
@@ -13,17 +13,20 @@ import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../judge/rule-set.ts';
 import type { Judgement } from '../../judge/rule-set.ts';
-import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
+import { loadFile } from '../rules/agent-rules.ts';
+import type { LoadedSource } from '../rules/agent-rules.ts';
 import { printToolJudgement } from './judge-tool.ts';
-import { pastReportText, judgePastCalls } from './past-calls.ts';
 
 interface JudgeOptions {
   readonly corpus?: string;
   readonly past?: string;
   readonly tool?: string;
+  readonly context?: string;
   readonly agent?: string;
+  readonly rules?: string;
   readonly json?: boolean;
 }
 
@@ -33,13 +36,15 @@ export function addJudgeCommand(program: Command): void {
     .description('test a command against the rules for coding agents')
     .argument('[command]', 'shell command to test, which is never run; with --tool, the arguments as JSON')
     .option('--tool <name>', 'test a call of this tool by an agent with a key (default: none)')
-    .option('--agent <name>', "with --tool, use this agent's rules (default: those of a key created here)")
+    .option('--context <json>', 'with --tool, give the facts that lines read as context (default: none)')
+    .option('--agent <name>', "use this agent's rules and recorded calls (default: those of a key created here)")
+    .option('--rules <file>', 'try this file instead of the rules that apply (default: none)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
-    .option('--past <time>', 'test the rules with the recorded sessions of the last days, such as 14d (default: none)')
+    .option('--past <time>', 'test the rules with the recorded calls of the last days, such as 14d (default: none)')
     .option('--json', 'print JSON: {verdict, rule, because}')
     .addHelpText(
       'after',
-      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --past 14d\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
+      `\nExamples:\n  mandate judge 'git push --force origin main'\n  mandate judge --tool refund '{"amount": 200}'\n  mandate judge --tool refund '{"order": 17}' --context '{"order": {"status": "shipped"}}'\n  mandate judge --past 14d\n  mandate judge --past 14d --agent support --rules stricter.yaml\n\nWithout the file ${RULES_FILE} in this project, the built-in rules apply.\nExit codes: 0 allowed, 3 denied or left to a person; with --corpus, 0 if all calls were judged as expected, otherwise 1`,
     )
     .exitOverride((error) => {
       throw isUnquotedCommand(error) ? usageError('Put the command in quotes.', { hint: EXAMPLE }) : error;
@@ -55,40 +60,42 @@ function isUnquotedCommand({ code }: CommanderError): boolean {
 }
 
 async function printJudgements(command: string | undefined, options: JudgeOptions): Promise<void> {
-  const { corpus, past, tool, agent, json = false } = options;
+  const { corpus, past, tool, agent, rules: file, json = false } = options;
   if ([tool ?? command, corpus, past].filter((each) => each !== undefined).length !== 1) {
     throw usageError('Give exactly one thing to judge: a command, --corpus FILE or --past DAYS.', {
       hint: EXAMPLE,
     });
   }
-  if (tool !== undefined) {
-    await printToolJudgement(command ?? '{}', { tool, agent, json });
-    return;
-  }
-  if (agent !== undefined)
-    throw usageError('--agent needs --tool.', {
+  if (options.context !== undefined && tool === undefined)
+    throw usageError('--context needs --tool.', {
+      hint: `For example: mandate judge --tool refund '{"order": 17}' --context '{"user": {"id": 7}}'`,
+    });
+  if (agent !== undefined && tool === undefined && past === undefined)
+    throw usageError('--agent needs --tool or --past.', {
       hint: `For example: mandate judge --agent ${agent} --tool refund '{}'`,
     });
   if (corpus !== undefined) {
+    if (file !== undefined) throw usageError('--corpus tests the built-in rules, and takes no --rules.');
     scoreCorpus(corpus, json);
     return;
   }
-  const context = addMoves(createLocalContext(process.cwd()), process.env);
-  const { rules, faults } = loadCodingAgentRules(context.project);
-  if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
-  const off = describeRulesOff(rules);
-  const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
-  if (past !== undefined) {
-    const days = Number(/^(\d{1,4})d$/.exec(past)?.[1]);
-    if (!(days > 0))
-      throw usageError(`--past ${quoteInvalidValue(past)} is invalid: use a number of days, such as 14d.`, {
-        field: '--past',
-        given: past,
-      });
-    const report = judgePastCalls(context.project, homedir(), Date.now() - days * MS_PER_DAY, rules, process.env);
-    printAnswer(json, report, () => withNote(pastReportText(report)));
+  const tried = file === undefined ? undefined : loadTriedFile(file);
+  if (tool !== undefined) {
+    await printToolJudgement(command ?? '{}', { tool, agent, context: options.context, tried, json });
     return;
   }
+  const context = addMoves(createLocalContext(process.cwd()), process.env);
+  const loaded = tried?.loaded ?? loadCodingAgentRules(context.project);
+  const { rules, faults } = loaded;
+  if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
+  if (past !== undefined) {
+    // Slow to load.
+    const { printPastJudgements } = await import('./judge-past.ts');
+    await printPastJudgements(past, { project: context.project, loaded, file, agent, json });
+    return;
+  }
+  const off = describeRulesOff(rules);
+  const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
   const call = { tool: 'Bash', input: { command: command ?? '' } };
   const judgement = judgeCall(call, context, rules);
   printAnswer(json, { ...judgement, ...(off !== undefined && { note: off }) }, () =>
@@ -97,7 +104,14 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   process.exitCode = judgement.verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }
 
-const MS_PER_DAY = 24 * 3600 * 1000;
+function loadTriedFile(file: string): LoadedSource {
+  const details = { field: '--rules', given: file };
+  if (!existsSync(file)) throw invalidInput(`${file} does not exist.`, details);
+  const source = loadFile('', 'file', file);
+  if (source.faults !== null) throw invalidInput(source.faults.replaceAll(`${RULES_FILE}:`, `${file}:`), details);
+  return source;
+}
+
 const VERBS = { allow: 'Allowed', ask: 'A person decides', deny: 'Denied' } as const;
 
 function judgementText({ verdict, rule, because, instead }: Judgement): string {

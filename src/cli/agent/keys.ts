@@ -4,6 +4,7 @@ import { readConfig } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
 import type { Principal, TokenRecord } from '../../contract/approval/principal.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
+import { WATCHED } from '../../policy/call/watch-text.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { keepEarlierFile } from '../../rules/fallback.ts';
@@ -142,10 +143,20 @@ function getKeyState({ revokedAt, expiresAt }: TokenRecord, { disabledAt }: Prin
 }
 
 async function printKeys({ json = false }: Options): Promise<void> {
-  const listed = await withStore(listKeys);
+  const [listed, watched] = await withStore(async (store) => {
+    const found = await listKeys(store);
+    const rows = await Promise.all(
+      [...new Set(found.map(({ agent }) => agent))].map((agent) => store.roster.get(agent, Date.now())),
+    );
+    return [found, new Set(rows.flatMap(({ agent, activity }) => (activity.watched ? [agent] : [])))] as const;
+  });
   const { agents } = await readRulesInForce(readConfig(process.env));
   const rules = new Map(agents.map(({ agent, source }) => [agent, describeSource(source)]));
-  const keys = listed.map((key) => ({ ...key, rules: rules.get(key.agent) ?? null }));
+  const keys = listed.map((key) => ({
+    ...key,
+    rules: rules.get(key.agent) ?? null,
+    ...(watched.has(key.agent) && { isWatched: true }),
+  }));
   const sources = [...rules].map(([agent, text]) => `\n${escapeControls(`Rules of ${agent}: ${text}`)}`);
   printAnswer(
     json,
@@ -160,7 +171,7 @@ async function printKeys({ json = false }: Options): Promise<void> {
             label,
             formatLocalTime(createdAt),
             expiresAt ? formatLocalTime(expiresAt) : 'never',
-            state,
+            state === 'valid' && watched.has(agent) ? `${state}; ${WATCHED}` : state,
           ];
         }),
         'No agent keys found. Create a key with: mandate keys create NAME',

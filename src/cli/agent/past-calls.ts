@@ -52,7 +52,7 @@ export function judgePastCalls(
   for (const recorded of CLIENT_IDS.flatMap((client) => ADAPTERS[client].sessions?.(search) ?? [])) {
     const calls = recorded
       .map((call) => ({ ...call, folder: toPosixPath(call.folder ?? project) }))
-      .filter(({ folder }) => isInside(folder, toPosixPath(project)));
+      .filter(({ folder }) => isInsideProject(folder, toPosixPath(project)));
     if (calls.length > 0) sessions += 1;
     for (const { folder, branch = context.branch, tool, input } of calls) {
       const { verdict, rule } = decideCall(
@@ -73,6 +73,6 @@ export function judgePastCalls(
   return { sessions, calls, allowed: counts.allow, denied: counts.deny, asked: counts.ask, stopped: found };
 }
 
-function isInside(folder: string, project: string): boolean {
+export function isInsideProject(folder: string, project: string): boolean {
   return folder === project || folder.startsWith(`${project}/`);
 }

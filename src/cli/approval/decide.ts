@@ -3,9 +3,11 @@ import type { Command } from 'commander';
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate } from '../../client.ts';
 import { readConfig } from '../../config/config.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
+import { toInboxRow } from '../../contract/approval/inbox-row.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { isOpen, requestStatusText } from '../../policy/approval/request-state.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, usageError } from '../errors.ts';
@@ -37,7 +39,7 @@ export function addApproveCommand(program: Command): void {
     addDecisionCommand(program, 'approve', 'approve a request'),
     'the value of a text field is read as JSON only if it starts with a quote, bracket or brace',
   )
-    .option('--session', 'allow a call of a coding agent until its session ends (default: once)')
+    .option('--session', 'allow the same call of a hook, or an MCP tool, until the session ends (default: once)')
     .option('--reason <text>', 'show this reason to others and in the audit log (default: none)')
     .addHelpText(
       'after',
@@ -90,7 +92,7 @@ async function runDecision(
   const typed = parseEditOptions(options.edit);
   const decider = createDeciderFromOptions(options.as);
   const requestId = await resolveId(typedId, 'request', 'change');
-  const { digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
+  const { shown, digest, edited, by, decided, isAlone } = await withMandate(async (mandate, { source }) => {
     const needed = (typed ?? changes) !== undefined || session || (decider.hasToken && options.digest === undefined);
     const item = needed ? await mandate.request(requestId) : undefined;
     if (changes !== undefined && item !== undefined) requireRounds(item);
@@ -102,7 +104,10 @@ async function runDecision(
     const edited = item && edits && isDecisionStored(decided) ? previewEdit(item.action, edits) : undefined;
     const counted = decider.hasToken && decided.outcome === 'accepted';
     const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
-    return { digest, edited, by, decided, isAlone: source === 'embedded' };
+    // The decision counts even if the request cannot be read.
+    const isShown = !json && decided.outcome === 'accepted';
+    const shown = item ?? (isShown ? await mandate.request(requestId).catch(() => undefined) : undefined);
+    return { shown, digest, edited, by, decided, isAlone: source === 'embedded' };
   });
   const message = 'message' in decided ? decided.message : undefined;
   const details = { requestId, digest, ...(edited && { ...edited, digests: [digest, edited.digest] }), by };
@@ -111,14 +116,18 @@ async function runDecision(
       by === undefined ? escapeControls(decider.name) : `${escapeControls(by)}, ${escapeControls(decider.name)}`;
     const why = message === undefined ? '' : `. ${escapeControls(localizeTimes(message))}`;
     return [
+      ...(shown !== undefined && decided.outcome === 'accepted'
+        ? [describeDecided(shown, verdict, decided.status, changes)]
+        : []),
       changes !== undefined && decided.outcome === 'accepted' && decided.status === 'rejected'
         ? `Changes requested by ${who}. The work returns to the agent.`
         : `Decision "${verdict}" by ${who}: ${decided.outcome}. Request ${escapeControls(requestId)} is ${requestStatusText(decided)}${why}`,
-      ...(session && isDecisionStored(decided)
-        ? ['The agent can repeat exactly the approved call until its session ends']
-        : []),
+      ...(session && shown !== undefined && isDecisionStored(decided) ? [describeSessionGrant(shown)] : []),
       ...(edited === undefined || session ? [] : Object.entries(edited.changes).map(fieldChangeText)),
       ...(digest === undefined || !isDecisionStored(decided) ? [] : [describeActionDigest(digest, edited?.digest)]),
+      ...(shown?.kind === TOOL_CALL && decided.outcome === 'accepted' && decided.status === 'approved'
+        ? [`Until the agent makes the call, undo this with: mandate take-back ${escapeControls(requestId)}`]
+        : []),
       // The embedded server ends with this command.
       ...(isAlone && isDecisionStored(decided)
         ? ['Continue the run with "mandate dev", or with: mandate run --resume']
@@ -126,6 +135,25 @@ async function runDecision(
     ].join('\n');
   });
   process.exitCode = isDecisionStored(decided) ? EXIT.ok : EXIT.denied;
+}
+
+/** Returns, for example, `Approved: refund(order: "A-17", amount: 90)`. */
+function describeDecided(
+  item: InboxItem,
+  verdict: DecisionRequest['verdict'],
+  status: string,
+  changes?: string,
+): string {
+  const { summary, title } = toInboxRow(item);
+  const ended = verdict === 'approve' ? 'Approved' : changes === undefined ? 'Rejected' : 'Returned';
+  return `${status === 'approved' || status === 'rejected' ? ended : `Voted to ${verdict}`}: ${escapeControls(summary ?? title)}`;
+}
+
+function describeSessionGrant(item: InboxItem): string {
+  const { isFromHook, tool = '' } = readCodingAgentCall(item) ?? {};
+  return isFromHook === true
+    ? 'The agent can repeat exactly the approved call until its session ends'
+    : `The agent can call ${escapeControls(tool)} with any arguments until its session ends`;
 }
 
 function readRejectionReason({ reason, changes }: DecideOptions): string {
@@ -150,10 +178,13 @@ function requireRounds(item: InboxItem): void {
 function requireSessionApprovalEdit(item: InboxItem): JsonObject {
   const edit = createAllowForSessionEdit(item);
   if (edit !== undefined) return edit;
-  throw usageError(`--session is only for calls of coding agents. Remove --session for request ${item.requestId}`, {
-    field: 'session',
-    hint: `Approve the request without --session: mandate approve ${item.requestId}`,
-  });
+  throw usageError(
+    `--session is only for calls of coding agents. That includes their MCP tools. Remove --session for request ${item.requestId}`,
+    {
+      field: 'session',
+      hint: `Approve the request without --session: mandate approve ${item.requestId}`,
+    },
+  );
 }
 
 function isDecisionStored({ outcome }: DecisionOutcome): boolean {

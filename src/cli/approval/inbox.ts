@@ -1,3 +1,4 @@
+import { join } from 'node:path';
 import { Option } from 'commander';
 import type { Command } from 'commander';
 import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
@@ -7,21 +8,24 @@ import { readConfig } from '../../config/config.ts';
 import { Priority } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { missingVotesText } from '../../policy/approval/request-text.ts';
-import { escapeControls, toEscapedJson } from '../../policy/plain-text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from '../access/api.ts';
 import { usageError } from '../errors.ts';
-import { colors, printAnswer, parseLimitOption, printToStderr, formatTable } from '../output.ts';
+import { colors, printAnswer, parseLimitOption, printToStderr } from '../output.ts';
 import { withReader } from '../access/reader.ts';
 import { requestSessionText } from '../run/sessions.ts';
-import { formatDuration, formatMoment } from '../times.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findStartingServerPid } from '../agent/start-in-background.ts';
 import { currentUser } from '../access/current-user.ts';
+import { formatInbox } from './inbox-table.ts';
 import { findConfiguredToken } from './owned-token.ts';
 import { viewRequest } from './request-view.ts';
 import { requestViewText } from './review-text.ts';
+import { formatBlocking, formatUnknowns } from './unknown-text.ts';
 import { resolveId } from '../ids.ts';
 
 const MAX_DIFF_ROWS = 2_000;
+const PIPE_WIDTH = 120;
 
 interface InboxOptions extends Omit<InboxFilters, 'who' | 'limit'> {
   readonly mine?: boolean;
@@ -51,7 +55,7 @@ export function addInboxCommand(program: Command): void {
     .option('--json', 'print one JSON document')
     .addHelpText(
       'after',
-      '\nExamples:\n  mandate inbox\n  mandate inbox --mine --priority P0\n  mandate inbox 3Vw9hX2bLkqTzYc0dE5fGa\n  mandate inbox --unknown',
+      '\nExamples:\n  mandate inbox\n  mandate inbox --mine --priority P0\n  mandate inbox 3Vw9hX2b\n  mandate inbox --unknown',
     )
     .action(async (requestId: string | undefined, options: InboxOptions) => {
       const { mine = false, for: whom, limit, unknown = false, json = false, ...filters } = options;
@@ -107,22 +111,20 @@ function ignoreUnknownSession(error: unknown): undefined {
 }
 
 async function printInbox(filters: InboxFilters, limit: number, json: boolean): Promise<void> {
-  const list = (own = {}): Promise<InboxRow[]> =>
-    withReader((mandate) => mandate.inbox({ ...filters, ...own, limit: limit + 1 }));
-  const exact = await list();
+  const list = (mandate: Reader, own = {}): Promise<InboxRow[]> =>
+    mandate.inbox({ ...filters, ...own, limit: limit + 1 });
+  const isWhole = !json && Object.keys(filters).every((name) => name === 'who');
+  const [exact, unknowns] = await withReader((mandate) =>
+    Promise.all([list(mandate), isWhole ? mandate.unknowns() : []]),
+  );
   // Requests can name a run that only their program knows, so the exact name comes first.
   const run = exact.length === 0 && filters.run !== undefined ? await resolveId(filters.run, 'run') : filters.run;
-  const found = run === filters.run ? exact : await list({ run });
+  const found = run === filters.run ? exact : await withReader((mandate) => list(mandate, { run }));
   const rows = found.slice(0, limit);
-  printAnswer(json, rows, () =>
-    formatTable(
-      ['request', 'priority', 'title', 'run', 'needs', 'deadline'],
-      rows.map(inboxRowCells),
-      Object.keys(filters).length === 0
-        ? 'No open requests.'
-        : 'No open requests match these options. List all open requests with: mandate inbox',
-    ),
-  );
+  printAnswer(json, rows, () => {
+    const table = rows.length === 0 ? '' : formatInbox(rows, process.stdout.columns || PIPE_WIDTH);
+    return [table, formatBlocking(unknowns)].filter((text) => text !== '').join('\n\n') || explainEmptyInbox(filters);
+  });
   if (found.length > limit) {
     printToStderr(
       `Showing the ${limit} most urgent requests. Use --limit for more, or filter with --mine, --group, --run or --priority.`,
@@ -130,37 +132,18 @@ async function printInbox(filters: InboxFilters, limit: number, json: boolean): 
   }
 }
 
-function inboxRowCells(row: InboxRow): string[] {
-  const { requestId, priority, title, repository = '', runId = repository, deadline, waitsUntil, overdue } = row;
-  if (waitsUntil !== undefined)
-    return [requestId, priority, title, runId, missingVotesText(row), `WAITING NOW, ${formatTimeLeft(waitsUntil)}`];
-  const due = deadline === '' ? '' : formatMoment(deadline);
-  return [requestId, priority, title, runId, missingVotesText(row), `${due}${overdue ? ' OVERDUE' : ''}`];
-}
-
-export function formatTimeLeft(waitsUntil: string): string {
-  return `${formatDuration(Math.max(0, Date.parse(waitsUntil) - Date.now()))} left`;
+function explainEmptyInbox(filters: InboxFilters): string {
+  if (findStartingServerPid(join(readConfig(process.env).dataFolder, HOOK_FOLDER)) !== undefined)
+    return 'Mandate is starting, so new requests are not listed yet. Run the command again in a few seconds.';
+  return Object.keys(filters).length === 0
+    ? 'No open requests.'
+    : 'No open requests match these options. List all open requests with: mandate inbox';
 }
 
 async function printUnknownOutcomes(json: boolean): Promise<void> {
   const drafts = await withReader((mandate) => mandate.unknowns());
-  printAnswer(json, drafts, () =>
-    formatTable(
-      ['action', 'kind', 'target', 'run', 'agent', 'reason'],
-      drafts.map(({ draftId, kind, target, run, agent, error = '' }) => [
-        draftId,
-        kind,
-        target === undefined ? '' : toEscapedJson(target),
-        run,
-        agent,
-        error,
-      ]),
-      'No unknown outcomes.',
-    ),
-  );
+  printAnswer(json, drafts, () => formatUnknowns(drafts));
   if (!json && drafts.length > 0) {
-    printToStderr(
-      'Check at the receiver of each action whether the action happened. Record "happened" or "did-not-happen" with: mandate reconcile ACTION OUTCOME',
-    );
+    printToStderr('Check at the receiver whether each action happened, before you settle it.');
   }
 }

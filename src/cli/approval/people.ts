@@ -222,7 +222,7 @@ async function requireAuthorizedChanger(
   };
 }
 
-function parseOptionValue(schema: z.ZodType<string>, name: string, given: string): string {
+export function parseOptionValue(schema: z.ZodType<string>, name: string, given: string): string {
   const parsed = schema.safeParse(given);
   if (parsed.success) return parsed.data;
   const field = name.replace(/^--/, '').toLowerCase();
@@ -235,7 +235,7 @@ function parseOptionValue(schema: z.ZodType<string>, name: string, given: string
   );
 }
 
-function createEmailTakenError(holder: string): CommandError {
+export function createEmailTakenError(holder: string): CommandError {
   return new CommandError('EmailTaken', `The e-mail address is in use by ${holder}. Choose another address.`, {
     field: 'email',
     hint: `Remove the address from ${holder} with: mandate people change ${holder} --no-email`,

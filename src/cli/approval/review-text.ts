@@ -65,7 +65,7 @@ export function reviewHeadline({ item, files, hasDiff, problem }: RequestDetails
 /** Formats the evidence and the diff of a request. Returns an empty text if it has neither. */
 export function reviewText(view: RequestDetails, layout: Layout): string {
   const { colors, link } = layout;
-  const { stages = [], leftOut = 0 } = view.item.review ?? {};
+  const { stages = [], leftOut = 0, command } = view.item.review ?? {};
   const headline = reviewHeadline(view, link);
   return [
     ...(headline === '' ? [] : [colors.bold(headline)]),
@@ -74,12 +74,17 @@ export function reviewText(view: RequestDetails, layout: Layout): string {
     ...stages.flatMap((stage) => evidenceLines(stage, colors)),
     ...(view.problem === undefined ? [] : [colors.red(view.problem)]),
     ...diffLines(view.files, layout),
+    ...(command === undefined ? [] : ['', `Try it in your checkout: ${escapeControls(command)}`]),
   ].join('\n');
 }
 
-function evidenceLines({ agent, checks, denied, deniedCount, summary }: Evidence, colors: Colors): string[] {
+function evidenceLines(evidence: Evidence, colors: Colors): string[] {
+  const { agent, checks, denied, deniedCount, summary, commit, notes = [] } = evidence;
+  const isRepeated = summary !== undefined && commit?.message.includes(summary.trim()) === true;
+  const facts = commit === undefined || commit.facts.length === 0 ? '' : ` (${commit.facts.join(', ')})`;
   const earlier = deniedCount - denied.length;
   return [
+    ...notes.map((note) => colors.yellow(escapeControls(note))),
     ...checks
       .filter(({ passed }) => !passed)
       .map(({ name, detail }) => colors.red(escapeControls(`${name}: ${detail}`))),
@@ -88,7 +93,8 @@ function evidenceLines({ agent, checks, denied, deniedCount, summary }: Evidence
       (call) =>
         `${colors.yellow(`Denied: ${escapeControls(call.title)}`)}  ${colors.dim(escapeControls(denialText(call)))}`,
     ),
-    ...(summary === undefined ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
+    ...(summary === undefined || isRepeated ? [] : [`${escapeControls(agent)} says:`, quoteLines(summary.trim())]),
+    ...(commit === undefined ? [] : [escapeControls(`Commit message${facts}:`), quoteLines(commit.message)]),
   ];
 }
 

@@ -1,9 +1,11 @@
-import { Argument } from 'commander';
+import { Argument, Option } from 'commander';
 import type { Command } from 'commander';
+import type { Mandate } from '../../client.ts';
 import { proveSettlement } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
+import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { EXIT } from '../errors.ts';
+import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { getTokenRejectingAsConflict, currentUser } from '../access/current-user.ts';
@@ -11,6 +13,7 @@ import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';
 
 interface ReconcileOptions {
+  readonly alike?: string;
   readonly url?: string;
   readonly reason?: string;
   readonly as?: string;
@@ -27,10 +30,16 @@ export function addReconcileCommand(program: Command): void {
     .addArgument(
       new Argument('<outcome>', 'outcome that you found at the receiver of the action').choices(Object.keys(OUTCOMES)),
     )
+    .addOption(
+      new Option(
+        '--alike <count>',
+        'settle all this many with the same agent, tool and error (default: only this one)',
+      ).conflicts('url'),
+    )
     .option('--url <url>', 'record the address where the effect can be seen (default: none)')
     .option('--reason <text>', 'record in the audit log how you know the outcome (default: none)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document')
+    .option('--json', 'print one JSON document; with --alike, a list')
     .addHelpText(
       'after',
       '\nExample:\n  mandate reconcile Q-zCyviofqJKaZ_DDCSiutsH happened --url https://example.com/17\n\nExit codes: 0 outcome recorded, 3 refused',
@@ -43,16 +52,38 @@ async function reconcileAction(
   outcome: keyof typeof OUTCOMES,
   options: ReconcileOptions,
 ): Promise<void> {
-  const { url, reason, json = false } = options;
+  const { url, reason, alike, json = false } = options;
   const token = getTokenRejectingAsConflict(options.as);
-  const draftId = await resolveId(given, 'request', 'change');
+  const first = await resolveId(given, 'request', 'change');
   const found = { outcome: OUTCOMES[outcome], ...omitUndefined({ url, reason }) };
-  const settlement =
-    token === undefined ? { ...found, by: currentUser(options.as) } : proveSettlement(token, draftId, found);
-  const settled = await withMandate((mandate) => mandate.reconcile(draftId, settlement));
-  printAnswer(json, { draftId, ...settled }, () => {
-    const recorded = `Recorded that action ${draftId} ${outcome.replaceAll('-', ' ')}.`;
-    return escapeControls('message' in settled ? `Nothing was recorded. ${localizeTimes(settled.message)}` : recorded);
+  const answers = await withMandate(async (mandate) => {
+    const all = [];
+    for (const draftId of alike === undefined ? [first] : await requireAlike(first, alike, mandate)) {
+      const settlement =
+        token === undefined ? { ...found, by: currentUser(options.as) } : proveSettlement(token, draftId, found);
+      all.push({ draftId, ...(await mandate.reconcile(draftId, settlement)) });
+    }
+    return all;
   });
-  process.exitCode = settled.outcome === 'accepted' ? EXIT.ok : EXIT.denied;
+  const lines = answers.map((settled) =>
+    'message' in settled
+      ? `Nothing was recorded${alike === undefined ? '' : ` for ${settled.draftId}`}. ${localizeTimes(settled.message)}`
+      : `Recorded that action ${settled.draftId} ${outcome.replaceAll('-', ' ')}.`,
+  );
+  printAnswer(json, alike === undefined ? answers[0] : answers, () => lines.map(escapeControls).join('\n'));
+  process.exitCode = answers.every((each) => each.outcome === 'accepted') ? EXIT.ok : EXIT.denied;
+}
+
+/** Returns the group of an action. The count keeps an outcome that the person has not seen from being settled. */
+async function requireAlike(id: string, count: string, mandate: Pick<Mandate, 'unknowns'>): Promise<readonly string[]> {
+  const ids = groupUnknowns(await mandate.unknowns()).find((group) => group.ids.includes(id))?.ids ?? [id];
+  if (String(ids.length) === count) return ids;
+  throw usageError(
+    `The number of such unknown outcomes is ${ids.length}, not ${escapeControls(count)}. Nothing was recorded.`,
+    {
+      field: 'alike',
+      given: count,
+      hint: 'List them with: mandate inbox --unknown',
+    },
+  );
 }

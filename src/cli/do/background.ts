@@ -1,4 +1,4 @@
-import { TASK_CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
+import { listClientVariables, TASK_CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
 import { parseRemoteAddress } from '../../activities/git/address.ts';
 import type { Config } from '../../config/config.ts';
 import { findDevServer } from '../../dev/environment.ts';
@@ -7,12 +7,12 @@ import { CommandError } from '../errors.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { describeServerLack, listMissingVariables } from '../setup/server-environment.ts';
 import { startDetached } from '../setup/start-detached.ts';
-import { isInstalled } from './options.ts';
 import type { Task } from './task-pipeline.ts';
 
 // Passed on, for git, ssh and the credential helpers of editors, keyrings and GitHub's command line.
 const GIT_VARIABLES = ['GIT_*', 'SSH_*', 'GCM_*', 'VSCODE_GIT_*', 'GH_*', 'GITHUB_TOKEN', 'DBUS_SESSION_BUS_ADDRESS'];
 const SSH_ACCESS = ['SSH_AUTH_SOCK', 'GIT_SSH', 'GIT_SSH_COMMAND'];
+const SIGNING = ['GNUPGHOME'];
 const TOKENS = ['GH_TOKEN', 'GITHUB_TOKEN'];
 const DELIVERY_SETTING = /^MANDATE_GITHUB_(?:TOKEN|URL|REPOS)/;
 
@@ -23,29 +23,34 @@ const DELIVERY_SETTING = /^MANDATE_GITHUB_(?:TOKEN|URL|REPOS)/;
 export async function ensureServer(config: Config, agent: Task['agent'], remoteUrl: string): Promise<void> {
   if ((await findRunningPageServer(config.dataFolder)) === undefined) {
     // Later tasks may use another client.
-    const names = [...Object.values(TASK_CLIENTS).flatMap((client) => client.variables), ...GIT_VARIABLES];
+    const names = [
+      ...Object.values(TASK_CLIENTS).flatMap((client) => listClientVariables(client, process.env)),
+      ...GIT_VARIABLES,
+      ...SIGNING,
+    ];
     await startDetached(config, selectVariables(process.env, names));
   }
   const server = await findDevServer(config);
-  const lacking = server === undefined ? [] : await listLacks(server, agent, remoteUrl);
+  const lacking = server === undefined ? [] : listLacks(server, agent, remoteUrl);
   if (server === undefined || lacking.length === 0) return;
   throw new CommandError('ServerLacksSettings', describeServerLack(server, lacking.join(', ')), {
     hint: 'Run "mandate dev --stop", then repeat this command. Other tasks and waiting runs continue after the restart.',
   });
 }
 
-async function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: string): Promise<string[]> {
+function listLacks(server: DevServer, agent: Task['agent'], remoteUrl: string): string[] {
   if (server.searchPath === undefined) return ['support for coding agents'];
-  const { program, variables } = TASK_CLIENTS[agent.adapter];
+  const variables = listClientVariables(TASK_CLIENTS[agent.adapter], process.env);
   const access =
     parseRemoteAddress(remoteUrl) === undefined ? [] : [...TOKENS, ...(remoteUrl.startsWith('http') ? [] : SSH_ACCESS)];
   const common = selectVariables(process.env, []);
   const needed = [
-    ...Object.keys(selectVariables(process.env, [...variables, ...access])).filter((name) => !(name in common)),
+    ...Object.keys(selectVariables(process.env, [...variables, ...access, ...SIGNING])).filter(
+      (name) => !(name in common),
+    ),
     ...Object.keys(process.env)
       .filter((name) => DELIVERY_SETTING.test(name))
       .map((name) => name.replace(/_FILE$/, '')),
   ].filter((name) => process.env[name] !== '');
-  const isFound = agent.command !== undefined || (await isInstalled(agent.adapter, server.searchPath));
-  return [...listMissingVariables(server, needed), ...(isFound ? [] : [`${program} in its PATH`])];
+  return listMissingVariables(server, needed);
 }

@@ -19,28 +19,46 @@ export function addDoCommand(program: Command): void {
         CodingAdapter.options,
       ),
     )
+    .option('--model <name>', 'let the client use this model (default: its own setting)')
     .option('--program <file>', 'start this program in place of the client (default: the client on the PATH)')
-    .option('--remote <name>', 'start from this remote and push to it (default: that of the current branch)')
+    .option('--remote <name>', 'start from this remote (default: that of the current branch, or its upstream)')
     .option('--base <branch>', 'start from this branch of the remote (default: its default branch)')
+    .option('--branch <name>', 'create this branch, or add a commit to it (default: a new one below mandate/)')
+    .addOption(createRepeatableOption('--approver <user>', 'ask this user to review the commit in your place'))
+    .option('--signoff', 'add your Signed-off-by to the commit')
+    .option('--no-hooks', 'skip the git hook commit-msg')
     .option(
       '--budget <amount>',
       `ask you after these dollars, or tokens with k or M (default: ${DEFAULT_USD}, or ${DEFAULT_TOKENS} if the client reports no prices)`,
     )
     .option('--no-plan', 'start working without a plan for you to approve')
-    .addOption(createRepeatableOption('--allow-host <host>', 'let the sandbox reach this host too'))
+    .addOption(createRepeatableOption('--allow-host <host>', 'let the sandbox reach this host, or localhost:PORT'))
+    .addOption(
+      createRepeatableOption('--copy <file>', 'copy this ignored file, such as .env, for the agent and the checks'),
+    )
+    .addOption(createRepeatableOption('--env <name>', 'pass this variable to the agent and the checks'))
     .option('--no-sandbox', 'run the agent and the checks with all your access')
+    .option('--save', "save these options in the repository's git configuration for later tasks")
+    .option('--no-saved', 'ignore the saved options; with --save, replace them all')
+    // The opposites of options that may be saved.
+    .addOption(new Option('--plan').hideHelp())
+    .addOption(new Option('--hooks').hideHelp())
+    .addOption(new Option('--no-signoff').hideHelp())
     .option('--print-pipeline', 'print the pipeline for "mandate run", and start nothing')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
     .option('--detach', 'print the id of the run, and do not follow it')
     .option('--json', 'print events as JSON Lines, and the report last')
     .addHelpText('after', EXAMPLES)
-    .action((task: string, options: DoOptions) => startTask(task, options));
+    .action((task: string, options: DoOptions, command: Command) =>
+      startTask(task, options, (name) => command.getOptionValueSource(name) === 'cli'),
+    );
 }
 
 const EXAMPLES = `
 Examples:
-  mandate do "fix the flaky cart test" --check "npm test"
-  mandate do "add a CSV export" --setup "npm ci" --check "npm test" --budget 10
+  mandate do "round the total" --setup "npm ci" --check "npm test" --copy .env --save
+  mandate do "why is the cart test slow?"
+  mandate do "address the review: use cents" --branch mandate/round-total-4f2a
   mandate do "update the README" --agent codex --no-plan --detach
 
 The agent works in a clone of the remote's branch; your checkout is only read.

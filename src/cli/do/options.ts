@@ -1,5 +1,6 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
+import type { z } from 'zod';
 import { TASK_CLIENTS } from '../../activities/agent/coding/clients.ts';
 import { findProgram } from '../../lib/find-program.ts';
 import { expandHome } from '../../files/home.ts';
@@ -15,13 +16,22 @@ export interface DoOptions {
   readonly checkTimeout: string;
   readonly setup?: string;
   readonly agent?: CodingAdapter;
+  readonly model?: string;
   readonly program?: string;
   readonly remote?: string;
   readonly base?: string;
+  readonly branch?: string;
+  readonly approver: readonly string[];
+  readonly signoff?: boolean;
+  readonly hooks: boolean;
   readonly allowHost: readonly string[];
+  readonly copy: readonly string[];
+  readonly env: readonly string[];
   readonly budget?: string;
   readonly plan: boolean;
   readonly sandbox: boolean;
+  readonly save?: boolean;
+  readonly saved: boolean;
   readonly printPipeline?: boolean;
   readonly as?: string;
   readonly detach?: boolean;
@@ -34,7 +44,7 @@ const MAX_USD = 1_000_000;
 const MAX_LENGTH = 10_000;
 
 /** Returns the text of an argument or option without surrounding blanks. Throws if it is empty or too long. */
-export function requireText(text: string, field: 'task' | 'check' | 'setup' | 'base'): string {
+export function requireText(text: string, field: string): string {
   const name = field === 'task' ? 'The task' : `--${field}`;
   const trimmed = text.trim();
   if (trimmed === '') {
@@ -51,6 +61,18 @@ export function requireText(text: string, field: 'task' | 'check' | 'setup' | 'b
     field,
     hint: 'Push the text as a file of the repository, and refer to that file.',
   });
+}
+
+/** Returns whether a person follows the task at a terminal, and can be asked. */
+export function isInteractive({ detach, json, printPipeline }: DoOptions): boolean {
+  return process.stdin.isTTY && !detach && !json && !printPipeline;
+}
+
+/** Returns the value of an option if a schema accepts it. */
+export function requireValid(schema: z.ZodType, given: string, field: string): string {
+  const [issue] = schema.safeParse(given).error?.issues ?? [];
+  if (issue === undefined) return given;
+  throw usageError(`--${field} ${quoteInvalidValue(given)} is invalid: ${issue.message}.`, { field, given });
 }
 
 export function parseCheckSeconds(text: string): number {

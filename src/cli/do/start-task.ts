@@ -1,36 +1,59 @@
 import { stringify } from 'yaml';
-import { findBase, listWarnings } from '../../activities/git/base.ts';
+import { requireAuthor } from '../../activities/git/author.ts';
+import { findBase, listWarnings, nameStart } from '../../activities/git/base.ts';
+import type { FoundBase } from '../../activities/git/base.ts';
 import { requirePushable } from '../../activities/git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import type { Base } from '../../contract/agent/change.ts';
+import { Branch } from '../../contract/agent/delivery.ts';
+import { KnownId } from '../../contract/approval/principal.ts';
 import { summarizeFaults } from '../../contract/issues.ts';
+import { AgentSpec } from '../../contract/run/pipeline.ts';
 import type { RunInput } from '../../contract/run/run.ts';
+import { pushRemoteOf } from '../../policy/agent/delivery.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { resolveRequester } from '../access/requester.ts';
 import { createDecider } from '../approval/decider.ts';
 import { invalidInput } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
+import { checkHosts, describeAccess, passShell, resolveCopies, takeVariables } from './access.ts';
+import { requireApprovers } from './approvers.ts';
 import { ensureServer } from './background.ts';
 import { checkMachine, confirmNoSandbox } from './machine.ts';
-import { chooseAgent, formatBudget, nameAgent, parseBudget, parseCheckSeconds, requireText } from './options.ts';
+import {
+  chooseAgent,
+  formatBudget,
+  isInteractive,
+  nameAgent,
+  parseBudget,
+  parseCheckSeconds,
+  requireText,
+  requireValid,
+} from './options.ts';
 import type { DoOptions } from './options.ts';
+import { applySettings } from './settings.ts';
+import type { IsGiven } from './settings.ts';
 import { createTaskPipeline, toSlug } from './task-pipeline.ts';
 import type { Task } from './task-pipeline.ts';
 
 const SUFFIX_LENGTH = 4;
 
 /** Checks what can be known in advance, starts the task's run, and follows it unless it is detached. */
-export async function startTask(text: string, options: DoOptions): Promise<void> {
-  const { detach = false, json = false } = options;
+export async function startTask(text: string, given: DoOptions, isGiven: IsGiven): Promise<void> {
+  const { detach = false, json = false } = given;
+  requireText(text, 'task');
+  const { options, save } = await applySettings(given, isGiven);
+  const variables = takeVariables(options.env);
   const config = readConfig(process.env);
-  const { task: wanted, base, warnings } = await readTask(text, options);
+  const copy = await resolveCopies(options.copy, process.cwd(), config);
+  const { task: wanted, base, warnings } = await readTask(text, { ...options, copy, env: Object.keys(variables) });
   for (const warning of warnings) printToStderr(escapeControls(warning));
   const prefix = `mandate/${toSlug(wanted.objective, 'task')}-`;
   if (options.printPipeline === true) {
     // Each run of the file needs a new branch.
-    const pipeline = createTaskPipeline(wanted, `${prefix}{{run.id}}`);
+    const pipeline = createTaskPipeline(wanted, options.branch ?? `${prefix}{{run.id}}`);
+    await save(wanted);
     printAnswer(json, pipeline, () => stringify(pipeline, { lineWidth: 0 }).trimEnd());
     return;
   }
@@ -38,10 +61,16 @@ export async function startTask(text: string, options: DoOptions): Promise<void>
   // The workers of another server check their own machine, in PREFLIGHT.
   const isLocal = isNoServerConfigured(process.env);
   const runId = newRunId();
-  const branch = prefix + runId.slice(0, SUFFIX_LENGTH);
+  const branch = options.branch ?? prefix + runId.slice(0, SUFFIX_LENGTH);
   const [sandboxFault] = await Promise.all([
     isLocal ? checkMachine(wanted) : undefined,
+    requireApprovers(
+      wanted.approvers.filter((id) => id !== who),
+      config,
+    ),
+    isLocal && checkHosts(wanted, config),
     isLocal && requirePushable({ folder: wanted.folder, base, branch }, { env: process.env }),
+    isLocal && requireAuthor(wanted.folder, wanted.isSignedOff, { env: process.env }),
   ]);
   if (sandboxFault !== undefined) await confirmNoSandbox(sandboxFault);
   const task = { ...wanted, isSandboxed: wanted.isSandboxed && sandboxFault === undefined };
@@ -49,30 +78,42 @@ export async function startTask(text: string, options: DoOptions): Promise<void>
   // Temporal's libraries load while the server starts.
   const [{ attachToRun, startRunWithoutFollowing }] = await Promise.all([
     import('../run/start.ts'),
-    isLocal && ensureServer(config, task.agent, base.remote),
+    isLocal && ensureServer(config, task.agent, pushRemoteOf(base)),
   ]);
+  await save(task);
+  if (isLocal) await passShell(config, runId, variables);
   const decider = createDecider(config.token, () => who);
-  const order = { request, runId, who, decider, detach, json, headline: describeTask(task) };
+  const order = { request, runId, who, decider, detach, json, headline: describeTask(task, base) };
   await (detach ? startRunWithoutFollowing : attachToRun)(config, order);
 }
 
-async function readTask(text: string, options: DoOptions): Promise<{ task: Task; base: Base; warnings: string[] }> {
+async function readTask(
+  text: string,
+  options: DoOptions,
+): Promise<{ task: Task; base: FoundBase; warnings: string[] }> {
   const objective = requireText(text, 'task');
   const checks = options.check.map((check) => requireText(check, 'check'));
   const setup = options.setup === undefined ? undefined : requireText(options.setup, 'setup');
   const wanted = options.base === undefined ? undefined : requireText(options.base, 'base');
   const checkSeconds = parseCheckSeconds(options.checkTimeout);
+  const branch = options.branch === undefined ? undefined : requireValid(Branch, options.branch, 'branch');
+  const model = options.model === undefined ? undefined : requireValid(AgentSpec.shape.model, options.model, 'model');
+  const approvers = [...new Set(options.approver)].map((id) => requireValid(KnownId, id, 'approver'));
   const folder = process.cwd();
-  const found = await findBase({ folder, remote: options.remote, base: wanted }, { env: process.env });
-  const { remoteName, ...base } = found;
-  const warnings = await listWarnings(folder, found, { env: process.env });
+  const base = await findBase({ folder, remote: options.remote, base: wanted, branch }, { env: process.env });
+  const warnings = await listWarnings(folder, base, { env: process.env });
   const agent = await chooseAgent(options.agent, options.program);
   const task: Task = {
     objective,
     agent,
+    model,
     folder,
-    remote: remoteName,
-    base: base.branch,
+    remote: base.remoteName,
+    pushRemote: base.pushName,
+    base: (base.mergesInto ?? base).branch,
+    approvers,
+    isSignedOff: options.signoff ?? false,
+    runsHooks: options.hooks,
     setup,
     checks,
     checkSeconds,
@@ -80,6 +121,9 @@ async function readTask(text: string, options: DoOptions): Promise<{ task: Task;
     hasPlan: options.plan,
     isSandboxed: options.sandbox,
     hosts: options.allowHost,
+    copies: options.copy,
+    variables: options.env,
+    asksAboutBase: isInteractive(options),
   };
   return { task, base, warnings };
 }
@@ -93,9 +137,16 @@ function createRequest(task: Task, branch: string, requester: string, runId: str
   });
 }
 
-function describeTask({ agent, remote, base, budget, isSandboxed }: Task): string {
-  const sandbox = isSandboxed ? 'sandboxed' : 'not sandboxed';
-  return escapeControls(
-    `${nameAgent(agent)}, from ${remote}/${base}, at most ${formatBudget(budget)}, ${sandbox}. You can leave.`,
-  );
+function describeTask(task: Task, base: FoundBase): string {
+  const { agent, model, pushRemote, approvers, budget, isSandboxed } = task;
+  const facts = [
+    nameAgent(agent) + (model === undefined ? '' : ` (${model})`),
+    base.mergesInto === undefined
+      ? `from ${nameStart(base)}${pushRemote === undefined ? '' : ` to ${pushRemote}`}`
+      : `adds a commit to ${nameStart(base)}`,
+    approvers.length > 0 && `reviewed by ${approvers.join(' or ')}`,
+    `at most ${formatBudget(budget)}`,
+    isSandboxed ? 'sandboxed' : 'not sandboxed',
+  ];
+  return escapeControls(`${facts.filter(Boolean).join(', ')}.${describeAccess(task)} You can leave.`);
 }

@@ -9,9 +9,16 @@ export type TaskBudget = { readonly maxUsd: number } | { readonly maxTokens: num
 export interface Task {
   readonly objective: string;
   readonly agent: { readonly id: string; readonly adapter: CodingAdapter; readonly command?: readonly string[] };
+  readonly model: string | undefined;
   readonly folder: string;
   readonly remote: string;
+  /** Undefined if it is `remote`. */
+  readonly pushRemote: string | undefined;
   readonly base: string;
+  /** Who reviews the commit. Empty for the requester. */
+  readonly approvers: readonly string[];
+  readonly isSignedOff: boolean;
+  readonly runsHooks: boolean;
   /** Shell commands. */
   readonly setup: string | undefined;
   readonly checks: readonly string[];
@@ -21,6 +28,11 @@ export interface Task {
   readonly isSandboxed: boolean;
   /** What the sandbox reaches besides models and package registries. */
   readonly hosts: readonly string[];
+  /** Ignored files and names of variables for the agent and the checks. */
+  readonly copies: readonly string[];
+  readonly variables: readonly string[];
+  /** Whether a check that fails on the base makes the run ask. */
+  readonly asksAboutBase: boolean;
 }
 
 const DAY_SECONDS = 86_400;
@@ -48,30 +60,37 @@ export function toSlug(text: string, fallback: string): string {
 
 /** Returns the pipeline of a task, whose requester decides about it. `branch` is a template. */
 export function createTaskPipeline(task: Task, branch: string): z.input<typeof Pipeline> {
-  const { agent, setup, checks } = task;
+  const { agent, setup, checks, approvers, copies, variables } = task;
   const approval = {
     approvers: [{ id: '{{run.requester}}' }],
     rule: { requesterMayDecide: true },
     timeoutSeconds: DECISION_SECONDS,
   };
+  const review = approvers.length === 0 ? approval : { ...approval, approvers: approvers.map((id) => ({ id })) };
   const stage = {
     kind: 'agent' as const,
     name: 'task',
     agent: {
       id: agent.id,
       adapter: agent.adapter,
-      ...omitUndefined({ command: agent.command?.map(escapeTemplate) }),
+      ...omitUndefined({ command: agent.command?.map(escapeTemplate), model: task.model }),
       objective: escapeTemplate(task.objective),
       sandbox: task.isSandboxed && (task.hosts.length === 0 || { hosts: [...task.hosts] }),
+      ...(variables.length > 0 && { environment: [...variables] }),
       timeoutSeconds: TURN_SECONDS,
       budget: { ...task.budget, overseer: approval },
     },
     repository: {
       path: escapeTemplate(task.folder),
       remote: escapeTemplate(task.remote),
+      ...omitUndefined({ pushRemote: task.pushRemote && escapeTemplate(task.pushRemote) }),
       base: escapeTemplate(task.base),
       ...omitUndefined({ setup: setup === undefined ? undefined : toShellCommand(setup) }),
       branch,
+      ...(copies.length > 0 && { copy: copies.map(escapeTemplate) }),
+      onBaseFailure: task.asksAboutBase ? ('ask' as const) : ('continue' as const),
+      ...(task.isSignedOff && { signoff: true }),
+      ...(!task.runsHooks && { hooks: false }),
     },
     ...(task.hasPlan && { plan: { agent: true as const, approval } }),
     verify: nameChecks(checks).map(([name, text]) => ({
@@ -82,7 +101,7 @@ export function createTaskPipeline(task: Task, branch: string): z.input<typeof P
     })),
     // The approval of the push also covers the pull request.
     actions: [
-      { kind: 'git_push', approval, ttlSeconds: DECISION_SECONDS + DAY_SECONDS, timeoutSeconds: PUSH_SECONDS },
+      { kind: 'git_push', approval: review, ttlSeconds: DECISION_SECONDS + DAY_SECONDS, timeoutSeconds: PUSH_SECONDS },
       { kind: 'github_pull_request', approval: 'none' as const },
     ],
   };

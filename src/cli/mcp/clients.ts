@@ -1,24 +1,25 @@
 import { ADAPTERS } from '../../adapters/adapters.ts';
+import { editorMcp } from '../../adapters/shared/editor-mcp.ts';
 import type { McpEntry, McpAdapter, Wrapper } from '../../adapters/shared/mcp.ts';
 import { listReferences } from '../../config/mcp/wrapped.ts';
 import { CODING_CLIENTS, listClientsWith } from '../../contract/coding-clients.ts';
-import type { AgentClient, McpFacts } from '../../contract/coding-clients.ts';
+import type { McpFacts } from '../../contract/coding-clients.ts';
 import type { Launch } from '../../contract/mcp.ts';
+import { MCP_EDITORS } from '../../contract/mcp-settings.ts';
 
 /** How a client stores the MCP servers of a project. */
-export interface ClientFormat extends McpFacts, McpAdapter {
-  readonly client: AgentClient;
+export interface ClientFormat extends Pick<McpFacts, 'files' | 'field'>, McpAdapter {
+  readonly client: string;
 }
 
-export const CLIENT_FORMATS: readonly ClientFormat[] = listClientsWith('mcp').map((client) => ({
-  client,
-  ...CODING_CLIENTS[client].mcp,
-  ...ADAPTERS[client].mcp,
-}));
+export const CLIENT_FORMATS: readonly ClientFormat[] = [
+  ...listClientsWith('mcp').map((client) => ({ client, ...CODING_CLIENTS[client].mcp, ...ADAPTERS[client].mcp })),
+  ...MCP_EDITORS.map((editor) => ({ ...editor, ...editorMcp })),
+];
 
 // These fields say how to reach the server. Others, such as time limits and lists of tools, stay with the client.
 const LAUNCH_FIELD =
-  /^(?:type|command|args|env|environment|env_vars|cwd|url|httpUrl|headers|http_headers|env_http_headers|bearer_token(?:_env_var)?|oauth)$/;
+  /^(?:type|command|args|env|envFile|environment|env_vars|cwd|url|httpUrl|headers|http_headers|env_http_headers|bearer_token(?:_env_var)?|o?auth)$/;
 
 /** Returns the entry that starts the gateway in place of a server. */
 export function wrapEntry(
@@ -28,7 +29,12 @@ export function wrapEntry(
   wrapper: Omit<Wrapper, 'variables'>,
 ): McpEntry {
   const kept = Object.entries(entry).filter(([field]) => !LAUNCH_FIELD.test(field));
-  return { ...format.write({ ...wrapper, variables: listReferences(launch) }), ...Object.fromEntries(kept) };
+  return { ...format.write({ ...wrapper, variables: listReferences(launch) }, entry), ...Object.fromEntries(kept) };
+}
+
+/** Returns whether a client starts the server of an entry itself. */
+export function isUngoverned(entry: McpEntry): boolean {
+  return !startsMandate(entry) && entry['enabled'] !== false && entry['disabled'] !== true;
 }
 
 /** Returns whether an entry already starts Mandate. */

@@ -1,11 +1,12 @@
-import { randomUUID } from 'node:crypto';
+import { statSync } from 'node:fs';
 import { InvalidArgumentError } from 'commander';
 import type { Command } from 'commander';
 import { findDataFolder } from '../../config/data-folder.ts';
-import { joinClientNames, listClientsWith } from '../../contract/coding-clients.ts';
+import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { Pipe } from './pipe.ts';
+import type { LoginOptions } from './login.ts';
+import { relayStdio } from './pipe.ts';
 import { findTarget } from './target.ts';
 import type { TargetOptions } from './target.ts';
 import type { WrapOptions } from './wrap.ts';
@@ -15,16 +16,17 @@ import type { WrapOptions } from './wrap.ts';
 interface McpOptions extends Omit<TargetOptions, 'for'> {
   readonly for?: string;
   readonly timeout?: number;
+  readonly project?: string;
   readonly start: boolean;
 }
 
 export function addMcpCommands(program: Command): void {
-  program
+  const mcp = program
     .command('mcp')
     .description('govern an MCP server, or let agents ask for approval')
     .option('--for <server>', 'stand in front of this command, URL or wrapped server')
     .option('--name <name>', 'name the server in rules and requests (default: from its command or URL)')
-    .addOption(createRepeatableOption('--env <name>', 'pass this variable to the command'))
+    .addOption(createRepeatableOption('--env <name>', 'require this variable, and hide its value from the model'))
     .addOption(createRepeatableOption('--header <header>', 'send this header to the URL; ${NAME} inserts a variable'))
     .option(
       '--timeout <time>',
@@ -32,21 +34,35 @@ export function addMcpCommands(program: Command): void {
       parseTimeout,
     )
     .option('--client <name>', 'use the wrapped server from the settings of this client')
+    .option('--project <folder>', 'work in this folder (default: the current one)')
     .option('--no-start', 'do not start Mandate in the background')
     .addHelpText(
       'after',
       "\nSpeaks MCP on standard input and output: put it into the settings of a client. Without --for, it offers the tools request_approval and check_request.\n\nExamples:\n  mandate mcp --name files --for 'npx -y @modelcontextprotocol/server-filesystem .'\n  mandate mcp wrap",
     )
-    .action(runPipe)
+    .action(runPipe);
+  mcp
     .command('wrap')
     .description("govern the MCP servers in this project's settings")
     .option('--yes', 'start the servers and change the settings without asking')
     .option('--undo', 'restore the settings')
     .addHelpText(
       'after',
-      `\nChanges the settings of ${joinClientNames(listClientsWith('mcp'), 'and')}.\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo`,
+      `\nChanges these files:\n  ${MCP_SETTINGS.join('\n  ')}\n\nExamples:\n  mandate mcp wrap\n  mandate mcp wrap --undo`,
     )
     .action(async (options: WrapOptions) => (await import('./wrap.ts')).wrapProject(options));
+  mcp
+    .command('login')
+    .description('sign in to a remote MCP server')
+    .argument('<name>', 'the name of the server')
+    .option('--url <url>', 'the address of a server that is not wrapped')
+    .addHelpText(
+      'after',
+      '\nPrints a link, which also works in a browser on another machine.\n\nExample:\n  mandate mcp login linear',
+    )
+    .action(async (name: string, _: unknown, command: Command) =>
+      (await import('./login.ts')).logInToServer(name, command.optsWithGlobals<LoginOptions>()),
+    );
 }
 
 async function runPipe(options: McpOptions): Promise<void> {
@@ -58,19 +74,25 @@ async function runPipe(options: McpOptions): Promise<void> {
     (options.name ?? options.client ?? timeoutSeconds ?? options.env[0] ?? options.header[0]) !== undefined
   )
     throw usageError("These options need a server. Add it with: --for 'COMMAND'", { field: 'for' });
+  enterProject(options.project);
   const server = target === undefined ? undefined : findTarget({ ...options, for: target }, dataFolder, env);
   if (process.stdin.isTTY)
     process.stderr.write(
       'This command waits for an MCP client. Put it into the settings of one, or run: mandate mcp wrap\n',
     );
-  const greeting = {
-    session: `mcp-${randomUUID().slice(-12)}`,
-    folder: process.cwd(),
-    ...(server && { server: { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) } }),
-  };
-  for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit());
-  await new Pipe(greeting, { dataFolder, mayStart: start }).run();
+  await relayStdio(server && { ...server, ...(timeoutSeconds !== undefined && { timeoutSeconds }) }, {
+    dataFolder,
+    mayStart: start,
+  });
   process.stdout.write('', () => process.exit());
+}
+
+function enterProject(folder: string | undefined): void {
+  // A client that does not know an editor's variable starts its servers in the project.
+  if (folder === undefined || folder === '${workspaceFolder}') return;
+  if (statSync(folder, { throwIfNoEntry: false })?.isDirectory() !== true)
+    throw usageError(`--project: ${folder} is not a folder.`, { field: 'project' });
+  process.chdir(folder);
 }
 
 function parseTimeout(text: string): number {

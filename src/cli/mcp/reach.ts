@@ -31,7 +31,7 @@ export interface ReachOptions {
 }
 
 /** Thrown with a sentence for the model. */
-export class MandateUnavailable extends Error {}
+class MandateUnavailable extends Error {}
 
 /** Connects to Mandate, and starts it if necessary. After a lost connection, also waits for a restart by others. */
 export async function reachMandate({ dataFolder, mayStart }: ReachOptions, wasConnected: boolean): Promise<Socket> {

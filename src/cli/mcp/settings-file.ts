@@ -9,15 +9,17 @@ import { errorMessage } from '../../contract/text.ts';
 export interface ServersPlace {
   readonly file: string;
   readonly field: string;
+  /** The fields of JSON around `field`. */
+  readonly parents?: readonly string[];
 }
 
 /** Returns the servers by name. Throws an Error with the second half of a sentence. */
-export function readEntries({ file, field }: ServersPlace, text: string): Map<string, McpEntry> {
+export function readEntries({ file, field, parents = [] }: ServersPlace, text: string): Map<string, McpEntry> {
   const [, settings] = splitByteOrderMark(text);
   if (settings.includes('\0')) throw new Error('it is not saved as UTF-8');
   const servers = file.endsWith('.toml')
     ? (getStaticTOMLValue(parseToml(settings)) as McpEntry)[field]
-    : readJsonField(settings, field);
+    : readJsonField(settings, [...parents, field]);
   const entries = isTable(servers) ? Object.entries(servers) : [];
   return new Map(entries.filter((each): each is [string, McpEntry] => isTable(each[1])));
 }
@@ -49,8 +51,8 @@ function isTable(value: unknown): value is McpEntry {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-function readJsonField(text: string, field: string): unknown {
-  const node = findNodeAtLocation(parseSettings(text.trim()), [field]);
+function readJsonField(text: string, path: string[]): unknown {
+  const node = findNodeAtLocation(parseSettings(text.trim()), path);
   return node && getNodeValue(node);
 }
 

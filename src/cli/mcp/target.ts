@@ -1,5 +1,7 @@
 import { basename } from 'node:path';
-import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
+import { omitOwnSecrets } from '../../config/mcp/environment.ts';
+import { followWrappedFiles, listLookalikes } from '../../config/mcp/moved.ts';
+import { resolveServer } from '../../config/mcp/wrapped.ts';
 import type { WrappedServer } from '../../config/mcp/wrapped.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
 import type { Launch, McpServer } from '../../contract/mcp.ts';
@@ -39,7 +41,11 @@ export function findTarget(options: TargetOptions, dataFolder: string, env: Node
   const launch = isRemote
     ? { ...given, headers: { ...given.headers, ...Object.fromEntries(options.header.map(parseHeader)) } }
     : { ...given, env: { ...given.env, ...Object.fromEntries(options.env.map((each) => passVariable(each, env))) } };
-  return resolveServer({ name, launch }, found?.project ?? project, env);
+  return {
+    ...resolveServer({ ...found, name, launch }, found?.project ?? project, env),
+    baseEnv: omitOwnSecrets(env, dataFolder),
+    ...(found?.name !== name && { isUnwrapped: true }),
+  };
 }
 
 /** Other projects do not count: their servers have other credentials and other rules. */
@@ -48,17 +54,19 @@ function findWrapped(
   dataFolder: string,
   project: string,
 ): (WrappedServer & { project: string }) | undefined {
-  const all = listWrappedFiles(dataFolder)
+  const folders = [project, findRepository(project)?.main ?? project];
+  const files = followWrappedFiles(dataFolder, folders);
+  const all = files
     .filter((each) => client === undefined || each.client === client)
     .flatMap((each) =>
       each.servers.filter((server) => server.name === name).map((server) => ({ ...server, project: each.project })),
     );
-  const found = [project, findRepository(project)?.main]
-    .map((folder) => all.find((each) => each.project === folder))
-    .find(Boolean);
+  const found = folders.map((folder) => all.find((each) => each.project === folder)).find(Boolean);
   if (found !== undefined || client === undefined) return found;
-  const hint =
-    all[0] === undefined
+  const [moved] = listLookalikes(files, project);
+  const hint = moved
+    ? `If this project was ${moved.project}, run: mandate mcp wrap`
+    : all[0] === undefined
       ? 'Put its original settings back, and run: mandate mcp wrap'
       : `It is wrapped in ${all[0].project}.`;
   throw usageError(`No MCP server ${quoteInvalidValue(name)} is wrapped in ${project}.`, { field: 'for', hint });

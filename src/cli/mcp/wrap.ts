@@ -1,30 +1,43 @@
 import { existsSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { delimiter, join, relative, resolve } from 'node:path';
-import { z } from 'zod';
+import { EDITOR_VALUE } from '../../adapters/shared/editor-mcp.ts';
 import type { McpEntry, Wrapper } from '../../adapters/shared/mcp.ts';
 import { readConfig } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
-import { saveKnownServer } from '../../config/mcp/files.ts';
-import { listWrappedFiles, removeWrappedFile, resolveServer, saveWrappedFile } from '../../config/mcp/wrapped.ts';
+import { omitOwnSecrets } from '../../config/mcp/environment.ts';
+import { followWrappedFiles, listLookalikes, moveWrappedFile } from '../../config/mcp/moved.ts';
+import {
+  identifyFolder,
+  listReferences,
+  listWrappedFiles,
+  resolveServer,
+  saveWrappedFile,
+} from '../../config/mcp/wrapped.ts';
 import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
-import { summarizeIssues } from '../../contract/issues.ts';
 import { SERVER_NAME } from '../../contract/mcp.ts';
+import type { McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { findProjectFolder, RULES_FILE } from '../../judge/project.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
-import { createRedactor } from '../../server/mcp/credentials.ts';
-import { isReadingTool } from '../../server/mcp/judgement.ts';
+import { createRedactor } from '../../mcp/credentials.ts';
+import { isReadingTool } from '../../mcp/judgement.ts';
+import { MCP_LOGIN_COMMAND } from '../../mcp/oauth/stored-auth.ts';
+import { probeServer } from '../../mcp/probe.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
-import { EXIT, usageError } from '../errors.ts';
-import { abbreviateNameList, printToStderr } from '../output.ts';
-import { CLIENT_FORMATS, startsMandate, wrapEntry } from './clients.ts';
+import { usageError } from '../errors.ts';
+import { abbreviateNameList } from '../output.ts';
+import { CLIENT_FORMATS, isUngoverned, wrapEntry } from './clients.ts';
 import type { ClientFormat } from './clients.ts';
+import { signInToServer } from './login.ts';
 import { PROGRAM } from './reach.ts';
+import { attempt, print, printFailure } from './report.ts';
+import { offerReversible } from './reversible.ts';
 import { readEntries, writeEntry } from './settings-file.ts';
 import type { ServersPlace } from './settings-file.ts';
+import { printUngoverned } from './ungoverned.ts';
+import { unwrap, unwrapFiles } from './unwrap.ts';
 
 export interface WrapOptions {
   readonly yes?: boolean;
@@ -49,15 +62,15 @@ const PATH_SETTINGS = ['MANDATE_CONFIG', 'MANDATE_CACHE'];
 export async function wrapProject({ yes = false, undo = false }: WrapOptions): Promise<void> {
   const folders = { project: findProjectFolder(process.cwd()), dataFolder: readConfig(process.env).dataFolder };
   const { project, dataFolder } = folders;
-  const wrapped = listWrappedFiles(dataFolder).filter((each) => each.project === project);
+  const wrapped = await findWrappedFiles(folders, yes);
   if (undo) {
-    for (const each of wrapped)
-      attempt(`${relative(project, each.file)} was not restored`, () => restoreFile(each, folders));
+    unwrapFiles(wrapped, dataFolder, project);
     if (wrapped.length === 0) print('Nothing to undo: no MCP server is wrapped in this project.');
     return;
   }
   const plans = CLIENT_FORMATS.flatMap((format) => format.files.flatMap((name) => planFile(format, name, project)));
   if (plans.length === 0) {
+    printUngoverned(project);
     if (process.exitCode !== undefined) return;
     if (wrapped.length > 0) return print('Nothing to change: the MCP servers of this project are behind Mandate.');
     const hint = `Mandate reads ${CLIENT_FORMATS.map(({ files }) => files[0]).join(', ')}. For other settings, use: mandate mcp --for 'COMMAND'`;
@@ -71,11 +84,13 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
   }
   if (!yes && !(await confirmChanges('Start these servers to read their tools, and put them behind Mandate?'))) return;
   await prepareDataFolder(dataFolder, () => undefined);
-  const probed = new Map<string, Promise<boolean>>();
+  const changing = await probeAll(
+    plans.flatMap(({ servers }) => servers),
+    folders,
+  );
   let isChanged = false;
   for (const plan of plans) {
-    const works = await Promise.all(plan.servers.map((server) => probeOnce(server, folders, probed)));
-    const servers = plan.servers.filter((_, index) => works[index]);
+    const servers = plan.servers.filter((server) => changing.has(server));
     if (servers.length === 0) continue;
     attempt(`${relative(project, plan.file)} was not changed`, () => {
       changeFile(
@@ -86,14 +101,40 @@ export async function wrapProject({ yes = false, undo = false }: WrapOptions): P
       isChanged = true;
     });
   }
+  if (isChanged && !yes) {
+    for (const name of new Set([...changing.keys()].map((server) => server.name))) {
+      const tools = [...changing].flatMap(([server, names]) => (server.name === name ? names : []));
+      await offerReversible(name, [...new Set(tools)], project);
+    }
+  }
+  printUngoverned(project);
   if (!isChanged) return;
   // After an earlier `mandate dev --stop`, the client could not start Mandate.
   rmSync(join(dataFolder, HOOK_FOLDER, STOPPED_FILE), { force: true });
   print(`The servers' settings and credentials are now in ${dataFolder}, so do not commit these changes.`);
   print(
-    `From the next start of a client, calls that change something wait for your approval. Allow or deny tools in ${RULES_FILE}.`,
+    `From the next start of a client, calls that change something wait for your approval, unless a line allows them. Allow or deny tools in ${RULES_FILE}.`,
   );
   print('Restore the settings with: mandate mcp wrap --undo');
+}
+
+/** Returns the wrapped files of a project. Only a person can say that a folder on another disk is the same project. */
+async function findWrappedFiles({ project, dataFolder }: Folders, yes: boolean): Promise<WrappedFile[]> {
+  const lookalikes = listLookalikes(followWrappedFiles(dataFolder, [project]), project);
+  const origins = [...new Set(lookalikes.map((each) => each.project))];
+  for (const origin of origins) {
+    if (yes && origins.length > 1)
+      throw usageError(`This project may have been ${origins.join(' or ')}.`, { hint: 'Choose one without --yes.' });
+    if (
+      !yes &&
+      !(await confirmChanges(`Was this project ${origin}? It then gets the servers that were wrapped there.`))
+    )
+      continue;
+    for (const each of lookalikes) if (each.project === origin) moveWrappedFile(dataFolder, each, project);
+    print(`The servers of ${origin} now belong to this project.`);
+    break;
+  }
+  return listWrappedFiles(dataFolder).filter((each) => each.project === project);
 }
 
 function planFile(format: ClientFormat, name: string, project: string): Plan[] {
@@ -102,7 +143,7 @@ function planFile(format: ClientFormat, name: string, project: string): Plan[] {
   const entries =
     attempt(`${name} was not changed`, () => readEntries(place, readRegularFile(place.file).toString())) ?? [];
   const servers = [...entries].flatMap(([server, entry]) => {
-    if (startsMandate(entry) || entry['enabled'] === false || entry['disabled'] === true) return [];
+    if (!isUngoverned(entry)) return [];
     const launch = attempt(
       `${name}: ${server} was not wrapped`,
       () => {
@@ -116,35 +157,50 @@ function planFile(format: ClientFormat, name: string, project: string): Plan[] {
   return servers.length === 0 ? [] : [{ ...place, format, servers }];
 }
 
-/** Starts a server and pins its tools. Returns false if it does not work behind Mandate. */
-function probeOnce(
-  wrapped: WrappedServer,
+/** Starts each server once, and pins its tools. Returns the changing tools of those that work behind Mandate. */
+async function probeAll(
+  servers: readonly WrappedServer[],
   { project, dataFolder }: Folders,
-  probed: Map<string, Promise<boolean>>,
-): Promise<boolean> {
-  const server = resolveServer(wrapped, project, process.env);
-  const probe = async (): Promise<boolean> => {
-    const { Upstream } = await import('../../server/mcp/upstream.ts');
-    const upstream = new Upstream(server, project, dataFolder);
-    try {
-      const { known } = await upstream.open();
-      saveKnownServer(dataFolder, server.id, { ...known, pinned: known.tools });
-      const changing = known.tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
-      print(
-        `${server.name}: ${known.tools.length - changing.length} of ${known.tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
-      );
-      return true;
-    } catch (error) {
-      fail(`${server.name} was not wrapped. ${errorMessage(error)}`);
-      return false;
-    } finally {
-      await upstream.close();
-    }
+): Promise<Map<WrappedServer, readonly string[]>> {
+  const baseEnv = omitOwnSecrets(process.env, dataFolder);
+  // A person signs in to one server at a time.
+  let signedIn: Promise<unknown> = Promise.resolve();
+  const probe = async (server: McpServer): Promise<readonly string[]> => {
+    const tools = await probeServer(server, project, dataFolder).catch(async (error: unknown) => {
+      if (!errorMessage(error).includes(MCP_LOGIN_COMMAND)) throw error;
+      const signIn = (): Promise<void> => signInToServer(server, dataFolder);
+      await (signedIn = signedIn.then(signIn, signIn));
+      return probeServer(server, project, dataFolder);
+    });
+    const changing = tools.filter((tool) => !isReadingTool(tool)).map(({ name }) => name);
+    print(
+      `${server.name}: ${tools.length - changing.length} of ${tools.length} tools only read.${changing.length > 0 ? ` These may change something: ${abbreviateNameList(changing)}` : ''}`,
+    );
+    return changing;
   };
-  const key = JSON.stringify(server);
-  const works = probed.get(key) ?? probe();
-  probed.set(key, works);
-  return works;
+  const probed = new Map<string, Promise<readonly string[]>>();
+  const probeOnce = (wrapped: WrappedServer): Promise<readonly string[]> | [] => {
+    if (listReferences(wrapped.launch).some((name) => name.startsWith(EDITOR_VALUE))) {
+      print(`${wrapped.name} was not started, because its editor supplies a value. Its first session reads its tools.`);
+      return [];
+    }
+    const server = { ...resolveServer(wrapped, project, process.env), baseEnv };
+    const key = JSON.stringify(server);
+    const tools = probed.get(key) ?? probe(server);
+    probed.set(key, tools);
+    return tools;
+  };
+  const working = await Promise.all(
+    servers.map(async (wrapped) => {
+      try {
+        return [[wrapped, await probeOnce(wrapped)] as const];
+      } catch (error) {
+        printFailure(`${wrapped.name} was not wrapped. ${errorMessage(error)}`);
+        return [];
+      }
+    }),
+  );
+  return new Map(working.flat());
 }
 
 function changeFile(plan: Plan, earlier: WrappedFile | undefined, { project, dataFolder }: Folders): void {
@@ -165,8 +221,10 @@ function changeFile(plan: Plan, earlier: WrappedFile | undefined, { project, dat
   const kept = earlier?.servers.filter(({ name }) => !servers.some((each) => each.name === name)) ?? [];
   // The original is saved first, because the new file has no credentials.
   saveWrappedFile(dataFolder, {
+    record: earlier?.record,
     file,
     project,
+    folderId: identifyFolder(project),
     client: format.client,
     servers: [...kept, ...servers.map(({ name, launch }) => ({ name, launch }))],
     entries,
@@ -191,48 +249,4 @@ function createCommand(dataFolder: string): Omit<Wrapper, 'variables'> {
       ...Object.fromEntries(paths),
     },
   };
-}
-
-function restoreFile(wrapped: WrappedFile, { project, dataFolder }: Folders): void {
-  const { file, before } = wrapped;
-  // A deleted file comes back, because Mandate has the only copy of its credentials.
-  writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
-  removeWrappedFile(dataFolder, wrapped);
-  print(`${relative(project, file)} restored`);
-}
-
-/** Returns the original bytes. If the file was edited since, restores only the entries that still start Mandate. */
-function unwrap({ file, client, entries, before, after }: WrappedFile, current: Buffer): Buffer {
-  if (current.toString('base64') === after) return Buffer.from(before, 'base64');
-  const place = { file, field: CLIENT_FORMATS.find((format) => format.client === client)?.field ?? '' };
-  const text = current.toString();
-  const own = [...readEntries(place, text)].filter(
-    ([name, entry]) => Object.hasOwn(entries, name) && startsMandate(entry),
-  );
-  if (own.length === 0) return current;
-  return Buffer.from(
-    own.reduce(
-      (rest, [name]) => writeEntry(place, rest, name, (entries[name] ?? undefined) as McpEntry | undefined),
-      text,
-    ),
-  );
-}
-
-/** Reports a failure and continues, so that one file or server does not hold back the others. */
-function attempt<Result>(what: string, work: () => Result, input?: unknown): Result | undefined {
-  try {
-    return work();
-  } catch (error) {
-    fail(`${what}: ${error instanceof z.ZodError ? summarizeIssues(error, input) : errorMessage(error)}.`);
-    return undefined;
-  }
-}
-
-function fail(text: string): void {
-  printToStderr(escapeControls(text));
-  process.exitCode = EXIT.failed;
-}
-
-function print(line: string): void {
-  process.stdout.write(`${escapeControls(line)}\n`);
 }

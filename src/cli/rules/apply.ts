@@ -1,19 +1,23 @@
+import { existsSync } from 'node:fs';
 import { basename } from 'node:path';
 import type { Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
-import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { loadCodingAgentRules, loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import type { Candidate } from './replay.ts';
 import { readConfig } from '../../config/config.ts';
 import { decodeTextFile } from '../../files/decode-text.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
 import type { OrderFields } from '../../contract/orders.ts';
 import { ALL_AGENTS, MAX_RULES_BYTES } from '../../contract/rules.ts';
+import type { PastToolCall } from '../../contract/rules.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { readUserFile, RefusedFile } from '../../files/read-file.ts';
+import { findProjectFolder } from '../../judge/project.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { chooseSource, describeSource } from '../../policy/rule-source.ts';
+import { chooseSource, describeSource, findSource } from '../../policy/rule-source.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { invalidInput, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
@@ -29,6 +33,7 @@ interface ApplyOptions extends OrderOptions {
   readonly dryRun?: true;
 }
 
+const PAST_DAYS = 14;
 const REACH =
   "Hooks, tasks and the MCP servers that a client starts keep their project's file. These rules do not reach a call that a hook allows.";
 
@@ -39,9 +44,9 @@ export function addApplyCommand(program: Command): void {
     .argument('[file]', 'the rules file, or - for standard input')
     .option('--agent <name>', 'apply the rules only for this agent (default: all agents)')
     .option('--undo', 'remove the applied rules, so that the earlier source counts again')
-    .option('--dry-run', 'show the difference and the warnings, and store nothing');
+    .option('--dry-run', 'show the difference, the changed verdicts and the warnings, and store nothing');
   addOrderOptions(command)
-    .option('--json', 'print one JSON document: {outcome, message, version?, difference?, warnings?}')
+    .option('--json', 'print one JSON document: {outcome, message, version?, difference?, recorded?, warnings?}')
     .addHelpText(
       'after',
       `\nExamples:\n  mandate apply ${RULES_FILE}\n  mandate apply support.yaml --agent support --dry-run\n  mandate apply --undo --agent support\n\nExit codes: 0 applied or unchanged, 2 the file has mistakes, 3 refused`,
@@ -72,17 +77,42 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
     ...(agent === undefined ? listExemptAgents(inForce) : []),
   ];
   const difference = describeDifference(inForce, agent, text);
+  // Slow to load.
+  const { explainNoReplay, replayPastCalls, replayText } = await import('./past.ts');
+  const choose = createChoice(inForce, agent, loaded);
+  const recorded = await replayPastCalls(config, { days: PAST_DAYS, agent, choose }).catch(
+    (error: unknown) => void warnings.push(explainNoReplay(error)),
+  );
   if (!json) {
     if (difference !== '') process.stdout.write(`${colorDifference(difference)}\n\n`);
+    if (recorded !== undefined && recorded.calls + recorded.pruned > 0)
+      process.stdout.write(`${replayText(recorded, PAST_DAYS)}\n\n`);
     for (const warning of warnings) printToStderr(`Warning: ${escapeControls(warning)}`);
   }
   if (options.dryRun) {
     const message = 'Nothing was applied, because of --dry-run.';
-    printAnswer(json, { outcome: 'unchanged', message, difference, warnings }, () => message);
+    printAnswer(json, { outcome: 'unchanged', message, difference, recorded, warnings }, () => message);
     return;
   }
-  await sendOrder({ order: 'apply', file, text }, options, { difference, warnings });
+  await sendOrder({ order: 'apply', file, text }, options, { difference, recorded, warnings });
   if (!json && !process.exitCode) printToStderr(REACH);
+}
+
+/** Returns a function that gives the rules of a recorded call once a file is applied, if that file reaches it. */
+function createChoice(
+  { sources }: RulesInForce,
+  only: string | undefined,
+  loaded: LoadedRules,
+): (call: PastToolCall) => Candidate | undefined {
+  const projects = new Map<string, LoadedRules>();
+  return ({ agent, serverTool, followsApplied, folder }) => {
+    if (only === undefined && findSource(sources, { owner: agent, kind: 'applied' }) !== undefined) return undefined;
+    if (serverTool === undefined) return { loaded };
+    if (!followsApplied || !existsSync(folder)) return undefined;
+    const own = projects.get(folder) ?? loadCodingAgentRules(findProjectFolder(folder));
+    projects.set(folder, own);
+    return { loaded: own, applied: loaded };
+  };
 }
 
 async function sendOrder(order: OrderFields<'orderRules'>, options: ApplyOptions, shown: object = {}): Promise<void> {

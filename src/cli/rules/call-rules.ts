@@ -169,7 +169,8 @@ function formatLine(line: RuleLine): string[] {
       `approvers: ${terms.quorum ?? 1} of ${terms.approvers ? approversText(terms.approvers) : 'the default'}`,
     terms.timeoutSeconds && `deadline: ${formatDuration(terms.timeoutSeconds * 1_000)}`,
     terms.editable && `editable: ${terms.editable.join(', ')}`,
-    line.isIrreversible === true && 'irreversible',
+    line.isIrreversible !== undefined && (line.isIrreversible ? 'irreversible' : 'reversible'),
+    line.title && `title: ${line.title}`,
     because ?? (kind === 'rule' && verdict !== 'allow' && RULES[text as RuleName].because),
   ].filter((detail) => typeof detail === 'string');
   return [

@@ -16,8 +16,12 @@ const NO_NAMES: SeenNames = { tools: [], people: [], groups: [] };
 
 /** Reads the names that Mandate has seen. If it cannot, rules are checked without them. */
 export async function prepareFindings(config: Config): Promise<ListFindings> {
-  const { tools, ...names } = (await readNames(config).catch(() => undefined)) ?? NO_NAMES;
-  const known = { ...names, tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])) };
+  const { tools, facts = {}, ...names } = (await readNames(config).catch(() => undefined)) ?? NO_NAMES;
+  const known = {
+    ...names,
+    facts: new Map(Object.entries(facts)),
+    tools: new Map(tools.map((each) => [each.tool, new Set(each.arguments)])),
+  };
   return (file, { rules, faults }) =>
     (faults === undefined ? lintRules(rules, known) : []).map(
       ({ line, message }) => `${file}${line === undefined ? '' : `:${line}`}: ${message}`,

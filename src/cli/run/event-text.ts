@@ -116,7 +116,8 @@ function describeWork(body: JsonObject, { stages }: LiveRun): string | undefined
   const where = stages.length > 1 && typeof body['stage'] === 'string' ? `${body['stage']}: ` : '';
   if (event?.event === 'waiting')
     return colors.yellow(escapeControls(`${where}waits until ${formatMoment(event.until)}: ${event.message}`));
-  if (event?.event === 'warning') return colors.yellow(escapeControls(where + event.message.replaceAll('\n', '; ')));
+  if (event?.event === 'warning')
+    return colors.yellow((where + event.message).split('\n').map(escapeControls).join('\n  '));
   if (event?.event !== 'round') return undefined;
   const back = event.cause === 'check' ? `${causeText(event)}; back` : 'Back';
   return escapeControls(`${where}${back} to the agent (${event.round} of ${event.maxRounds})`);

@@ -25,8 +25,6 @@ interface FollowOptions {
   readonly session: ConnectedClient;
   readonly decider: Decider | undefined;
   readonly json: boolean;
-  /** Prints only plans, rounds, reviews and problems, for a run whose pipeline the user did not write. */
-  readonly isBrief?: boolean;
 }
 
 /** Follows a run until it ends or the user leaves, and reconnects if the server is gone. */
@@ -34,7 +32,6 @@ export class FollowedRun {
   private readonly config: Config;
   private readonly decider: Decider | undefined;
   private readonly json: boolean;
-  private readonly isBrief: boolean;
   private readonly screen = new Screen(() => this.lines);
   private readonly lines = new InputLines((line) => this.handleAnswer(line));
   private readonly leaving: InterruptHandler;
@@ -46,22 +43,24 @@ export class FollowedRun {
     this.session = options.session;
     this.decider = options.decider;
     this.json = options.json;
-    this.isBrief = options.isBrief ?? false;
     this.leaving = new InterruptHandler(
       () => this.getStopServerQuestion(),
       (line) => this.screen.printLine(line),
     );
   }
 
-  /** Returns the report of the run, or undefined if the user left; the exit code then has the reason. */
-  async follow(runId: string): Promise<RunReport | undefined> {
+  /**
+   * Returns the report of the run, or undefined if the user left; the exit code then has the reason. `isBrief` prints
+   * only plans, rounds, reviews and problems, for a run whose pipeline the user did not write.
+   */
+  async follow(runId: string, isBrief = false): Promise<RunReport | undefined> {
     this.runId = runId;
     followedRuns.add(runId);
     const { signal } = this.leaving;
     const watcher = new Watcher({
       runId,
       decider: this.decider,
-      isBrief: this.isBrief,
+      isBrief,
       viewRequest: (item) => viewRequest(item, this.config),
       linkTo: (requestId) => findRequestLink(requestId, this.config),
       screen: this.screen,

@@ -21,26 +21,12 @@ interface PromptOptions {
   readonly place: PlaceInRun;
 }
 
-/** Formats a request with the answers that the user can type. Only plans and pushes have a brief form. */
+/** Formats a request with the answers that the user can type. The usual requests of a task have a brief form. */
 export function promptText(view: RequestDetails, { isBrief, link, place }: PromptOptions): string {
   const { item } = view;
   const layout = { ...LAYOUT, link };
-  const { concern, found, nonDelegable } = item.context;
-  if (isBrief && nonDelegable === undefined) {
-    const choices = colors.bold(
-      `[${listChoices(view)
-        .map(({ word }) => word)
-        .join(', ')}]`,
-    );
-    const plan = readEditablePlan(item)?.trim();
-    if (plan?.includes('\n') === true) return `Plan:\n${quoteLines(plan)}\n${choices}`;
-    if (plan !== undefined) return `Plan: ${escapeControls(plan)}   ${choices}`;
-    const warnings = [concern, found].flatMap((each) =>
-      typeof each === 'string' ? [colors.yellow(escapeControls(each))] : [],
-    );
-    if (findBuiltIn(item.kind) === 'git_push')
-      return [reviewText(view, layout), '', ...warnings, `${pushQuestion(item)}   ${choices}`].join('\n');
-  }
+  const brief = isBrief && item.context['nonDelegable'] === undefined ? briefText(view, layout) : undefined;
+  if (brief !== undefined) return brief;
   return [
     `\n${colors.bold('A decision is needed')}`,
     `${requestViewText(view, layout, place)}\n`,
@@ -49,10 +35,34 @@ export function promptText(view: RequestDetails, { isBrief, link, place }: Promp
   ].join('\n');
 }
 
+function briefText(view: RequestDetails, layout: Layout): string | undefined {
+  const { item } = view;
+  const words = listChoices(view).map(({ word }) => word);
+  const choices = colors.bold(`[${words.join(', ')}]`);
+  const plan = readEditablePlan(item)?.trim();
+  if (plan?.includes('\n') === true) return `Plan:\n${quoteLines(plan)}\n${choices}`;
+  if (plan !== undefined) return `Plan: ${escapeControls(plan)}   ${choices}`;
+  const { answer, category } = item.action.payload;
+  if (item.kind === 'answer' && item.review !== undefined && typeof answer === 'string')
+    return `${reviewText(view, layout)}\n${quoteLines(answer)}\nAccept the answer, or reply with "changes TEXT".   ${choices}`.trimStart();
+  const question = `${escapeControls(item.title)}   ${choices}`;
+  // A warning has printed the details.
+  if (item.kind === 'finding' && category === 'base') return question;
+  if (item.kind === 'budget' && item.review !== undefined) return `${reviewText(view, layout)}\n\n${question}`;
+  if (findBuiltIn(item.kind) !== 'git_push') return undefined;
+  const { concern, found, details = item.risk } = item.context;
+  const warnings = [concern, found, details].flatMap((each) =>
+    typeof each === 'string' ? [colors.yellow(escapeControls(each))] : [],
+  );
+  return [reviewText(view, layout), '', ...warnings, `${pushQuestion(item)}   ${choices}`].join('\n');
+}
+
 function pushQuestion({ action: { target, payload } }: InboxItem): string {
   const title = (payload['pullRequest'] as JsonObject | undefined)?.['title'];
   const pull = payload['pullRequest'] === undefined ? '' : `, and open the pull request ${JSON.stringify(title ?? '')}`;
   const { branch, remote } = target as Readonly<Record<string, string>>;
+  if (payload['isFollowUp'] === true)
+    return escapeControls(`Add a commit to ${branch} of ${remote}${pull && `${pull} if it has none`}?`);
   return escapeControls(`Push ${branch} to ${remote}${pull}?`);
 }
 

@@ -9,10 +9,12 @@ import { activityText } from './activity-text.ts';
 /** Formats a run with its stages, and last the links of its results. */
 export function runText(run: RunView): string {
   const { runId, pipeline, status, phase, pause, overdue, startedAt, endedAt, stages, effects } = run;
+  const isWaiting = run.isWaiting === true && status === 'running';
+  const isIdle = isWaiting && stages.filter((stage) => stage.status === 'running').length === 1;
   const summary = formatTwoColumns([
     ['run', escapeControls(runId)],
     ['pipeline', escapeControls(pipeline)],
-    ['status', phase === undefined ? status : `${status} (${phase})`],
+    ['status', isWaiting ? 'waiting for people' : phase === undefined ? status : `${status} (${phase})`],
     [
       'paused',
       pause && `by ${escapeControls(pause.by)} since ${formatLocalTime(pause.since)}: ${escapeControls(pause.reason)}`,
@@ -26,7 +28,7 @@ export function runText(run: RunView): string {
     ['ended', endedAt === undefined ? undefined : formatLocalTime(endedAt)],
     ...run.waitingForRequests.map((id) => ['waits for', `mandate approve ${escapeControls(id)}`] as const),
     ...stages.map((stage) => {
-      const activity = stage.status === 'running' ? run.activity?.[stage.name] : undefined;
+      const activity = stage.status === 'running' && !isIdle ? run.activity?.[stage.name] : undefined;
       const text = activity && `${stage.name}: ${activityText({ ...stage, activity })}`;
       return ['working', text && escapeControls(text)] as const;
     }),
@@ -45,7 +47,7 @@ export function runText(run: RunView): string {
   const rows = stages.map(({ name, kind, status: stageStatus, note = '', error = note }) => [
     name,
     kind,
-    stageStatus,
+    isIdle && stageStatus === 'running' ? 'waiting' : stageStatus,
     error,
   ]);
   const links = effects.flatMap(({ kind, receipt: { url } = {} }) =>

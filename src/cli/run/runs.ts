@@ -33,11 +33,10 @@ export function addRunsCommand(program: Command): void {
         // Programs that read the JSON expect only runs.
         sessions: json ? [] : await mandate.agentSessions({ limit }),
       }));
-      const rows = runs.map(({ runId, pipeline, status, phase = '', startedAt, endedAt }) => [
+      const rows = runs.map(({ runId, pipeline, status, isWaiting, phase = '', startedAt, endedAt }) => [
         runId,
         pipeline,
-        status,
-        phase,
+        ...(isWaiting === true && status === 'running' ? ['waiting', ''] : [status, phase]),
         formatLocalTime(startedAt),
         formatDuration((endedAt === undefined ? Date.now() : Date.parse(endedAt)) - Date.parse(startedAt)),
       ]);

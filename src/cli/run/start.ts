@@ -1,4 +1,4 @@
-import type { Mandate, RunReport } from '../../client.ts';
+import type { Mandate, RunReport, RunState } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import { isNoServerConfigured } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
@@ -42,14 +42,13 @@ export async function attachToRun(config: Config, order: RunCommand): Promise<vo
   const { decider, json } = order;
   if ('resume' in order && isNoServerConfigured(process.env)) requireTemporalData(config);
   const session = await connect(config, printToStderr);
-  const isBrief = 'headline' in order;
-  const followed = new FollowedRun({ config, session, decider, json, isBrief });
+  const followed = new FollowedRun({ config, session, decider, json });
   try {
-    const runId =
+    const { runId, isBrief } =
       'resume' in order
-        ? await findRunToFollow(session.mandate, order.resume)
-        : await startDetached(session.mandate, order);
-    const report = await followed.follow(runId);
+        ? await findRunToFollow(session.mandate, order.resume).then((run) => ({ ...run, isBrief: isTask(run) }))
+        : { runId: await startDetached(session.mandate, order), isBrief: 'headline' in order };
+    const report = await followed.follow(runId, isBrief);
     if (report === undefined) return;
     printAnswer(json, { type: 'report', ...report }, () => (isBrief ? resultText : summaryText)(report));
     process.exitCode = getExitCode(report);
@@ -113,14 +112,19 @@ async function startDetached(mandate: Mandate, order: NewRun): Promise<string> {
   return runId;
 }
 
-async function findRunToFollow(mandate: Mandate, idOrOnlyUnfinished: string | true): Promise<string> {
+/** Returns whether a run has the form that `mandate do` gives it. */
+function isTask({ stages: [first, ...others] }: RunState): boolean {
+  return first?.kind === 'agent' && first.name === 'task' && others.length === 0;
+}
+
+async function findRunToFollow(mandate: Mandate, idOrOnlyUnfinished: string | true): Promise<RunState> {
   await warnAboutStop(mandate);
-  if (idOrOnlyUnfinished !== true) return (await mandate.show(idOrOnlyUnfinished)).runId;
+  if (idOrOnlyUnfinished !== true) return mandate.show(idOrOnlyUnfinished);
   const open = (await mandate.runs({ limit: Infinity })).filter(
     ({ status }) => status === 'running' || status === 'paused',
   );
   const [only] = open;
-  if (only !== undefined && open.length === 1) return only.runId;
+  if (only !== undefined && open.length === 1) return only;
   if (only === undefined) throw new CommandError('UnknownRun', 'No unfinished run found. List runs with: mandate runs');
   throw usageError(
     `${open.length} runs are unfinished: ${abbreviateNameList(open.map(({ runId }) => runId))}. Choose one with: mandate run --resume RUN`,

@@ -61,14 +61,17 @@ export class Watcher {
 
   /** Resolves when the run ends. Rejects if the server is gone, or with the signal's reason. */
   async watch(mandate: Mandate, signal: AbortSignal): Promise<void> {
-    const { runId, screen, lines } = this.options;
+    const { runId, screen, lines, isBrief } = this.options;
     const over = new AbortController();
     const events = mandate.follow(runId, {
       after: this.position,
       signal: AbortSignal.any([signal, over.signal]),
       onTrouble: (error) => this.reportProblem(error),
     });
-    screen.showLivePicture(() => runTreeLines(this.run, Date.now(), screen.height));
+    // The question of a task stands directly above the cursor.
+    screen.showLivePicture(() =>
+      isBrief && this.shown.size > 0 ? [] : runTreeLines(this.run, Date.now(), screen.height),
+    );
     try {
       for (let next: ReturnType<typeof events.next> | undefined; ;) {
         // Created first, because a line may arrive during the look-up of a request. Includes lines typed while the
@@ -105,11 +108,12 @@ export class Watcher {
   }
 
   private async handleEvent(mandate: Mandate, event: RunEvent): Promise<void> {
-    const { screen, isBrief, printEventIfJson } = this.options;
+    const { screen, isBrief, decider, printEventIfJson } = this.options;
     const { type, body, position } = event;
     this.workerMissed = false;
     const run = applyEvent(this.run, event);
-    const text = type === 'approval.requested' && isBrief ? undefined : eventText(event, run, isBrief);
+    const isPrompted = type === 'approval.requested' && isBrief && decider !== undefined;
+    const text = isPrompted ? undefined : eventText(event, run, isBrief);
     // The tree shows the rest.
     if (text !== undefined && (!screen.isTerminal || TOLD_BESIDE_THE_TREE.has(type))) screen.printLine(text);
     this.trackProposal(event);
@@ -177,8 +181,8 @@ export class Watcher {
     if (item === undefined || !this.shouldOfferDecision(item)) return undefined;
     const view = await viewRequest(item);
     const link = view.hasDiff ? await linkTo(requestId) : undefined;
-    screen.printLine(promptText(view, { isBrief, link, place: findRequestOrigin(this.run, requestId) }));
     this.shown.set(requestId, view);
+    screen.printLine(promptText(view, { isBrief, link, place: findRequestOrigin(this.run, requestId) }));
     return view;
   }
 

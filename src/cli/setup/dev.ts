@@ -4,11 +4,13 @@ import { Option } from 'commander';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
+import { isSecureUrl } from '../../config/page.ts';
 import { DURATION_EXAMPLES } from '../../contract/duration.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { openEnvironment } from '../../dev/embedded-environment.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';
+import { readSharingState } from '../../dev/sharing.ts';
 import { reserveStablePorts } from '../../dev/stable-ports.ts';
 import { quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
@@ -22,6 +24,7 @@ import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer, stopRunningServer } from './running-server.ts';
 import { createPageLink, startApproverPage } from './serve.ts';
 import type { RunningPage } from './serve.ts';
+import { chooseSharing, DEFAULT_LISTEN, requireSharing, TLS_ADVICE } from './share.ts';
 import { startDetached } from './start-detached.ts';
 import { waitUntilIdle } from './wait-until-idle.ts';
 
@@ -29,6 +32,8 @@ interface DevOptions {
   readonly idleTimeout?: string;
   readonly detach?: boolean;
   readonly stop?: boolean;
+  /** Absent keeps the earlier choice. */
+  readonly listen?: string | boolean;
   readonly json?: boolean;
 }
 
@@ -43,11 +48,18 @@ export function addDevCommand(program: Command): void {
     .addOption(
       new Option('--detach', 'run in the background, until 24 hours without use').conflicts(['idleTimeout', 'stop']),
     )
+    .addOption(
+      new Option(
+        '--listen [host:port]',
+        `also serve the page and the API to other machines, after restarts too (default: ${DEFAULT_LISTEN})`,
+      ).conflicts('stop'),
+    )
+    .option('--no-listen', 'serve only this machine again')
     .option('--stop', 'stop the running server, even if it runs in the background')
     .option('--json', 'print one JSON document when everything is ready')
     .addHelpText(
       'after',
-      '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach\n  mandate dev --stop',
+      '\nIf Mandate is already running, such as in the background for coding agents, the command prints the addresses.\n\nExamples:\n  mandate dev\n  mandate dev --detach --listen\n  mandate dev --stop',
     )
     .action((options: DevOptions) => (options.stop === true ? stopDevServer(options) : runDevServer(options)));
 }
@@ -62,7 +74,8 @@ async function stopDevServer({ json = false }: DevOptions): Promise<void> {
   );
 }
 
-async function runDevServer({ idleTimeout, detach = false, json = false }: DevOptions): Promise<void> {
+async function runDevServer(options: DevOptions): Promise<void> {
+  const { idleTimeout, detach = false, listen } = options;
   const config = readConfig(process.env);
   const idleMs = idleTimeout === undefined ? undefined : parseIdleTimeoutMs(idleTimeout);
   if (isTemporalConfigured(process.env)) {
@@ -70,14 +83,15 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
       'A Temporal server is already configured in TEMPORAL_ADDRESS, TEMPORAL_PROFILE or TEMPORAL_CONFIG_FILE. Unset these settings to use an embedded server, or use the configured server with: mandate worker',
     );
   }
-  if (await reportRunningServer(config, json)) return;
+  if (listen !== undefined) await chooseSharing(config, listen);
+  if (await reportRunningServer(config, options)) return;
   warnAboutTraces(config, printToStderr);
-  if (detach) return detachServer(config, json);
+  if (detach) return detachServer(config, options);
   const environment = await openEnvironment({ config, env: process.env, onProgress: printToStderr });
   try {
     if (environment.source !== 'embedded') {
       // Another process has started it in the meantime.
-      if (await reportRunningServer(config, json)) return;
+      if (await reportRunningServer(config, options)) return;
       throw new CommandError(
         'AlreadyRunning',
         `The Temporal server of the data folder ${config.dataFolder} is already running at ${environment.address}.`,
@@ -92,7 +106,7 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
     const { page: port } = await reserveStablePorts(config.dataFolder, ['page']);
     const page = await startApproverPage(environment, config, `127.0.0.1:${port}`);
     try {
-      printAddresses(environment, page.shown, config, json);
+      await printAddresses({ ...environment, pid: process.pid }, page.shown, config, options);
       const { createMandate } = await import('../../client.ts');
       const mandate = createMandate(environment.client);
       await warnAboutStop(mandate);
@@ -110,11 +124,11 @@ async function runDevServer({ idleTimeout, detach = false, json = false }: DevOp
   }
 }
 
-async function detachServer(config: Config, json: boolean): Promise<void> {
+async function detachServer(config: Config, options: DevOptions): Promise<void> {
   // The server runs in the data folder. Keys of format 3 take the rules file of this folder at their first call.
   await startDetached(config, { ...process.env, MANDATE_STARTED_IN: process.cwd() });
-  await printRunningAddresses(config, json);
-  printToStderr('Mandate runs in the background. Stop it with: mandate dev --stop');
+  await printRunningAddresses(config, options);
+  printToStderr('Mandate runs in the background. Open the page with "mandate open". Stop it with: mandate dev --stop');
 }
 
 function parseIdleTimeoutMs(text: string): number {
@@ -127,9 +141,10 @@ function parseIdleTimeoutMs(text: string): number {
 }
 
 /** Describes the server that is already running. Returns false if there is none. */
-async function reportRunningServer(config: Config, json: boolean): Promise<boolean> {
-  if (!(await printRunningAddresses(config, json))) return false;
+async function reportRunningServer(config: Config, options: DevOptions): Promise<boolean> {
+  if (!(await printRunningAddresses(config, options))) return false;
   releaseServerStart(join(config.dataFolder, HOOK_FOLDER));
+  if (options.listen !== undefined) return true;
   printToStderr(
     'Mandate is already running. To apply changed settings, stop it with "mandate dev --stop" and start it again.',
   );
@@ -137,32 +152,44 @@ async function reportRunningServer(config: Config, json: boolean): Promise<boole
 }
 
 /** Prints the addresses of the running server. Returns false if there is none. */
-async function printRunningAddresses(config: Config, json: boolean): Promise<boolean> {
+async function printRunningAddresses(config: Config, options: DevOptions): Promise<boolean> {
   const [running, server] = [await findRunningPageServer(config.dataFolder), await findDevServer(config)];
   if (running === undefined || server === undefined) return false;
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
   try {
-    printAddresses(server, await createPageLink(running.page, config, store), config, json);
+    await printAddresses(server, await createPageLink(running.page, config, store), config, options);
   } finally {
     await store.close();
   }
   return true;
 }
 
-function printAddresses(
-  { address, uiAddress }: Pick<DevServer, 'address' | 'uiAddress'>,
+async function printAddresses(
+  { address, uiAddress, pid }: Pick<DevServer, 'address' | 'uiAddress' | 'pid'>,
   { page, signIn }: RunningPage['shown'],
-  { dataFolder }: Config,
-  json: boolean,
-): void {
-  printAnswer(json, { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn }) }, () =>
-    formatTwoColumns([
-      ['page', signIn ?? page],
-      ['Temporal', `export TEMPORAL_ADDRESS=${address}`],
-      ['API', `export MANDATE_URL=${page}  # with a MANDATE_TOKEN`],
-      ['Temporal UI', uiAddress],
-      ['data folder', dataFolder],
-    ]),
+  config: Config,
+  { json = false, detach = false, listen }: DevOptions,
+): Promise<void> {
+  const { dataFolder } = config;
+  if (listen !== undefined) await requireSharing(config, pid);
+  const { url: shared, error } = readSharingState(dataFolder, pid) ?? {};
+  const rows = [
+    ['page', detach ? page : (signIn ?? page)],
+    ['for colleagues', shared],
+  ] as const;
+  const details = [
+    ['Temporal', `export TEMPORAL_ADDRESS=${address}`],
+    ['API', `export MANDATE_URL=${page}  # with a MANDATE_TOKEN`],
+    ['Temporal UI', uiAddress],
+    ['data folder', dataFolder],
+  ] as const;
+  const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
+  printAnswer(json, shown, () => formatTwoColumns(detach ? rows : [...rows, ...details]));
+  if (error !== undefined) printToStderr(error);
+  if (shared === undefined) return;
+  if (!isSecureUrl(shared)) printToStderr(TLS_ADVICE);
+  printToStderr(
+    'Invite a colleague with "mandate people invite NAME". Stop serving others with: mandate dev --no-listen',
   );
 }

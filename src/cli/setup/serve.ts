@@ -6,6 +6,7 @@ import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config
 import { parseAddress } from '../../config/address.ts';
 import type { Config } from '../../config/config.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
+import { INVITATION } from '../../contract/approval/principal.ts';
 import { findEnvironment } from '../../dev/environment.ts';
 import type { TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
@@ -18,6 +19,7 @@ import { printAnswer, printToStderr } from '../output.ts';
 import { currentUser } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
+import { followSharing } from './share.ts';
 import { loadExtensions } from '../../temporal/extensions.ts';
 import { warnAboutTraces } from '../../temporal/trace-support.ts';
 
@@ -121,13 +123,15 @@ export async function startApproverPage(
     const { guardAgainstLoss } = await import('../../activities/recovery/compare.ts');
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const rules = await followRules(config, store);
+    let invited = await readInvited(store);
+    const defaultApprovers = { user, listInvited: (): readonly string[] => invited };
     const calls = createCalls({
       ...config,
       client,
       store,
       loadRules: rules.load,
       loadAppliedRules: rules.loadApplied,
-      user,
+      ...defaultApprovers,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
       checkRestore: () => guardAgainstLoss({ workflows: client.workflow, store }),
@@ -135,7 +139,11 @@ export async function startApproverPage(
     const log = createPageLog(config.log);
     const { runInBackground } = await import('../../worker/role-worker.ts');
     // Calls and readiness report an unavailable database.
-    const rechecking = runInBackground(calls.recheck, () => undefined, RECHECK_EVERY_MS);
+    const recheck = async (): Promise<void> => {
+      invited = await readInvited(store);
+      await calls.recheck();
+    };
+    const rechecking = runInBackground(recheck, () => undefined, RECHECK_EVERY_MS);
     cleanUps.push(() => rechecking.stop());
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
     const { isBehindGateway } = await import('../../config/mcp/gateways.ts');
@@ -150,7 +158,7 @@ export async function startApproverPage(
       agentCalls: {
         hookSecret,
         dataFolder: config.dataFolder,
-        user,
+        ...defaultApprovers,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
         isBehindGateway: (call: HookCall) => isBehindGateway(hookFolder, call),
       },
@@ -174,6 +182,7 @@ export async function startApproverPage(
       () => server.close(),
       () => mcp.close(),
     );
+    if (source === 'embedded') cleanUps.push(await followSharing(config.dataFolder, server));
     await rules.announce();
     const page = createHttpUrl(host, server.port);
     // If another server of this data folder is running, it already answers the hooks.
@@ -203,6 +212,13 @@ async function followRules({ rulesFile, dataFolder }: Config, store: Store): Pro
   const isInBackground = process.cwd() === (await realpath(dataFolder).catch(() => undefined));
   const startedIn = isInBackground ? process.env['MANDATE_STARTED_IN'] : process.cwd();
   return createAgentRules(store, rulesFile, await prepareFallback({ rulesFile, dataFolder, startedIn }, store));
+}
+
+async function readInvited({ principals }: Store): Promise<string[]> {
+  const people = await principals.list();
+  return people.flatMap(({ id, signedUpWith, disabledAt }) =>
+    signedUpWith === INVITATION && disabledAt === null ? [id] : [],
+  );
 }
 
 /** Returns whether decisions count without proof. */

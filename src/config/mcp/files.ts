@@ -5,7 +5,7 @@ import type { ServerProfile } from '../../contract/mcp.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { replaceFile } from '../../files/replace-file.ts';
 
-/** Returns a path in the gateway's part of the data folder. */
+/** Returns a path in the MCP part of the data folder. */
 export function getMcpPath(dataFolder: string, ...names: readonly string[]): string {
   return join(dataFolder, 'mcp', ...names);
 }
@@ -27,6 +27,8 @@ export interface GatewayAddress {
   readonly socket: string;
   /** False if a start in the background would open another database than this server did. */
   readonly isRestartable: boolean;
+  /** The digests of Mandate's secrets whose variables other programs use too. */
+  readonly secrets?: readonly string[];
 }
 
 export function readAddress(dataFolder: string): GatewayAddress | undefined {

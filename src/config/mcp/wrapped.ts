@@ -1,8 +1,12 @@
-import { createHash } from 'node:crypto';
-import { existsSync, readdirSync, rmSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { createHash, randomUUID } from 'node:crypto';
+import { existsSync, readdirSync, rmSync, statSync } from 'node:fs';
+import { basename, join, resolve } from 'node:path';
+import { parseEnv } from 'node:util';
 import { mapTexts } from '../../contract/mcp.ts';
 import type { Launch, McpServer } from '../../contract/mcp.ts';
+import { PROJECT_NAME, PROJECT_PATH } from '../../contract/mcp-settings.ts';
+import { describeReadError, readRegularFile } from '../../files/read-file.ts';
+import { BadConfiguration } from '../configuration-errors.ts';
 import { getMcpPath, readJson, saveJson } from './files.ts';
 
 /** A server that `mandate mcp wrap` has taken out of the settings of a client. */
@@ -10,12 +14,18 @@ export interface WrappedServer {
   readonly name: string;
   /** Its texts may contain `${NAME}` and `${NAME:-DEFAULT}`. */
   readonly launch: Launch;
+  /** The first folder of a project that has moved. The server keeps its id, and so its pinned tools and its login. */
+  readonly origin?: string;
 }
 
 /** A settings file with wrapped servers. */
 export interface WrappedFile {
+  /** The name of the record in the data folder. Missing until it is saved. */
+  readonly record?: string | undefined;
   readonly file: string;
   readonly project: string;
+  /** Recognises the project's folder under another name. */
+  readonly folderId?: string | undefined;
   readonly client: string;
   readonly servers: readonly WrappedServer[];
   /** The original entries by name; null for one that was added. */
@@ -25,7 +35,7 @@ export interface WrappedFile {
   readonly after: string;
 }
 
-// The environment of a client also has the key of its model.
+// A server behind `/mcp/NAME` gets only these of Mandate's own variables.
 const BASE_VARIABLE =
   /^(?:PATH|HOME|USER|LOGNAME|SHELL|TERM|LANG|LC_\w+|TZ|TMPDIR|XDG_\w+|DISPLAY|WAYLAND_DISPLAY|NODE_EXTRA_CA_CERTS|SSL_CERT_\w+|(?:HTTPS?|NO|ALL)_PROXY|NPM_CONFIG_(?:REGISTRY|CACHE|PREFIX|USERCONFIG)|TEMP|TMP|PATHEXT|COMSPEC|SYSTEMROOT|SYSTEMDRIVE|USERNAME|USERPROFILE|(?:LOCAL)?APPDATA|PROGRAMDATA)$/i;
 const REFERENCE = /\$\{(\w+)(?::-([^}]*))?\}/g;
@@ -33,17 +43,35 @@ const REFERENCE = /\$\{(\w+)(?::-([^}]*))?\}/g;
 export function listWrappedFiles(dataFolder: string): WrappedFile[] {
   const folder = getMcpPath(dataFolder, 'wrapped');
   const names = existsSync(folder) ? readdirSync(folder).filter((name) => name.endsWith('.json')) : [];
-  return names
-    .map((name) => readJson(join(folder, name)) as WrappedFile)
-    .sort((a, b) => a.client.localeCompare(b.client));
+  const all = names.flatMap((record): WrappedFile[] => {
+    const wrapped = readJson(join(folder, record)) as WrappedFile | undefined;
+    return wrapped === undefined ? [] : [{ ...wrapped, record }];
+  });
+  // A project may have moved to the path of a deleted one.
+  const isReplaced = ({ file, folderId, project }: WrappedFile): boolean =>
+    all.some((each) => each.file === file && each.folderId !== folderId && each.folderId === identifyFolder(project));
+  return all.filter((each) => !isReplaced(each)).sort((a, b) => a.client.localeCompare(b.client));
 }
 
-export function saveWrappedFile(dataFolder: string, wrapped: WrappedFile): void {
-  saveJson(getMcpPath(dataFolder, 'wrapped', `${hash(wrapped.file)}.json`), wrapped);
+export function saveWrappedFile(
+  dataFolder: string,
+  { record = `${randomUUID()}.json`, ...wrapped }: WrappedFile,
+): void {
+  saveJson(getMcpPath(dataFolder, 'wrapped', record), wrapped);
 }
 
-export function removeWrappedFile(dataFolder: string, { file }: WrappedFile): void {
-  rmSync(getMcpPath(dataFolder, 'wrapped', `${hash(file)}.json`), { force: true });
+export function removeWrappedFile(dataFolder: string, { record }: WrappedFile): void {
+  if (record !== undefined) rmSync(getMcpPath(dataFolder, 'wrapped', record), { force: true });
+}
+
+/** Returns what a folder keeps when it is renamed. A new folder may get the inode of a deleted one, but not its age. */
+export function identifyFolder(folder: string): string | undefined {
+  try {
+    const { ino, birthtimeNs } = statSync(folder, { bigint: true });
+    return birthtimeNs === 0n ? undefined : `${ino}-${birthtimeNs}`;
+  } catch {
+    return undefined;
+  }
 }
 
 /** Returns the names of the variables that a server's settings refer to. */
@@ -52,20 +80,35 @@ export function listReferences(launch: Launch): string[] {
 }
 
 /** Returns a server with the values of the variables that it refers to. Other references stay, for a shell to read. */
-export function resolveServer({ name, launch }: WrappedServer, project: string, env: NodeJS.ProcessEnv): McpServer {
+export function resolveServer(wrapped: WrappedServer, project: string, env: NodeJS.ProcessEnv): McpServer {
+  const { name, launch, origin = project } = wrapped;
   const expand = (text: string): string =>
-    text.replaceAll(
-      REFERENCE,
-      (reference, variable: string, fallback?: string) => env[variable] || (fallback ?? env[variable] ?? reference),
-    );
-  const expanded = mapTexts(launch, expand);
+    text
+      .replaceAll(PROJECT_PATH, () => project)
+      .replaceAll(PROJECT_NAME, () => basename(project))
+      .replaceAll(
+        REFERENCE,
+        (reference, variable: string, fallback?: string) => env[variable] || (fallback ?? env[variable] ?? reference),
+      );
+  const expanded = addEnvFile(mapTexts(launch, expand), project);
   const base = Object.entries(env).filter(([variable]) => BASE_VARIABLE.test(variable));
   return {
-    id: hash(JSON.stringify([project, name, 'url' in launch ? launch.url : [launch.command, ...launch.args]])),
+    id: hash(JSON.stringify([origin, name, 'url' in launch ? launch.url : [launch.command, ...launch.args]])),
     name,
     launch: 'cwd' in expanded ? { ...expanded, cwd: resolve(project, expanded.cwd) } : expanded,
     baseEnv: Object.fromEntries(base) as McpServer['baseEnv'],
   };
+}
+
+function addEnvFile(launch: Launch, project: string): Launch {
+  if ('url' in launch || launch.envFile === undefined) return launch;
+  const file = resolve(project, launch.envFile);
+  try {
+    const variables = parseEnv(readRegularFile(file).toString().trimStart()) as Record<string, string>;
+    return { ...launch, env: { ...variables, ...launch.env } };
+  } catch (error) {
+    throw new BadConfiguration(`The envFile ${file} ${describeReadError(error)}.`);
+  }
 }
 
 function hash(text: string): string {

@@ -91,6 +91,11 @@ const RESERVED_NAMES = /^(MANDATE_|TEMPORAL_|DATABASE_URL|PG)/i;
 export const RESERVED_NAMES_MESSAGE =
   'variables that begin with MANDATE_, TEMPORAL_, DATABASE_URL or PG are reserved for Mandate; pass the value under another name';
 
+/** Returns whether a variable is a setting of Mandate or Temporal. Those of a database may also be a project's. */
+export function isOwnSetting(name: string): boolean {
+  return /^(?:MANDATE|TEMPORAL)_/i.test(name);
+}
+
 /** Returns whether an environment variable is reserved for Mandate and never passed to agents. */
 export function isReservedVariableName(name: string): boolean {
   return RESERVED_NAMES.test(name);

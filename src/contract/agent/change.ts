@@ -5,14 +5,29 @@ export const CHANGE_OUTPUTS = { change: 'change', bundle: 'change.bundle', diff:
 
 export const CommitId = z.string().regex(/^[0-9a-f]{40}([0-9a-f]{24})?$/, 'must be the full id of a commit');
 
-/** The commit from which an agent starts. */
-export const Base = z.object({
+const Tip = z.object({
   /** The address of the remote, without credentials. */
   remote: z.string(),
   branch: z.string(),
   commit: CommitId,
 });
+
+/** The commit from which an agent starts. */
+export const Base = Tip.extend({
+  /** The address that gets the new branch, if it is another repository, such as a fork. */
+  pushRemote: z.string().exactOptional(),
+  /** Set for a follow-up, which adds its commit to `branch`: the branch that the pull request is merged into. */
+  mergesInto: Tip.exactOptional(),
+});
 export type Base = z.infer<typeof Base>;
+
+/** What an agent is told about a repository. */
+export interface Conventions {
+  /** The folder in which the task was given, relative to the root. Empty for the root. */
+  readonly subfolder: string;
+  /** The latest subjects of the log. */
+  readonly subjects: readonly string[];
+}
 
 /** The one commit that Mandate makes of an agent's work. */
 export const Change = z.object({
@@ -26,5 +41,12 @@ export const Change = z.object({
   added: z.int().min(0),
   removed: z.int().min(0),
   isSandboxed: z.boolean(),
+  /** The whole message. Earlier releases stored none of the following fields. */
+  message: z.string().exactOptional(),
+  isSigned: z.boolean().exactOptional(),
+  /** The hooks of the checkout that `git commit` and `git push` would have run. */
+  hooks: z.object({ passed: z.array(z.string()), skipped: z.array(z.string()) }).exactOptional(),
+  /** The repository's template for pull requests. */
+  template: z.string().exactOptional(),
 });
 export type Change = z.infer<typeof Change>;

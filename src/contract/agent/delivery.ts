@@ -7,18 +7,23 @@ export const BRANCH_PREFIX = 'mandate/';
 /** Well below GitHub's limit of 65,536 characters, so that the action stays readable. */
 export const MAX_DESCRIPTION = 20_000;
 
-/** A branch that Mandate may create. */
-export const NewBranch = z
+// What git accepts, without the characters that a shell would read in a printed command.
+const SEGMENT = String.raw`[\p{L}\p{N}_][\p{L}\p{M}\p{N}_.+#@-]*`;
+
+/** A branch that Mandate may push to. */
+export const Branch = z
   .string()
   .max(200)
   .regex(
-    new RegExp(`^${BRANCH_PREFIX}(?!.*(?:\\.\\.|\\.$|\\.lock(?:/|$)))\\w[\\w.-]*(?:/\\w[\\w.-]*)*$`),
-    `the branch must be ${BRANCH_PREFIX} and a name of letters, digits, dots, hyphens or underscores, as in ${BRANCH_PREFIX}fix-cart`,
+    new RegExp(String.raw`^(?!HEAD$|refs/|.*(?:\.\.|\.$|\.lock(?:/|$)))${SEGMENT}(?:/${SEGMENT})*$`, 'u'),
+    'the branch must be a name of letters, digits, dots, hyphens, underscores or slashes, as in fix/cart-total',
   );
 
 /** The pull request that the approval of a push also covers. */
 export const PullRequest = z.strictObject({
   repo: Line,
+  /** The fork that has the branch. Default: `repo`. */
+  fork: Line.exactOptional(),
   /** The branch to merge into. */
   base: Line.min(1),
   title: Title,
@@ -26,7 +31,7 @@ export const PullRequest = z.strictObject({
 });
 export type PullRequest = z.infer<typeof PullRequest>;
 
-export const PushTarget = z.strictObject({ remote: Line, branch: NewBranch });
+export const PushTarget = z.strictObject({ remote: Line, branch: Branch });
 export type PushTarget = z.infer<typeof PushTarget>;
 
 export const PushPayload = z.strictObject({
@@ -34,6 +39,8 @@ export const PushPayload = z.strictObject({
   commit: CommitId,
   bundle: Digest,
   diff: Digest,
+  /** Set if the branch exists, and `base` is its tip. */
+  isFollowUp: z.literal(true).optional(),
   pullRequest: PullRequest.optional(),
 });
 export type PushPayload = z.infer<typeof PushPayload>;

@@ -35,8 +35,8 @@ export type NextAgentStep =
   | { readonly do: 'ask'; readonly requestId: string; readonly request: ApprovalRequestInput; readonly turn: Turn }
   /** The model's provider has reported a usage limit. The turn starts after this time. */
   | { readonly do: 'wait'; readonly untilMs: number; readonly turn: Turn }
-  /** Wait until all proposed actions are settled. */
-  | { readonly do: 'finish' }
+  /** Check and package the work. Before that, the workflow runs the action of the draft `awaits` to its end. */
+  | { readonly do: 'finish'; readonly awaits?: string }
   /** The agent failed or was revoked: withdraw its proposals first. */
   | { readonly do: 'give up' }
   | { readonly do: 'end'; readonly outcome: AgentOutcome };

@@ -5,6 +5,13 @@ import { AgentTrust } from './trust.ts';
 export const AgentSort = z.enum(['pipeline', 'coding', 'own']);
 export type AgentSort = z.infer<typeof AgentSort>;
 
+/** The watched calls of an agent in the last seven days, by what Mandate would have done. */
+export const Watching = z.object({
+  lastAt: z.string(),
+  would: z.object({ allow: z.number(), ask: z.number(), deny: z.number(), repeat: z.number(), fail: z.number() }),
+});
+export type Watching = Readonly<z.infer<typeof Watching>>;
+
 /** What an agent is doing now, and its recent results. */
 export const AgentActivity = z.object({
   /** Empty if the agent was only promoted or revoked. */
@@ -20,6 +27,8 @@ export const AgentActivity = z.object({
   stages: z.object({ completed: z.number(), failed: z.number() }),
   /** The calls of the sessions that were active in the last seven days. */
   calls: z.object({ allowed: z.number(), asked: z.number(), denied: z.number() }),
+  /** Set if its latest call was only watched, so that the rules do not restrict it. */
+  watched: Watching.exactOptional(),
 });
 export type AgentActivity = Readonly<z.infer<typeof AgentActivity>>;
 

@@ -2,6 +2,7 @@ import { z } from 'zod';
 import { AGENT_CALL_KIND } from '../agent/agent-call.ts';
 import { TOOL_CALL } from '../call/call.ts';
 import { omitUndefined } from '../omit-undefined.ts';
+import { truncate } from '../truncate.ts';
 import { InboxItem } from './request.ts';
 
 /** One open request in a list, without its large fields. Times are ISO 8601 in UTC. */
@@ -22,6 +23,8 @@ export const InboxRow = InboxItem.omit({
   warning: z.string().exactOptional(),
   /** The name of the repository, for a call of a coding agent. */
   repository: z.string().exactOptional(),
+  /** The name of the project that the agent works in, or of the repository that the action changes. */
+  project: z.string().exactOptional(),
   /** Set while a coding agent waits for the decision. After this time, it continues with other work. */
   waitsUntil: z.string().exactOptional(),
 });
@@ -29,20 +32,32 @@ export type InboxRow = Readonly<z.infer<typeof InboxRow>>;
 
 // The request itself has the full text.
 const MAX_REASON = 200;
+const MAX_NAME = 100;
 
 export function toInboxRow(item: InboxItem): InboxRow {
   const { action: _action, context, digests: _digests, level: _level, review: _review, ...row } = item;
-  const { summary, agent, repository } = context;
+  const { summary, agent, repository, titledBy } = context;
+  // The review of a task has the task as its title.
+  const isReview = item.kind === 'git_push' && titledBy === undefined;
   const warning = findWarning(context);
   const votes = row.votes.map((vote) => ({ ...vote, ...omitUndefined({ reason: vote.reason?.slice(0, MAX_REASON) }) }));
   return {
     ...row,
     votes,
-    ...(typeof summary === 'string' && { summary }),
+    ...(typeof summary === 'string' && !isReview && { summary }),
     ...(typeof agent === 'string' && { agent }),
     ...([AGENT_CALL_KIND, TOOL_CALL].includes(item.kind) && typeof repository === 'string' && { repository }),
-    ...(warning !== undefined && { warning }),
+    ...omitUndefined({ project: findProject(item), warning }),
   };
+}
+
+export function findProject({ context, action: { target } }: InboxItem): string | undefined {
+  const named = [context['project'], context['repository'], target['repository'], target['repo'], target['remote']];
+  const name = named
+    .find((each) => typeof each === 'string')
+    ?.split(/[/:]/)
+    .findLast((part) => part !== '');
+  return name && truncate(name.replace(/\.git$/, ''), MAX_NAME);
 }
 
 function findWarning({ concern, found, nonDelegable }: InboxItem['context']): string | undefined {

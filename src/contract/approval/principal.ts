@@ -27,6 +27,12 @@ export const EmailAddress = z
   .email({ error: 'an e-mail address must have the form ana@example.org' })
   .max(254, 'an e-mail address must have at most 254 characters');
 
+/** `signedUpWith` of a person whom `mandate people invite` has added. */
+export const INVITATION = 'invitation';
+
+/** The label of the token in the link of an invitation. */
+export const INVITATION_LABEL = 'invitation to the page';
+
 /** A person or an agent in the database. */
 export const Principal = z.strictObject({
   id: KnownId,
@@ -36,7 +42,7 @@ export const Principal = z.strictObject({
   createdAt: Instant,
   /** When the principal was deactivated. Past decisions are kept. */
   disabledAt: Instant.nullable(),
-  /** The identity provider that created this person at sign-in, or null if an operator did. */
+  /** The identity provider that created this person at sign-in, `invitation`, or null if an operator added them. */
   signedUpWith: z.string().nullable(),
 });
 export type Principal = z.infer<typeof Principal>;

@@ -106,6 +106,8 @@ export const InboxItem = z.object({
   undelivered: z.string().exactOptional(),
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
+  /** The latest `context` of a tool call, and the paths in it that the tool's lines read. Absent in lists. */
+  facts: z.object({ context: JsonObject, read: Strings, time: z.string() }).exactOptional(),
 });
 export type InboxItem = Readonly<z.infer<typeof InboxItem>>;
 

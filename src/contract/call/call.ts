@@ -11,22 +11,48 @@ export const MAX_CALL_BYTES = 250_000;
 /** The largest report of an outcome, in bytes of JSON. */
 export const MAX_REPORT_BYTES = 16 * 1_024 * 1_024;
 
+/** The largest `context`, in bytes of JSON. It does not count towards the size of its call. */
+export const MAX_CONTEXT_BYTES = 32_768;
+
 const Attempt = Line.min(16).max(100);
 
-/** A call of a tool. Agent, session, tool and input identify its action. */
+const CallContext = JsonObject.refine(
+  (context) => new TextEncoder().encode(JSON.stringify(context)).length <= MAX_CONTEXT_BYTES,
+  `must have at most ${MAX_CONTEXT_BYTES} bytes of JSON; pass only the facts that rules and approvers need`,
+);
+
+/**
+ * A call of a tool. Agent, session, tool and input identify its action.
+ *
+ * A claim rests on a fresh `context`, so a caller that has one follows these steps:
+ * 1. Look the context up for `input` with the `edits` of the last answer. Send `context`, these `edits` and `attempt`.
+ * 2. After `waiting`, ask without `attempt` and with `waitSeconds`. These requests can repeat the last context.
+ * 3. After `ready`, continue at 1. A request that has waited, or whose `edits` are not the approvers', gets `ready`
+ *    in place of a claim.
+ */
 export const ToolCall = z.strictObject({
   /** The conversation or job. Equal calls of one session are one action. */
   session: Line.min(1).max(200),
   tool: Line.min(1).max(200),
+  /** The model's arguments, always without edits. */
   input: JsonObject,
+  /** Facts from the program, for rules and approvers. They are no part of the identity, and no model reads them. */
+  context: CallContext.optional(),
+  /** The approvers' changes that were applied to `input` for the look-up of `context`. */
+  edits: JsonObject.optional(),
+  /**
+   * Replaces `context` if its look-up has failed, has taken too long or has returned too much. The call starts no
+   * action and claims none: it gets `failed`, or the outcome of an action that is already claimed or rejected.
+   */
+  contextFailed: z.boolean().optional(),
   /** The framework's id of the call. Default: `attempt`. */
   callId: Line.max(200).optional(),
   /** Random for each invocation. It owns the claim; without it, nothing is claimed. */
   attempt: Attempt.optional(),
   /** Identifies the action across sessions, in place of session and input. */
   key: Line.min(1).max(200).optional(),
-  /** Executes an equal call again if it has a new `callId`. */
-  repeatable: z.boolean().default(false),
+  /** Executes an equal call again if it has a new `callId`. With `ask`, a person decides about each repetition. */
+  repeatable: z.union([z.boolean(), z.literal('ask')]).default(false),
   /** If false, the result is not stored. */
   store: z.boolean().default(true),
   /** The outcome becomes unknown if it is not reported in this time after the claim. */
@@ -50,7 +76,16 @@ const ACTION = {
 
 /** What the caller does next. Each `message` is written for the model. */
 export const CallAnswer = z.discriminatedUnion('status', [
-  z.object({ status: z.literal('run'), ...ACTION, startWithinMs: z.number() }),
+  z.object({
+    status: z.literal('run'),
+    ...ACTION,
+    startWithinMs: z.number(),
+    /**
+     * Set if the deciding line says `irreversible: false`. The caller then reports an error that the tool throws or
+     * returns as `failed`. A tool that gives no answer still has an unknown outcome.
+     */
+    reversible: z.literal(true).exactOptional(),
+  }),
   z.object({
     status: z.literal('done'),
     ...ACTION,
@@ -69,6 +104,8 @@ export const CallAnswer = z.discriminatedUnion('status', [
     message: z.string(),
     /** Set if the call waits for an equal one that is being executed, and not for people. */
     isRunning: z.literal(true).exactOptional(),
+    /** With `unknown`: the error of the execution. `message` quotes it. */
+    error: z.string().exactOptional(),
   }),
   z.object({
     status: z.enum(['denied', 'rejected', 'failed', 'stopped', 'conflict']),
@@ -95,3 +132,31 @@ export const OutcomeAnswer = z.discriminatedUnion('status', [
   z.object({ status: z.literal('refused'), message: z.string() }),
 ]);
 export type OutcomeAnswer = z.infer<typeof OutcomeAnswer>;
+
+/**
+ * A call that ran without Mandate's permission, reported after its end. Mandate records what the rules would have
+ * done. It opens no request, claims nothing and uses no budget.
+ */
+export const WatchedCall = z.strictObject({
+  ...ToolCall.pick({ session: true, tool: true, input: true, callId: true, key: true, repeatable: true }).shape,
+  /** Random for each invocation. A report that is sent twice is recorded once. */
+  attempt: Attempt,
+  /** The facts from before the tool ran. */
+  context: CallContext.optional(),
+  contextFailed: z.boolean().optional(),
+  /** What a governed call would have reported. `unknown`: the tool threw an error that proves nothing. */
+  outcome: CallOutcome.shape.outcome,
+  /** Not stored. */
+  error: CallOutcome.shape.error,
+});
+export type WatchedCall = z.infer<typeof WatchedCall>;
+
+/** What Mandate would have done with a watched call. `repeat`: an equal call had run. `fail`: its look-up failed. */
+export const WatchAnswer = z.object({
+  status: z.literal('recorded'),
+  id: z.string(),
+  would: z.enum(['allow', 'ask', 'deny', 'repeat', 'fail']),
+  rule: z.string(),
+  because: z.string(),
+});
+export type WatchAnswer = z.infer<typeof WatchAnswer>;

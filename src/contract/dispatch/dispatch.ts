@@ -103,6 +103,14 @@ export const DispatchOutcome = z.object({
     .exactOptional(),
   receipt: JsonObject.exactOptional(),
   error: z.string().exactOptional(),
+  /** This field and the following ones are set only for the calls of tools in the list of unknown outcomes. */
+  tool: z.string().exactOptional(),
+  title: z.string().exactOptional(),
+  startedAt: z.string().exactOptional(),
+  /** When the unknown outcome first kept an equal call from running. */
+  blockedAt: z.string().exactOptional(),
+  /** The option that would have avoided the unknown outcome. */
+  advice: z.string().exactOptional(),
 });
 export type DispatchOutcome = Readonly<z.infer<typeof DispatchOutcome>>;
 

@@ -39,6 +39,10 @@ export const Evidence = z.object({
   summary: z.string().exactOptional(),
   /** Missing unless the stage made a commit. */
   isSandboxed: z.boolean().exactOptional(),
+  /** The message of its commit, and facts such as `signed` or `commit-msg passed`. */
+  commit: z.object({ message: z.string(), facts: z.array(z.string()).readonly() }).exactOptional(),
+  /** What its sandbox was opened for, as sentences. */
+  notes: z.array(z.string()).readonly().exactOptional(),
 });
 export type Evidence = Readonly<z.infer<typeof Evidence>>;
 
@@ -49,6 +53,10 @@ export const Review = z.object({
   leftOut: z.number(),
   /** Whether a rejection whose reason starts with `Request changes:` returns the work to the agent. */
   mayRequestChanges: z.boolean(),
+  /** The task of a coding agent. */
+  task: z.string().exactOptional(),
+  /** A shell command that checks out the agent's commit. */
+  command: z.string().exactOptional(),
 });
 export type Review = Readonly<z.infer<typeof Review>>;
 

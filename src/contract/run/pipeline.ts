@@ -112,6 +112,11 @@ export const AgentSpec = z.strictObject({
   adapter: z.enum(['command', ...CodingAdapter.options]).default('command'),
   /** The agent's program. For a coding agent, it replaces the client on the PATH. */
   command: Words.default([]),
+  /** The model of a coding agent, as its client names it. Default: that of the client. */
+  model: z
+    .string()
+    .regex(/^[^\s-]\S{0,299}$/, 'the model must be a name without blanks, such as sonnet')
+    .optional(),
   /** Confines the agent, its set-up and its checks. `hosts` are reachable besides models and package registries. */
   sandbox: z.union([z.boolean(), z.strictObject({ hosts: z.array(z.string().min(1).max(300)).max(100) })]).optional(),
   objective: z.string().min(1).max(10_000),
@@ -141,12 +146,22 @@ export const AgentRepository = z
     path: GitName.optional(),
     /** The name of the remote in the checkout. Default: that of the current branch, or else `origin`. */
     remote: GitName.optional(),
+    /** The name of the remote to push to, such as a fork. Default: as git's settings say, or else `remote`. */
+    pushRemote: GitName.optional(),
     /** The branch of the remote to start from. Default: the remote's default branch. */
     base: GitName.optional(),
     /** Runs in the clone before the agent starts, and in the clean checkout before the checks. */
     setup: Command.optional(),
-    /** The new branch for the kind `git_push`. Default: `mandate/` and the id of the run. */
+    /** The branch to create, or to add a commit to. Default: `mandate/` and the id of the run. */
     branch: GitName.optional(),
+    /** Ignored files for both clones: relative to the root of the checkout, or starting with `~/`. */
+    copy: z.array(GitName).max(50).optional(),
+    /** Runs the checks on the base first, and says what follows if one fails. Default: they do not run. */
+    onBaseFailure: z.enum(['continue', 'ask']).optional(),
+    /** Adds the trailer `Signed-off-by` to the commit. */
+    signoff: z.boolean().optional(),
+    /** Whether the checkout's hook `commit-msg` must accept the message. Default: true. */
+    hooks: z.boolean().optional(),
   })
   .meta({ id: 'Repository' });
 export type AgentRepository = z.infer<typeof AgentRepository>;

@@ -71,6 +71,8 @@ export const RunState = z.object({
   pause: z.object({ by: z.string(), reason: z.string(), since: z.string() }).exactOptional(),
   /** The request that passed its deadline and pauses the run until approvers decide. */
   overdue: z.string().exactOptional(),
+  /** Set while the run has a request that people must decide or reconcile. */
+  isWaiting: z.literal(true).exactOptional(),
   /** The phase of the working agent, if any. */
   phase: z.string().exactOptional(),
   startedAt: z.string(),

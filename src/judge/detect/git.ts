@@ -13,8 +13,8 @@ import type { Scope } from '../shell/scope.ts';
 import type { Invocation } from '../shell/visitor.ts';
 
 /**
- * Finds commands that rewrite shared branches, lose uncommitted work or skip hooks. Records in `scope` what the command
- * does to its checkout.
+ * Finds commands that rewrite shared branches, lose uncommitted work, skip hooks or change Mandate's settings. Records
+ * in `scope` what the command does to its checkout.
  */
 export function findGitRisks({ words, scope }: Invocation, context: Context): readonly RuleMatch[] {
   const [program = '', ...args] = words;
@@ -32,6 +32,7 @@ export function findGitRisks({ words, scope }: Invocation, context: Context): re
     ...(hasHooks ? findSkippedHooks(command, scope) : []),
     ...listRewrittenBranches(command, branch).map((each) => describeRewrite(command, each)),
     ...findLostWork(command, folder, scope, context),
+    ...findChangedSettings(command),
   ];
   trackGitCommand(command, folder, scope, context);
   return findings;
@@ -41,6 +42,23 @@ function describeRewrite(command: GitCommand, name: string): RuleMatch {
   const branch = name === '*' ? 'all branches' : formatPlaceholders(name) || 'the current branch';
   const what = command.has('-d', '--delete') ? `deletes ${branch}` : `replaces the history of ${branch}`;
   return ruleMatch('rewrite-shared-branch', `git push ${what}`);
+}
+
+const CONFIG_ACTION = /^(?:get|list|set|unset|rename-section|remove-section)$/;
+
+/** The section `mandate` has the commands that `mandate do` runs. */
+function findChangedSettings({ name, options, operands, paths = [] }: GitCommand): readonly RuleMatch[] {
+  if (name !== 'config') return [];
+  const words = [...operands, ...paths];
+  const subcommand = CONFIG_ACTION.test(words[0] ?? '') ? words.splice(0, 1) : [];
+  // git accepts the unique start of an option, such as --rem.
+  const does = (action: RegExp): boolean =>
+    [...subcommand, ...options.keys()].some((each) => action.test(each.replace(/^--/, '')));
+  const isWrite = does(/^(?:uns|rem)/) || (words.length > 1 && !does(/^(?:get|list)/));
+  const key = words.slice(0, does(/^ren/) ? 2 : 1).find((word) => /^mandate(?:\.|$)/i.test(word));
+  return isWrite && key !== undefined
+    ? [ruleMatch('change-guardrails', `changes Mandate's settings in git: ${formatPlaceholders(key)}`)]
+    : [];
 }
 
 function findSkippedHooks(command: GitCommand, scope: Scope): readonly RuleMatch[] {

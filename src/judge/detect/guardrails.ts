@@ -1,4 +1,5 @@
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
+import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import type { Context } from '../context.ts';
 import { containsMandateHook } from '../hook/folder.ts';
 import { listUsualPaths } from '../hook/moves.ts';
@@ -19,7 +20,6 @@ const FILES: readonly (readonly [RegExp, string])[] = [
   ],
 ];
 
-const MCP_SETTINGS = CLIENTS.flatMap(({ mcp }) => mcp?.files ?? []);
 const STARTS_GATEWAY = /"mcp",\s*"--(?:for|name)"/;
 
 /** Returns a match for a file that limits agents, such as hook settings. */

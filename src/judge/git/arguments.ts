@@ -16,9 +16,10 @@ const SHORT_WITH_VALUE = new Map([
   ['tag', 'mFu'],
   ['clone', 'bocj'],
   ['init', 'b'],
+  ['config', 'ft'],
 ]);
 const LONG_WITH_VALUE =
-  /^--(?:message|file|author|date|trailer|fixup|reuse-message|source|exclude|conflict|orphan|create|force-create|push-option|repo|receive-pack|exec|branch|depth|origin|initial-branch|reason|strategy|strategy-option|pathspec-from-file)$/;
+  /^--(?:message|file|author|date|trailer|fixup|reuse-message|source|exclude|conflict|orphan|create|force-create|push-option|repo|receive-pack|exec|branch|depth|origin|initial-branch|reason|strategy|strategy-option|pathspec-from-file|type|comment|value)$/;
 
 /** A command line of git, with options told apart from their values. */
 export interface GitCommand {

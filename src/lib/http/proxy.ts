@@ -40,7 +40,7 @@ function readProxies(env: NodeJS.ProcessEnv): { readonly httpProxy?: string; rea
   return { ...(httpProxy && { httpProxy }), ...(httpsProxy && { httpsProxy }) };
 }
 
-function needsProxy(url: string, env: NodeJS.ProcessEnv): boolean {
+export function needsProxy(url: string, env: NodeJS.ProcessEnv): boolean {
   const isProxyConfigured = ['HTTPS_PROXY', 'https_proxy', 'HTTP_PROXY', 'http_proxy'].some((name) => env[name]);
   // The agent compares hosts with `NO_PROXY`, but ignores networks such as 10.0.0.0/8.
   const networks = (env['no_proxy'] ?? env['NO_PROXY'] ?? '').split(/[,\s]/).filter(isCidrNetwork);

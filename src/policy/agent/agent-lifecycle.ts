@@ -150,6 +150,10 @@ export class AgentLifecycle {
       return this.acceptPlan(agent.coding ? { text: payload['plan'] ?? '' } : asking.plan);
     }
     if (asking.about === 'login') return;
+    if (asking.about === 'answer') {
+      this.agent = { ...this.agent, hasWorked: true };
+      return;
+    }
     if (asking.about === 'budget') {
       const edited = Number(payload['newLimit']);
       const limit = Number.isFinite(edited) ? edited : asking.newLimit;
@@ -188,6 +192,10 @@ export class AgentLifecycle {
       this.markAsFailing(
         `Agent ${this.agentId} has used its budget of ${formatAmount(asking.budget, asking.limit)}, and got no more. ${ensureEndPunctuation(explanation)}`,
       );
+    else if (asking?.about === 'answer')
+      this.markAsFailing(`The answer of agent ${this.agentId} was not accepted. ${ensureEndPunctuation(explanation)}`);
+    else if (asking?.about === 'login' && asking.isKey === true)
+      this.markAsFailing(`The commit was not signed. ${ensureEndPunctuation(explanation)}`);
     else if (asking?.about === 'login')
       this.markAsFailing(
         `Agent ${this.agentId} is not logged in. ${ensureEndPunctuation(explanation)} Log in with: ${asking.command}`,
@@ -204,6 +212,8 @@ export class AgentLifecycle {
     if (fresh.length === 0) return;
     for (const plan of fresh) this.addFact('plan.acknowledged', { plan });
     this.agent = { ...this.agent, acknowledged: [...this.agent.acknowledged, ...fresh] };
+    // An answer that was given before the instructions does not end the work.
+    if (this.agent.answer !== undefined) this.agent = { ...this.agent, hasWorked: false };
     if (this.agent.status !== 'PAUSED') return;
     this.updateConduct({ kind: 'acknowledged' }, '', {});
     this.agent = { ...this.agent, status: 'RUNNING' };

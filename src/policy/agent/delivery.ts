@@ -1,7 +1,9 @@
 import type { Action } from '../../contract/action.ts';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
+import type { Base } from '../../contract/agent/change.ts';
 import { BRANCH_PREFIX } from '../../contract/agent/delivery.ts';
 import type { PullRequest, PushTarget } from '../../contract/agent/delivery.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 
 /** Returns whether Mandate itself proposes an action, to deliver the work of a coding agent. Such agents propose nothing. */
 export function isDelivery({ stage }: AgentRunInput, { kind }: Action): boolean {
@@ -14,7 +16,13 @@ export function branchOf({ stage, runId }: AgentRunInput): string {
   return stage.repository?.branch ?? BRANCH_PREFIX + (name.slice(-150).replace(/^-+/, '') || 'run');
 }
 
+/** Returns the address that gets the commit of a base. */
+export function pushRemoteOf({ pushRemote, remote }: Base): string {
+  return pushRemote ?? remote;
+}
+
 /** Returns the only pull request that may follow a push. */
-export function toPullRequestAction({ branch }: PushTarget, { repo, base, title, body }: PullRequest): Action {
-  return { kind: 'github_pull_request', target: { repo, head: branch, base }, payload: { title, body } };
+export function toPullRequestAction({ branch }: PushTarget, { repo, fork, base, title, body }: PullRequest): Action {
+  const target = { repo, head: branch, base, ...omitUndefined({ fork }) };
+  return { kind: 'github_pull_request', target, payload: { title, body } };
 }

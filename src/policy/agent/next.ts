@@ -7,8 +7,9 @@ import { keepLastBytes, truncate, toValidTitle } from '../../contract/text.ts';
 import { formatAmount } from './amount.ts';
 import { diffPlans } from './plan.ts';
 import { ABANDONED } from './program.ts';
-import { isAgentClosed } from './record.ts';
+import { findUnfinishedChange, isAgentClosed } from './record.ts';
 import type { AgentRecord, PendingQuestion, ProposedDraft, OverseerQuestion } from './record.ts';
+import { originOfTask, titleOfTask } from './task-name.ts';
 
 // Enough for approvers to see why a check fails.
 const FEEDBACK_BYTES = 1_000;
@@ -20,7 +21,9 @@ export function nextAgentStep(agent: AgentRecord): Exclude<NextAgentStep, { do: 
   // An overseer agent answers at the start of the next turn.
   const isOverseen = asking?.about === 'clarified plan' && spec.stage.agent.budget.overseerAgent !== undefined;
   if (asking !== undefined && !isOverseen) return createQuestionStep(agent, asking);
-  if (hasWorked) return { do: 'finish' };
+  // Only a delivery leaves a proposal open after the turn.
+  const awaits = agent.coding && agent.program?.waitsFor.at(-1);
+  if (hasWorked) return { do: 'finish', ...omitUndefined({ awaits }) };
   const turn = createTurn(agent, phase === 'PLAN' ? 'PLAN' : 'EXECUTE');
   return resumeAt === undefined ? { do: 'take a turn', turn } : { do: 'wait', untilMs: Date.parse(resumeAt), turn };
 }
@@ -63,21 +66,28 @@ function createQuestionRequest(agent: AgentRecord, question: PendingQuestion): A
       `Stage ${stage.name} has no approvers for a question of agent ${id}. Set ${field} in the pipeline.`,
     );
   }
-  const { title, ...about } = describeQuestion(agent, question);
+  const { title, context, ...about } = describeQuestion(agent, question);
   const known = { requester, actingAgent: id, run, stage: stage.name };
-  return { context: {}, ...settings, ...about, ...known, title: settings.title ?? title };
+  return {
+    ...settings,
+    ...about,
+    ...known,
+    title: settings.title ?? title,
+    context: { ...context, ...originOfTask(agent) },
+  };
 }
 
 function findApprovers({ spec }: AgentRecord, question: PendingQuestion): Asked | undefined {
   const { plan, agent } = spec.stage;
   if (question.about === 'plan') return plan?.approval;
-  if (question.about === 'budget' || question.about === 'login') return overseerOf(spec);
-  return approvalForFinding(agent.budget, question.about === 'finding' ? question.category : undefined);
+  if (question.about === 'budget' || question.about === 'login' || question.about === 'answer') return overseerOf(spec);
+  const category = question.about === 'finding' ? question.category : undefined;
+  return approvalForFinding(agent.budget, category) ?? (category === 'base' ? overseerOf(spec) : undefined);
 }
 
 type Asked = Pick<ApprovalRequestInput, 'approvers' | 'rule'> & { readonly title?: string | undefined };
 
-/** Returns who answers an agent's questions about budget, login and calls. */
+/** Returns who answers an agent's questions about budget, login and calls, and who reads its answers. */
 export function overseerOf({ stage, requester }: AgentRunInput): Asked {
   return stage.agent.budget.overseer ?? { approvers: [{ id: requester }], rule: { requesterMayDecide: true } };
 }
@@ -95,18 +105,31 @@ function describeQuestion(
       if (agent.coding !== undefined) {
         const payload = { plan: question.plan['text'] ?? '' };
         const action = { kind: 'plan', target: { run, stage: stage.name }, payload };
-        const title = toValidTitle(`Plan for: ${stage.agent.objective.trim().split('\n')[0]}`);
-        return { title, action, editable: ['plan'] };
+        return { title: titleOfTask(agent, 'Plan for: '), action, editable: ['plan'] };
       }
       return {
         title: `Plan of ${id} for stage ${stage.name}`,
         action: { kind: 'plan', target: { run, stage: stage.name }, payload: { plan: question.plan } },
         context: plan === undefined ? {} : { changedSinceApproved: diffPlans(plan, question.plan) },
       };
+    case 'answer':
+      return {
+        title: titleOfTask(agent, 'Answer to: '),
+        // A repeated answer is another action than the one that got a reply.
+        action: {
+          kind: 'answer',
+          target: { ...target, round: agent.round ?? 1 },
+          payload: { answer: agent.answer ?? '' },
+        },
+      };
     case 'finding': {
       const { about: _about, title, ...more } = question;
+      const isAboutBase = agent.coding !== undefined && question.category === 'base';
       return {
-        title: truncate(`May ${id} continue? Finding: ${title}`, 200),
+        title: truncate(
+          isAboutBase ? `${title}. Start the agent anyway?` : `May ${id} continue? Finding: ${title}`,
+          200,
+        ),
         action: { kind: 'finding', target, payload: { title, ...more } },
       };
     }
@@ -123,17 +146,19 @@ function describeQuestion(
       const { budget, used, newLimit } = payload;
       const { feedback } = agent;
       const isStuck = budget === 'maxRounds' && feedback !== undefined;
+      const diff = findUnfinishedChange(agent)?.diff;
       return {
         title: `${id} has used ${formatAmount(budget, used)}. Allow up to ${formatAmount(budget, newLimit)}?`,
-        action: { kind: 'budget', target, payload },
+        action: { kind: 'budget', target, payload: { ...payload, ...(diff && { artifacts: [diff] }) } },
         editable: ['newLimit'],
         context: isStuck ? { ...feedback, message: keepLastBytes(feedback.message, FEEDBACK_BYTES) } : {},
       };
     }
     case 'login': {
-      const { about: _about, ...payload } = question;
+      const { about: _about, isKey, ...payload } = question;
+      const problem = isKey === true ? 'The signing key is locked' : `${id} is not logged in`;
       return {
-        title: `${id} is not logged in. Run "${question.command}", then approve to continue`,
+        title: toValidTitle(`${problem}. Run "${question.command}", then approve to continue`),
         action: { kind: 'login', target, payload },
       };
     }

@@ -1,7 +1,8 @@
 import type { AgentRunInput, AgentStatus, Revocation, StoredArtifact } from '../../contract/agent/agent.ts';
-import type { Base } from '../../contract/agent/change.ts';
+import type { Base, Conventions } from '../../contract/agent/change.ts';
 import type { Plan } from '../../contract/agent/plan.ts';
 import type { Usage } from '../../contract/agent/usage.ts';
+import type { Artifact } from '../../contract/run/run.ts';
 import type { Conduct } from './conduct.ts';
 import type { Phase } from './phase.ts';
 
@@ -53,6 +54,15 @@ export interface AgentRecord {
   readonly reviewed?: readonly string[];
   /** Set if the checks of this round have passed, so that a restart does not run them again. */
   readonly isVerified?: true;
+  /** The latest commit that reached VERIFY, with the digest of its bundle. */
+  readonly lastChange?: {
+    readonly round: number;
+    readonly commit: string;
+    readonly bundle: string;
+    readonly diff: Artifact;
+  };
+  /** The last message of a coding agent whose latest turn changed no file. */
+  readonly answer?: string;
   readonly usage?: Usage;
   /** The limits of the stage's budget that people have raised. */
   readonly raisedLimits?: Readonly<Partial<Record<BudgetName, number>>>;
@@ -77,13 +87,19 @@ export interface Feedback {
 
 export interface CodingState {
   readonly base: Base;
+  /** Undefined in records of earlier releases. */
+  readonly conventions?: Conventions;
   /** The folder of the clone. */
   readonly tree: string;
   /** The digest of the clone's files after the set-up. */
   readonly startDigest: string;
   /** The rules file of the user's checkout at the start, as JSON. The agent cannot change this copy. */
   readonly rules: string;
-  /** How many turns in a row have ended because the provider did not answer. */
+  /** The titles of the checks that failed before the agent started. */
+  readonly failsOnBase?: readonly string[];
+  /** The last message of a turn whose commit waits for a locked signing key. */
+  readonly unsigned?: string;
+  /** How many turns in a row have ended because the provider did not answer, or had a usage limit. */
   readonly outages?: number;
   /** The requests about calls, which end with the turn. */
   readonly callRequests?: readonly string[];
@@ -117,8 +133,10 @@ export type PendingQuestion =
       readonly limit: number;
       readonly newLimit: number;
     }
-  /** The client's provider refuses its login. */
-  | { readonly about: 'login'; readonly error: string; readonly command: string }
+  /** The client's provider refuses its login, or the signing key is locked. */
+  | { readonly about: 'login'; readonly error: string; readonly command: string; readonly isKey?: true }
+  /** A coding agent has answered or asked, and changed no file. The record has its text. */
+  | { readonly about: 'answer' }
   /** The agent repeated one error. `outputs` are its results until then. */
   | { readonly about: 'clarified plan'; readonly reason: string; readonly outputs: readonly string[] };
 
@@ -149,4 +167,10 @@ export function isAgentClosed(agent: AgentRecord): boolean {
 /** Returns whether the agent is neither stopped nor waiting for people. */
 export function isAgentWorking(agent: AgentRecord): boolean {
   return !isAgentClosed(agent) && agent.asking === undefined;
+}
+
+/** Returns the commit of the round that has just ended, if its agent asks for more rounds. */
+export function findUnfinishedChange({ asking, lastChange, round = 1 }: AgentRecord): AgentRecord['lastChange'] {
+  const isOutOfRounds = asking?.about === 'budget' && asking.budget === 'maxRounds';
+  return isOutOfRounds && lastChange?.round === round - 1 ? lastChange : undefined;
 }

@@ -39,6 +39,13 @@ export function applyRequestedChanges(changing: AgentLifecycle, draftId: string,
   startRound(changing, { cause: 'review', message });
 }
 
+/** Starts a round with the reply to an agent's answer. The agent's next request will have the id `nextRequestId`. */
+export function applyReply(changing: AgentLifecycle, message: string, nextRequestId: string): void {
+  const { asking: _answered, ...agent } = changing.agent;
+  changing.agent = { ...agent, requestId: nextRequestId };
+  startRound(changing, { cause: 'review', message });
+}
+
 /** Returns the work to the agent. After the last round, people are asked whether the agent gets more. */
 export function startRound(changing: AgentLifecycle, feedback: Feedback, message = feedback.message): void {
   if (isAgentClosed(changing.agent)) return;

@@ -28,7 +28,7 @@ export interface CodingAgentCallRequest {
   readonly reason?: string;
   /** Why people decide despite the rules, such as a changed definition of the tool. */
   readonly concern?: string;
-  /** Whether an approver has allowed the same call until the session ends. */
+  /** Whether an approver has allowed the same call, or for MCP the tool, until the session ends. */
   readonly isForSession: boolean;
 }
 
@@ -49,7 +49,7 @@ export function readCodingAgentCall({
     tool: asText(action.target['tool']) ?? 'tool',
     isFromHook: program !== undefined,
     why: explainRule(rule, because),
-    ...(program === undefined ? { input: action.payload, isForSession: false } : readHookInput(action.payload)),
+    ...(program === undefined ? readToolInput(action.payload, context) : readHookInput(action.payload)),
     ...omitUndefined({
       session,
       folder: asText(action.target['folder']),
@@ -57,6 +57,15 @@ export function readCodingAgentCall({
       concern: asText(context['concern']),
     }),
   };
+}
+
+function readToolInput(
+  payload: JsonObject,
+  { offersSession, session }: JsonObject,
+): Pick<CodingAgentCallRequest, 'input' | 'isForSession'> {
+  if (offersSession !== true) return { input: payload, isForSession: false };
+  const { [ALLOWED_FOR]: allowedFor, ...input } = payload;
+  return { input, isForSession: allowedFor === session };
 }
 
 function readHookInput(payload: JsonObject): Pick<CodingAgentCallRequest, 'command' | 'input' | 'isForSession'> {
@@ -110,12 +119,13 @@ export function splitConcern(concern: string): { readonly sentence: string; read
     : { sentence: concern.slice(0, start), diff: concern.slice(start + 1) };
 }
 
-/** Returns the edit that allows the same call until its session ends, or undefined if the request does not offer it. */
+/** Returns the edit that allows a hook's call or an MCP tool until the session ends, if the request offers it. */
 export function createAllowForSessionEdit(
   item: Pick<InboxItem, 'kind' | 'action' | 'context' | 'editable'>,
 ): Readonly<Record<string, string>> | undefined {
   const { session, isFromHook = false } = readCodingAgentCall(item) ?? {};
-  return session !== undefined && isFromHook && item.editable.includes(ALLOWED_FOR)
+  const isOffered = isFromHook || item.context['offersSession'] === true;
+  return session !== undefined && isOffered && item.editable.includes(ALLOWED_FOR)
     ? { [ALLOWED_FOR]: session }
     : undefined;
 }

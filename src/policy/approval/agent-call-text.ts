@@ -24,7 +24,12 @@ export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (rea
     ['folder', folder === undefined ? undefined : escapeControls(folder)],
     ['reason', reason === undefined ? undefined : `| ${escapeControls(reason)}`],
     ['session', session === undefined ? undefined : `mandate show ${quoteSession(session)}`],
-    ['allowed', isForSession ? 'an approver has allowed this call until the session ends' : undefined],
+    [
+      'allowed',
+      isForSession
+        ? `an approver has allowed this ${call.isFromHook ? 'call' : 'tool'} until the session ends`
+        : undefined,
+    ],
   ];
 }
 

@@ -27,6 +27,8 @@ import { requestStatusText } from './request-state.ts';
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;
 
+const TAKEN_BACK = 'the approval was taken back';
+
 type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
 
 /** Changes one question and collects the resulting facts and notifications. */
@@ -149,6 +151,27 @@ export class ApprovalLifecycle {
     this.transition(rejectLikeEarlierRequest(earlier, this.approval, nowMs));
   }
 
+  /** Turns an approval into a rejection by one of the people who gave it. */
+  takeBack(
+    { by, decisionId, reason }: { by: string; decisionId: string; reason?: string | undefined },
+    atMs: number,
+  ): void {
+    const { approval } = this;
+    const vote = { by, decisionId, reason: reason === undefined ? TAKEN_BACK : `${TAKEN_BACK}: ${reason}` };
+    this.addFact('approval.taken_back', { by, digest: approval.digest, ...omitUndefined({ reason }) });
+    const next: ApprovalState = {
+      ...approval,
+      status: 'rejected',
+      endedAtMs: atMs,
+      approvals: approval.approvals.filter((each) => each.by !== by),
+      rejections: [...approval.rejections, { ...vote, atMs }],
+      accepted: [...approval.accepted, { decision: { ...vote, verdict: 'reject', digest: approval.digest }, atMs }],
+    };
+    this.question = { ...this.question, approval: next };
+    // Channels update the message that said "approved".
+    this.addNotification('approval_ended', [], `${this.question.subject.title}: ${requestStatusText(next)}.`);
+  }
+
   /** Cancels the request, if it is open. */
   cancel(nowMs: number): void {
     this.transition(cancelRequest(this.approval, nowMs));
@@ -164,6 +187,9 @@ export class ApprovalLifecycle {
           decisionId: `${vote.by}/${at}`,
           atMs: Date.parse(at),
         }));
+    // An approval that the backup has may have been taken back since.
+    if (this.approval.status === 'approved' && status === 'rejected')
+      this.question = { ...this.question, approval: { ...this.approval, status: 'pending' } };
     this.transition({
       ...this.approval,
       ...omitUndefined({ default: applied as ApprovalState['default'] }),

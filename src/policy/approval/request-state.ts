@@ -1,5 +1,6 @@
 import type { ApprovalRequest, DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApproverList, Verdict } from '../../contract/approval/terms.ts';
+import type { CallRecord } from '../call/logged-call.ts';
 import type { DraftState } from '../dispatch/draft-state.ts';
 import type { ApprovalState } from './state.ts';
 import type { GrantedPromotion } from '../../contract/agent/trust.ts';
@@ -64,10 +65,12 @@ export interface RequestChanges {
   readonly refusedProofs: { readonly proof: string; readonly answer: DecisionAnswer }[];
   readonly standingApprovals: GrantedStandingApproval[];
   readonly promotions: GrantedPromotion[];
+  /** The arguments and facts of a tool call. */
+  readonly judged: CallRecord[];
 }
 
 export function createEmptyChanges(): RequestChanges {
-  return { facts: [], notices: [], refusedProofs: [], standingApprovals: [], promotions: [] };
+  return { facts: [], notices: [], refusedProofs: [], standingApprovals: [], promotions: [], judged: [] };
 }
 
 export function appendChanges(target: RequestChanges, added: RequestChanges): void {
@@ -76,6 +79,7 @@ export function appendChanges(target: RequestChanges, added: RequestChanges): vo
   target.refusedProofs.push(...added.refusedProofs);
   target.standingApprovals.push(...added.standingApprovals);
   target.promotions.push(...added.promotions);
+  target.judged.push(...added.judged);
 }
 
 /** Returns whether a decision can still change the request. */

@@ -1,6 +1,8 @@
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { formatReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Json } from '../../contract/json.ts';
+import { factRows } from '../call/fact-rows.ts';
 import { toEscapedJson, formatTwoColumns, escapeControls } from '../plain-text.ts';
 import { hasRequestedChanges } from '../review/requested-changes.ts';
 import { quoteLines, valuesText } from '../review/values-text.ts';
@@ -25,9 +27,11 @@ export interface PlaceInRun {
  * line. `timeText` formats times for the reader.
  */
 export function requestText(item: InboxItem, timeText: (iso: string) => string, placeInRun: PlaceInRun = {}): string {
-  const { barred, groups, editable } = item;
+  const { barred, groups } = item;
   const { nonDelegable } = item.context;
   const call = readCodingAgentCall(item);
+  const offersSession = call?.isFromHook === true || item.context['offersSession'] === true;
+  const editable = item.editable.filter((name) => !offersSession || name !== ALLOWED_FOR);
   const deciders = item.approvers
     .filter((id) => !barred.includes(id))
     .map(escapeControls)
@@ -40,13 +44,10 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
     ['WARNING', nonDelegable === undefined ? undefined : restrictedEffectsWarning(nonDelegable, item.digest)],
     isOpen(item) ? ['may decide', `${deciders}; needed: ${missingVotesText(item)}`] : ['asked', deciders],
     ['groups', groups.length === 0 ? undefined : groups.map(escapeControls).join(', ')],
-    [
-      'editable',
-      editable.length === 0 || call?.isFromHook === true ? undefined : editable.map(escapeControls).join(', '),
-    ],
+    ['editable', editable.length === 0 ? undefined : editable.map(escapeControls).join(', ')],
     [
       'edited',
-      item.digests.length === 1 || call?.isFromHook === true
+      item.digests.length === 1 || (offersSession && editable.length === 0)
         ? undefined
         : `an approver has edited the action; its first digest was ${item.digests[0] ?? ''}`,
     ],
@@ -62,9 +63,14 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
 
 type Rows = readonly (readonly [string, string | undefined])[];
 
-function codingAgentCallRequestRows({ requestId, requester }: InboxItem, call: CodingAgentCallRequest): Rows {
+function codingAgentCallRequestRows(
+  { requestId, requester, facts, context }: InboxItem,
+  call: CodingAgentCallRequest,
+): Rows {
+  const elsewhere: Rows = context['hasFacts'] === true ? [['facts', "see the request on Mandate's page"]] : [];
   return [
     ...codingAgentCallRows(call),
+    ...(facts === undefined ? elsewhere : factRows(facts)),
     ['request', escapeControls(requestId)],
     ['requester', escapeControls(requester)],
   ];

@@ -1,4 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { parseReversibility, getReversibility } from '../../contract/dispatch/kinds.ts';
 import type { Reversibility } from '../../contract/dispatch/kinds.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
@@ -17,12 +18,19 @@ export function findActionReversibility({
   requestId,
   workflowId,
 }: Asked): Reversibility | undefined {
-  // The rule that asks about the call of a hook says whether it can be undone.
-  const known = isHookCall(action) ? undefined : getReversibility(action.kind);
+  // The rule that asks about a call says whether it can be undone.
+  const known = action.kind === TOOL_CALL ? undefined : getReversibility(action.kind);
   if (known !== undefined) return known;
   const { undo } = context;
   // Other programs write the context of their requests themselves, so it is not trusted.
   const recorded =
     workflowId === actionWorkflowId(requestId) && typeof undo === 'string' ? parseReversibility(undo) : undefined;
-  return recorded ?? (irreversible ? { possible: 'no', how: 'The requester says so.' } : undefined);
+  const how = action.kind === TOOL_CALL ? 'The rules say so.' : 'The requester says so.';
+  return recorded ?? (irreversible ? { possible: 'no', how } : undefined);
+}
+
+/** Returns whether an action is irreversible, or is the call of a tool that no line declares reversible. */
+export function mayBeIrreversible(item: Asked): boolean {
+  const isOfTool = item.action.kind === TOOL_CALL && !isHookCall(item.action);
+  return item.irreversible || (isOfTool && findActionReversibility(item)?.possible !== 'yes');
 }

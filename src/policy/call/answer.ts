@@ -2,14 +2,21 @@ import type { CallAnswer } from '../../contract/call/call.ts';
 import type { Json } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
-import { currentAction } from '../dispatch/draft-state.ts';
 import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';
-import { findEdits, getTool } from './call-request.ts';
+import { findEdits, getArguments, getTool } from './call-request.ts';
 import type { CallRequest } from './call-request.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 
 const AGAIN = 'Continue with other work, and make exactly the same call again later.';
+const AFTER_UNKNOWN =
+  'It may have had an effect, so it is not repeated until a person has checked. If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
+
+export const NO_CONTEXT = {
+  status: 'failed',
+  message:
+    'Not executed: the facts for checking this call could not be looked up. Make the same call again later, or tell the user. Do not try to do the same in another way.',
+} as const satisfies CallAnswer;
 
 /** Returns how an action stands, for a call that does not claim it. `result` is the stored result of its tool. */
 export function describeCall(request: CallRequest, callId: string, result?: Json): CallAnswer {
@@ -37,7 +44,8 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
       return {
         status: 'unknown',
         ...action,
-        message: `It is not known whether this call took effect (action ${id}). A person will check. Do not try to do the same in another way.`,
+        error: draft.error ?? '',
+        message: `It is not known whether this call took effect (action ${id}): ${error} ${AFTER_UNKNOWN}`,
       };
     case 'completed':
       return {
@@ -64,7 +72,7 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
 export function describeConflict({ requestId: id, draft }: CallRequest): CallAnswer {
   const its = isErased(draft.call)
     ? '. Retention has removed them.'
-    : `: ${truncate(JSON.stringify(currentAction(draft).payload), 1_000)}`;
+    : `: ${truncate(JSON.stringify(getArguments(draft)), 1_000)}`;
   const state = draft.status === 'completed' ? 'was already executed' : 'was already requested';
   const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id})${its}`;
   return { status: 'conflict', id, message };

@@ -1,3 +1,4 @@
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
@@ -44,12 +45,38 @@ export function getTool({ request }: DraftState): string {
 
 /** Returns the arguments that approvers have changed, or undefined if there are none. */
 export function findEdits(draft: DraftState): JsonObject | undefined {
-  if (draft.edited === undefined) return undefined;
-  const proposed = new Map(Object.entries(draft.request.action.payload));
-  const edits = Object.entries(currentAction(draft).payload).filter(
-    ([name, value]) => !proposed.has(name) || digestOf(value) !== digestOf(proposed.get(name) ?? null),
+  const edits = draft.edited && findChanges(draft.request.action.payload, getArguments(draft));
+  return draft.call?.edits === undefined ? edits : { ...draft.call.edits, ...edits };
+}
+
+/** Returns the arguments of `after` that differ from those of `before`, or undefined if there are none. */
+export function findChanges(before: JsonObject, after: JsonObject): JsonObject | undefined {
+  const changes = Object.entries(after).filter(
+    ([name, value]) => !Object.hasOwn(before, name) || digestOf(value) !== digestOf(before[name] ?? null),
   );
-  return edits.length === 0 ? undefined : Object.fromEntries(edits);
+  return changes.length === 0 ? undefined : Object.fromEntries(changes);
+}
+
+/** Returns the arguments that the tool gets. An approval for the session is stored as an edit, but is none of them. */
+export function getArguments(draft: DraftState): JsonObject {
+  const { payload } = currentAction(draft);
+  if (draft.call?.offersSession !== true) return payload;
+  const { [ALLOWED_FOR]: _session, ...input } = payload;
+  return input;
+}
+
+/** Returns the digest that an action has for a caller's arguments, if it was requested with them. */
+export function digestAsRequested({ request, call }: CallDraft, input: JsonObject): string {
+  return digestOf({ ...request.action, payload: { ...input, ...call.edits } });
+}
+
+/** Returns whether approvers have allowed the tool of an action for the rest of its session. */
+export function isSessionGrant({ call, edited }: CallDraft): boolean {
+  return call.offersSession === true && edited?.payload[ALLOWED_FOR] === call.sessionId;
+}
+
+export function toGrantKey(sessionId: string, tool: string): string {
+  return digestOf([sessionId, tool]);
 }
 
 /** Returns the time at which the outcome of a claimed call becomes unknown. */

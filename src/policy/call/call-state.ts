@@ -1,4 +1,5 @@
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
+import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
@@ -32,6 +33,22 @@ export interface CallState {
   readonly serverTool?: ServerTool | undefined;
   /** Set if the rules that an operator applies restrict the call, beside those of its folder. */
   readonly followsApplied?: true | undefined;
+  /** The digest of the facts by which the call was last judged. The facts themselves are stored apart. */
+  readonly contextDigest?: string | undefined;
+  /** The approvers' changes in an earlier request, which the arguments of this action already contain. */
+  readonly edits?: JsonObject | undefined;
+  /** When an equal call was executed, if people decide about each repetition. */
+  readonly doneAt?: string | undefined;
+  /** Set if approvers can allow the tool for the rest of the session. */
+  readonly offersSession?: true | undefined;
+  /** Set by the claim if the deciding line says that the call can be undone. */
+  readonly isReversible?: true | undefined;
+  /** Set by the claim of changed arguments: the digest that calls with these arguments share. */
+  readonly editedIdentity?: string | undefined;
+  /** Set by the claim if no other action may execute the same arguments. */
+  readonly isSole?: true | undefined;
+  /** The digest of the attempt that has learned that the action ended without a claim. */
+  readonly toldTo?: string;
   /** The digest of the attempt that has claimed the call. */
   readonly holder?: string | undefined;
   /** How often the holder has asked for its claim again. */

@@ -4,6 +4,10 @@ import type { CallRequest } from './call-request.ts';
 export interface Seeker {
   readonly callId: string;
   readonly repeatable: boolean;
+  /** The digest of the call's attempt. */
+  readonly holder?: string | undefined;
+  /** Set if the call id can be that of an earlier call, whose action must then not fail this one too. */
+  readonly mayReuseId?: boolean | undefined;
   /** The action for which the call has waited so far. */
   readonly joinedId: string | undefined;
   /** Returns whether the approval or rejection of an action applies to this call. */
@@ -44,5 +48,7 @@ function answers(request: CallRequest, seeker: Seeker): boolean {
   if (status === 'approved' || isRejectedByPeople(request)) return seeker.isDecidedFor(request);
   if (status === 'executing' || status === 'completed') return !seeker.repeatable || isOwn(request, seeker);
   // Each call learns once that its action ended without an effect.
-  return isOwn(request, seeker) || request.requestId === seeker.joinedId;
+  if (request.requestId === seeker.joinedId) return true;
+  const informed = call.holder ?? call.toldTo;
+  return isOwn(request, seeker) && (seeker.mayReuseId !== true || informed === undefined || informed === seeker.holder);
 }

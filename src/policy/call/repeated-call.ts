@@ -69,10 +69,11 @@ function toSubject({ tool, input, command }: RepeatedCall): JsonObject {
   return command === undefined ? { tool: toToolSubject(tool), input } : { input };
 }
 
-/** Allowing a hook's call for the rest of its session is no objection, although it is stored as an edit. */
-function hasObjection({ approval }: ApprovalQuestion, call: RepeatedCall | undefined): boolean {
+/** Allowing a call for the rest of its session is no objection, although it is stored as an edit. */
+function hasObjection({ approval, subject }: ApprovalQuestion, call: RepeatedCall | undefined): boolean {
+  const offersSession = call?.isFromHook === true || subject.context['offersSession'] === true;
   return approval.accepted.some(
     ({ decision: { verdict, edits = {} } }) =>
-      verdict === 'reject' || Object.keys(edits).some((name) => name !== ALLOWED_FOR || call?.isFromHook !== true),
+      verdict === 'reject' || Object.keys(edits).some((name) => name !== ALLOWED_FOR || !offersSession),
   );
 }

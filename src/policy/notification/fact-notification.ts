@@ -5,6 +5,7 @@ import type { NewNotification, NotificationClass, Notification } from '../../con
 import { isViolationType } from '../agent/violation.ts';
 import { resumeCommand } from '../pause.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';
+import { combineDenials, createDenialNotification } from './denials.ts';
 
 const REFUSED_APPROVERS: ReadonlySet<string> = new Set<Refusal>(['NotAnApprover', 'SelfApproval']);
 
@@ -12,7 +13,8 @@ const REFUSED_APPROVERS: ReadonlySet<string> = new Set<Refusal>(['NotAnApprover'
  * Returns the notification to operators for a ledger entry, or undefined. Their own orders, and consequences of events
  * that have a notification already, are `low`.
  */
-export function createNotificationForFact({ type, run, agent, body }: LedgerFact): NewNotification | undefined {
+export function createNotificationForFact(fact: LedgerFact): NewNotification | undefined {
+  const { type, run, agent, body } = fact;
   const readFactField = (field: string): string => (typeof body[field] === 'string' ? body[field] : '');
   const who = `Agent ${agent ?? 'unknown'} of run ${run}`;
   // Large or untrusted details stay in the ledger.
@@ -76,6 +78,9 @@ export function createNotificationForFact({ type, run, agent, body }: LedgerFact
         'medium',
         'An executor is running again and executes approved actions.',
       );
+    case 'call.denied':
+    case 'agent.event':
+      return createDenialNotification(fact);
     case 'limit.near':
       return createNotification('limit_near', 'medium', readFactField('message'));
     case 'pause.lasting':
@@ -154,6 +159,7 @@ export function combineNotifications(
   laterNotifications: readonly Notification[],
   total: number,
 ): Notification {
+  if (first.class === 'calls_denied') return combineDenials(first, laterNotifications, total);
   if (total === 1) return first;
   return {
     ...first,

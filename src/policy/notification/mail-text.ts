@@ -111,6 +111,7 @@ export function operatorAlertMail({ class: its, severity, run, agent, message, d
   ]);
   const lists = [
     ...createTitledList('Later notifications', details['others']),
+    ...createTitledList('Denied calls', details['calls']),
     ...createTitledList('Report', details['report']),
   ];
   const text = [escapeControls(message), ...lists, about];

@@ -113,11 +113,11 @@ export function inferExpressionType(text: string, names: TemplateContext): TypeR
   }
 }
 
-/** Returns the members of a variable that a valid expression reads or tests, such as `amount` for `input.amount`. */
-export function listMembers(text: string, variable: string): string[] {
-  const collect = (node: ASTNode): string[] => {
-    const [first, member] = readNamePath(node) ?? [];
-    return first === variable && member !== undefined ? [member] : listChildNodes(node.args).flatMap(collect);
+/** Returns the paths below a variable that a valid expression reads or tests: `['to', 'id']` for `input.to.id`. */
+export function listPaths(text: string, variable: string): string[][] {
+  const collect = (node: ASTNode): string[][] => {
+    const [first, ...path] = readNamePath(node) ?? [];
+    return first === variable ? [path] : listChildNodes(node.args).flatMap(collect);
   };
   return collect(language.parse(text).ast);
 }

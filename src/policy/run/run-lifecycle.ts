@@ -165,7 +165,7 @@ export class RunLifecycle {
       its?.kind === 'agent' ? { ...said, originalObjective: its.agent.objective } : said,
       agentId,
     );
-    const mayRestart = its?.kind === 'agent' && its.agent.repeatable;
+    const mayRestart = its?.kind === 'agent' && (its.agent.repeatable || its.agent.adapter !== 'command');
     return {
       outcome: 'accepted',
       message: describeInstructionDelivery({ agentId, stage, isAtWork: status === 'running', mayRestart }),

@@ -1,4 +1,4 @@
-import { isReservedVariableName, RESERVED_NAMES_MESSAGE } from '../../contract/agent/agent.ts';
+import { isOwnSetting, isReservedVariableName, RESERVED_NAMES_MESSAGE } from '../../contract/agent/agent.ts';
 import type { Fault } from '../../contract/issues.ts';
 import { createFault } from '../../contract/issues.ts';
 import type { Json } from '../../contract/json.ts';
@@ -169,7 +169,8 @@ function validateAgentStage(stage: AgentStage, path: Path, names: TemplateContex
   const overseer = [...path, 'agent', 'budget', 'overseerAgent'];
   return [
     ...validateAdapter(stage, path),
-    ...findReservedEnvironmentNames(agent, [...path, 'agent']),
+    // A coding agent gets the variables of a database only from the shell of `mandate do`, never from its worker.
+    ...findReservedEnvironmentNames(agent, [...path, 'agent'], agent.adapter === 'command' ? undefined : isOwnSetting),
     ...(overseerAgent === undefined ? [] : findReservedEnvironmentNames(overseerAgent, overseer)),
     ...(overseerAgent?.id === agent.id
       ? [
@@ -205,13 +206,18 @@ function validateAdapter({ agent, repository }: AgentStage, path: Path): Fault[]
   return [
     ...(agent.command.length === 0 ? [createFault([...path, 'agent', 'command'], 'is missing')] : []),
     ...(repository === undefined ? [] : [createFault([...path, 'repository'], onlyCoding)]),
+    ...(agent.model === undefined ? [] : [createFault([...path, 'agent', 'model'], onlyCoding)]),
     ...limits.map((name) => createFault([...path, 'agent', 'budget', name], onlyCoding)),
   ];
 }
 
-function findReservedEnvironmentNames({ environment }: Pick<AgentSpec, 'environment'>, path: Path): Fault[] {
+function findReservedEnvironmentNames(
+  { environment }: Pick<AgentSpec, 'environment'>,
+  path: Path,
+  isReserved = isReservedVariableName,
+): Fault[] {
   return environment.flatMap((name, index) =>
-    isReservedVariableName(name)
+    isReserved(name)
       ? [createFault([...path, 'environment', index], `${name} is refused: ${RESERVED_NAMES_MESSAGE}`)]
       : [],
   );

@@ -1,4 +1,5 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
 import { isKnownKind } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalScope } from '../../contract/standing-approval.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
@@ -21,6 +22,8 @@ export function findRepeatScope(item: InboxItem): StandingApprovalScope | undefi
   if (needs['approvals'] !== 1 || votes.length > 0) return undefined;
   const { agent, nonDelegable } = context;
   const { kind } = action;
+  // A project's line cannot make a call reversible for a standing approval.
+  if (kind === TOOL_CALL) return undefined;
   if (!isKnownKind(kind) || (findActionReversibility(item)?.possible ?? 'no') === 'no') return undefined;
   if (typeof agent !== 'string' || runId === undefined || nonDelegable !== undefined) return undefined;
   const target = TargetPattern.safeParse(

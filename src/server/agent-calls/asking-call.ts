@@ -6,16 +6,16 @@ import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
+import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts';
+import type { DefaultApprovers } from '../../policy/approval/default-approvers.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { Hook } from './hook.ts';
 import type { JudgedCall } from './judge-call.ts';
 
-export interface AskingOptions {
+export interface AskingOptions extends DefaultApprovers {
   readonly calls?: AskingDeps['calls'] | undefined;
   readonly store: AskingDeps['store'];
-  /** The person who runs the agents. */
-  readonly user?: string | undefined;
 }
 
 // Clients end a hook after 15 minutes.
@@ -25,11 +25,12 @@ const LONGEST_WAIT_SECONDS = 14 * 60;
 export async function answerAskingCall(
   call: HookCall,
   { decision, rules, judgeAgain }: JudgedCall,
-  { calls, store, user }: AskingOptions,
+  options: AskingOptions,
   hook: Hook,
 ): Promise<string> {
+  const { calls, store } = options;
   if (calls === undefined) throw new Error('This server does not govern the calls of tools.');
-  const approvers = user === undefined ? [] : [{ id: user }];
+  const approvers = listDefaultApprovers(options);
   const needsPeople = decision.verdict === 'ask' && decision.budget === undefined;
   if (needsPeople && (decision.terms?.approvers ?? approvers).length === 0) {
     return formatRefusalAnswer(

@@ -25,6 +25,7 @@ export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallH
   };
   return {
     call: ({ agent, input, connection }) => requireCalls().govern(agent, input, connection),
+    watchCall: ({ agent, input }) => requireCalls().watch(agent, input),
     reportCall: ({ agent, path, input, connection }) => requireCalls().report(agent, path.actionId, input, connection),
     hook({ agent, input, connection }) {
       if (hooks === undefined) throw new MandateError('Unavailable', 'This server does not accept the calls of hooks.');

@@ -10,7 +10,7 @@ import type { AgentOperationName, AnswerOf, InputOf, OPERATIONS, OperationName, 
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { readSeenNames, readRulesView } from '../../rules/view.ts';
+import { readPastCalls, readSeenNames, readRulesView } from '../../rules/view.ts';
 import { mapOrders } from '../../contract/orders.ts';
 import type { Order, OrderName } from '../../contract/orders.ts';
 import { toExportedEntries } from '../../policy/ledger-content.ts';
@@ -190,6 +190,11 @@ export function createApiHandlers(options: ServerOptions): ApiHandlers {
     pauses: () => reads.readPauses(),
     rules: () => readRulesView(store),
     seenNames: () => readSeenNames(store),
+    pastCalls({ caller, input }) {
+      // The calls have the facts of all agents.
+      requirePermission(caller, 'operate', options);
+      return readPastCalls(store, input);
+    },
 
     async ledger({ input: { after, limit, ...filters } }) {
       const rows = await store.ledger.listEntries({ ...filters, afterPosition: after, limit: limit + 1 });

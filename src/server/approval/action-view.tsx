@@ -7,6 +7,7 @@ import { Diff } from './diff.tsx';
 import { ValueWithOptionalEditField } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
+import { Markdown } from './markdown.tsx';
 import { Pairs, Values } from './values.tsx';
 import type { Pair } from './values.tsx';
 
@@ -15,6 +16,8 @@ interface ActionProps {
   readonly who: string;
   /** Whether this is the version of an approver. */
   readonly isEdited?: boolean;
+  /** Whether its text is only read. A text that is sent must be shown literally. */
+  readonly isMarkdown?: boolean;
   readonly edits?: EditableFields | undefined;
 }
 
@@ -23,10 +26,11 @@ const TEXTS = new Map([
   ['github_comment', ['body', 'wants to post']],
   ['social_post', ['text', 'wants to post']],
   ['plan', ['plan', 'asks you to approve this plan']],
+  ['answer', ['answer', 'answers']],
 ]);
 
 /** Shows a comment as text, a command as a command, and other actions as names and values. */
-export function ActionView({ action, who, isEdited = false, edits }: ActionProps): Html {
+export function ActionView({ action, who, isEdited = false, isMarkdown = false, edits }: ActionProps): Html {
   const { kind, payload, target } = action;
   const createCaption = (words: string): string => (isEdited ? `Version of ${who}` : `${who} ${words}`);
   const [textName = '', wish = ''] = TEXTS.get(kind) ?? [];
@@ -35,9 +39,13 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
     return (
       <Quote who={createCaption(wish)}>
         <ValueWithOptionalEditField name={textName} value={text} edits={edits}>
-          <CollapsibleText text={text}>
-            <Paragraphs text={text} />
-          </CollapsibleText>
+          {isMarkdown ? (
+            <Markdown text={text} />
+          ) : (
+            <CollapsibleText text={text}>
+              <Paragraphs text={text} />
+            </CollapsibleText>
+          )}
         </ValueWithOptionalEditField>
         <RemainingMembers target={target} payload={omitMember(payload, textName)} edits={edits} />
       </Quote>
@@ -62,7 +70,7 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       <Quote who={createCaption('wants to change')}>
         <RemainingMembers target={target} payload={omitMember(payload, 'diff')} edits={edits} />
         <ValueWithOptionalEditField name="diff" value={diff} edits={edits}>
-          <Diff files={parseDiff(diff)} />
+          <Diff files={parseDiff(diff)} name={findFileName(action)} />
         </ValueWithOptionalEditField>
       </Quote>
     );
@@ -72,6 +80,11 @@ export function ActionView({ action, who, isEdited = false, edits }: ActionProps
       <ActionMembers target={target} payload={payload} edits={edits} />
     </Quote>
   );
+}
+
+function findFileName({ target, payload }: Action): string | undefined {
+  const { file, path, file_path: snake, filePath: camel } = { ...target, ...payload };
+  return [file, path, snake, camel].find((each) => typeof each === 'string');
 }
 
 type Where = Pick<Action, 'target' | 'payload'> & { readonly edits?: EditableFields | undefined };

@@ -3,10 +3,12 @@ import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import {
   createAllowForSessionEdit,
   sessionPagePath,
   formatShortSessionId,
+  readCodingAgentCall,
 } from '../../policy/approval/agent-call-request.ts';
 import type { CodingAgentCallRequest } from '../../policy/approval/agent-call-request.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
@@ -21,6 +23,8 @@ import type { Pair } from './values.tsx';
 
 interface AgentCallProps {
   readonly call: CodingAgentCallRequest;
+  /** The context of its request. */
+  readonly context: InboxItem['context'];
   readonly isOpen: boolean;
   /** When the session ended. */
   readonly endedAt: string | undefined;
@@ -31,10 +35,10 @@ interface AgentCallProps {
 }
 
 /** Shows a call, why a rule asks, and where it runs. */
-export function RequestedCall({ call, isOpen, endedAt, edits, editor, clock }: AgentCallProps): Html {
+export function RequestedCall({ call, context, isOpen, endedAt, edits, editor, clock }: AgentCallProps): Html {
   const { client, session, folder, why, reason, isForSession } = call;
   const pairs: readonly (Pair | false)[] = [
-    ['Why', escapeMisleadingCharacters(why)],
+    ['Why', <Why why={why} context={context} />],
     folder !== undefined && ['Folder', escapeNonAscii(folder)],
     reason !== undefined && [
       'Its reason',
@@ -62,6 +66,21 @@ export function RequestedCall({ call, isOpen, endedAt, edits, editor, clock }: A
       />
       <Pairs pairs={pairs.filter((pair) => pair !== false)} />
     </section>
+  );
+}
+
+/** Shows why a call asks, with the deciding line of the rules file if the request has it. */
+function Why({ why, context }: { why: string; context: InboxItem['context'] }): Html {
+  const { because, line, lineText } = context;
+  if (typeof lineText !== 'string') return escapeMisleadingCharacters(why);
+  return (
+    <>
+      {typeof because === 'string' && escapeMisleadingCharacters(capitalizeFirstLetter(because))}
+      <pre class="excerpt">
+        {typeof line === 'number' && <small>Line {line} of the rules</small>}
+        <code>{escapeMisleadingCharacters(lineText)}</code>
+      </pre>
+    </>
   );
 }
 
@@ -121,16 +140,27 @@ interface SessionOptionProps {
 export function RepeatCallOption({ item, hasSessionEnded = false, isChecked = false }: SessionOptionProps): Html {
   const edit = createAllowForSessionEdit(item);
   if (edit === undefined || hasSessionEnded) return <></>;
+  const { isFromHook, tool = '' } = readCodingAgentCall(item) ?? {};
   return (
     <label class="check">
       <input type="checkbox" name={`edit.${ALLOWED_FOR}`} value={edit[ALLOWED_FOR]} checked={isChecked} data-session />
-      <span>
-        Allow the same for the rest of this session
-        <small>
-          Until the session ends, the agent can repeat exactly this call without asking. Other calls still need an
-          approval.
-        </small>
-      </span>
+      {isFromHook === true ? (
+        <span>
+          Allow the same for the rest of this session
+          <small>
+            Until the session ends, the agent can repeat exactly this call without asking. Other calls still need an
+            approval.
+          </small>
+        </span>
+      ) : (
+        <span>
+          Allow this tool for the rest of the session
+          <small>
+            Until the session ends, the agent can call {escapeNonAscii(tool)} with any arguments without asking. Denying
+            rules still apply.
+          </small>
+        </span>
+      )}
     </label>
   );
 }

@@ -1,13 +1,17 @@
 import type { PropsWithChildren } from 'hono/jsx';
+import type { AgentTrust } from '../../contract/agent/trust.ts';
+import { listKindNames } from '../../contract/dispatch/kinds.ts';
+import type { LimitView } from '../../contract/dispatch/limits.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import type { PauseView } from '../../contract/pause.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { describePausedScope } from '../../policy/pause.ts';
-import type { Store } from '../../store/open.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { agentPath } from '../record/agents.tsx';
+import type { ServerOptions } from '../routes.ts';
 import { requestPath, summarizeRequest } from './request-summary.ts';
 import { findApprovalRequest } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
@@ -16,16 +20,27 @@ import type { FoundRequest } from './requests.tsx';
 export interface Alarms {
   readonly gap: Gap | undefined;
   readonly pauses: readonly PauseView[];
+  readonly breakers: readonly LimitView[];
+  /** Agents and sessions that were revoked in the last day. */
+  readonly revoked: readonly AgentTrust[];
   /** Open requests whose approvers no notification has reached. */
   readonly undelivered: readonly FoundRequest[];
 }
 
 const MAX_SHOWN = 3;
+// A revocation lasts, but it is news only at first.
+const REVOKED_MS = 86_400_000;
 
-export async function loadAlarmsExceptGlobalStop(store: Store): Promise<Alarms> {
-  const [gap, pauses, ids] = await Promise.all([
+export async function loadAlarmsExceptGlobalStop({
+  store,
+  limits,
+}: Pick<ServerOptions, 'store' | 'limits'>): Promise<Alarms> {
+  const now = new Date().toISOString();
+  const [gap, pauses, layers, revoked, ids] = await Promise.all([
     store.gaps.get(),
     store.pauses.list(),
+    store.limits.listActiveLimits({ limits, perAgent: limits?.perAgent, tools: listKindNames(), now }),
+    store.overview.listRevoked(new Date(Date.parse(now) - REVOKED_MS).toISOString()),
     // Loads more than are shown, because another channel may have reached the approvers of some requests.
     store.requestPages.listUnnotifiedIds(MAX_SHOWN * 3),
   ]);
@@ -34,17 +49,24 @@ export async function loadAlarmsExceptGlobalStop(store: Store): Promise<Alarms> 
     gap,
     // Every page already shows a global stop.
     pauses: pauses.filter(({ scope }) => scope !== 'everything'),
+    breakers: layers.filter(({ layer, state }) => layer === 'breaker' && ['open', 'probing'].includes(state)),
+    revoked,
     undelivered: found.flatMap((each) => (each?.item.undelivered === undefined ? [] : [each])),
   };
 }
 
-/** Shows a gap, unknown outcomes, pauses and undelivered requests. */
+export function countAlarms({ gap, pauses, breakers, revoked, undelivered }: Alarms, { counts }: Viewer): number {
+  return (
+    Number(gap !== undefined) + counts.unknown + pauses.length + breakers.length + revoked.length + undelivered.length
+  );
+}
+
 export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }): Html {
-  const { gap, pauses, undelivered } = alarms;
+  const { gap, pauses, breakers, revoked, undelivered } = alarms;
   const { unknown } = viewer.counts;
   return (
     <div data-live="alarms">
-      {(gap !== undefined || unknown + pauses.length + undelivered.length > 0) && (
+      {countAlarms(alarms, viewer) > 0 && (
         <section class="warnings" aria-label="Alarms">
           <ul>
             {gap !== undefined && (
@@ -73,6 +95,18 @@ export function AlarmList({ alarms, viewer }: { alarms: Alarms; viewer: Viewer }
                 <a href="/stop">{pauses.length - MAX_SHOWN} more pauses</a>
               </Alarm>
             )}
+            {breakers.slice(0, MAX_SHOWN).map(({ tool }) => (
+              <Alarm>
+                <b>Circuit breaker open: {escapeMisleadingCharacters(tool ?? 'all tools')}</b>, after repeated failures.{' '}
+                <a href="/limits">Show</a>
+              </Alarm>
+            ))}
+            {revoked.slice(0, MAX_SHOWN).map(({ agent, revocation }) => (
+              <Alarm>
+                <b>Revoked: {escapeNonAscii(agent)}</b>
+                {revocation?.by && <>, by {escapeNonAscii(revocation.by)}</>}. <a href={agentPath(agent)}>Show</a>
+              </Alarm>
+            ))}
             {undelivered.slice(0, MAX_SHOWN).map(({ item }) => (
               <Alarm>
                 <b>Not delivered to its approvers:</b>{' '}

@@ -1,20 +1,22 @@
 import { randomBytes } from 'node:crypto';
 import type { Action } from '../../contract/action.ts';
+import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ActionView, hasMembers, RemainingMembers } from './action-view.tsx';
-import { Deadline } from './deadline.tsx';
+import { Deadline, isDueSoon } from './deadline.tsx';
 import { RejectWithReasonButtons } from './decide-form.tsx';
-import { findAgentNamedInRequest, getKindIcon, requestPath, summarizeRequest } from './request-summary.ts';
+import { findAgentNamedInRequest, getRequestIcon, requestPath, summarizeRequest } from './request-summary.ts';
+import { RequestTitle } from './request-title.tsx';
+import { Age, Origin } from './row.tsx';
 import { splitCommonParts } from './similar-requests.ts';
 import { readAmountsInSameCurrency, formatTotal } from './total.ts';
 
 interface Props {
-  /** The agent or requester, and the pipeline. */
-  readonly who: string;
+  readonly pipeline: string | undefined;
   /** The most urgent request. */
   readonly first: InboxItem;
   readonly items: readonly InboxItem[];
@@ -22,23 +24,26 @@ interface Props {
 }
 
 /** Shows similar requests with their common values, a line for each, and one decision for all. */
-export function BatchDecisionForm({ who, first, items, viewer }: Props): Html {
+export function BatchDecisionForm({ pipeline, first, items, viewer }: Props): Html {
   const actions = items.map(({ action }) => action);
   const { common, own } = splitCommonParts(actions);
   const amounts = readAmountsInSameCurrency(actions);
   return (
     <li>
       <details class="batch">
-        <summary class="row">
-          <Icon name={getKindIcon(first.kind)} />
+        <summary class="row request-row">
+          <Icon name={getRequestIcon(first)} />
           <span class="row-title">
-            <span>{escapeMisleadingCharacters(summarizeRequest(first).sentence)}</span>{' '}
-            <span class="badge">and {items.length - 1} similar</span> <Icon name="right" tone="arrow" />
+            <RequestTitle item={first} />
           </span>
-          <span class="row-meta small">
-            <span>{escapeMisleadingCharacters(who)}</span>
+          <span class="row-notes small">
+            <Origin row={toInboxRow(first)} pipeline={pipeline} />{' '}
+            <span class="badge is-running">
+              and {items.length - 1} similar <Icon name="right" tone="arrow" />
+            </span>{' '}
+            {isDueSoon(first.deadline, viewer.clock) && <Deadline deadline={first.deadline} clock={viewer.clock} />}
           </span>
-          <Deadline deadline={first.deadline} clock={viewer.clock} />
+          <Age since={first.createdAt} clock={viewer.clock} />
         </summary>
         <form class="batch-form" method="post" action="/inbox" autocomplete="off">
           <input type="hidden" name="form" value={viewer.formToken} />
@@ -131,11 +136,11 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
       )}
       <p class="buttons">
         {needsReason ? (
-          <button class="button" name="verdict" value="reject" data-busy="Rejecting…">
+          <button class="button button-reject" name="verdict" value="reject" data-busy="Rejecting…">
             Reject {chosen}
           </button>
         ) : (
-          <button class="button" type="button" popovertarget={sheet}>
+          <button class="button button-reject" type="button" popovertarget={sheet}>
             Reject {chosen}…
           </button>
         )}
@@ -160,7 +165,7 @@ function BatchDecisionButtons({ items, total, decimals }: BarProps): Html {
             <button class="button" type="button" popovertarget={sheet}>
               Back
             </button>
-            <button class="button button-primary" name="verdict" value="reject" data-busy="Rejecting…">
+            <button class="button button-danger" name="verdict" value="reject" data-busy="Rejecting…">
               Reject {chosen}
             </button>
           </p>

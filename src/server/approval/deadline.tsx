@@ -3,6 +3,10 @@ import type { Html } from '../frame/icon.tsx';
 
 const HOUR_MS = 3_600_000;
 
+export function isDueSoon(deadline: string, clock: Clock): boolean {
+  return Date.parse(deadline) - clock.nowMs < HOUR_MS;
+}
+
 /** Shows the deadline, and a countdown in the last hour. */
 export function Deadline({ deadline, clock }: { deadline: string; clock: Clock }): Html {
   const left = Date.parse(deadline) - clock.nowMs;

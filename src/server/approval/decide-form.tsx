@@ -1,13 +1,13 @@
 import { randomBytes } from 'node:crypto';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { createAllowForSessionEdit } from '../../policy/approval/agent-call-request.ts';
+import { createAllowForSessionEdit, readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { REPEAT_LIMITS, findRepeatScope } from '../../policy/standing-approval/repeat-scope.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
 import { DECIDE_FORM } from './editable.tsx';
-import { doesMandateExecuteAction, countMissingApprovals, requestPath } from './request-summary.ts';
+import { doesMandateExecuteAction, countMissingApprovals, isAnswer, requestPath } from './request-summary.ts';
 import type { RequestSummary } from './request-summary.ts';
 
 export interface FormProps {
@@ -65,25 +65,31 @@ export function DecideForm(props: DecideProps): Html {
             <span class="for-run">. Allows the same up to {REPEAT_LIMITS.uses} more times in this run</span>
           )}
         </p>
+        {item.review?.mayRequestChanges === true && (
+          <p class="unsent-comments small" hidden>
+            Only “Request changes” sends your comments on lines.
+          </p>
+        )}
         <p class="buttons">
-          <button class="button" type="button" popovertarget="reject" data-key="r">
+          <button class="button button-reject" type="button" popovertarget="reject" data-key="r">
             Reject… <kbd aria-hidden="true">r</kbd>
           </button>
           {item.review?.mayRequestChanges === true && (
             <button class="button request-changes" type="button" popovertarget="changes">
-              Request changes…
+              {isAnswer(item) ? 'Reply' : 'Request changes'}
+              <span data-comment-count></span>…
             </button>
           )}
           {!isUnreadable && (
             <button
-              class={isIrreversible ? 'button' : 'button button-primary'}
+              class="button button-primary"
               name="verdict"
               value="approve"
               formaction={isIrreversible ? `${path}/confirm` : undefined}
               data-key="a"
               data-busy={isIrreversible ? undefined : 'Approving…'}
             >
-              {isIrreversible ? 'Approve…' : 'Approve'} <kbd aria-hidden="true">a</kbd>
+              {isIrreversible ? 'Approve…' : isAnswer(item) ? 'Accept' : 'Approve'} <kbd aria-hidden="true">a</kbd>
             </button>
           )}
         </p>
@@ -107,7 +113,9 @@ function ApproveButtonEffect({
   return (
     <>
       <span class="for-once">Allows this call once</span>
-      <span class="for-session">Allows this call until the session ends</span>
+      <span class="for-session">
+        Allows this {readCodingAgentCall(item)?.isFromHook === true ? 'call' : 'tool'} until the session ends
+      </span>
       {isIrreversible && ', after you confirm'}
     </>
   );
@@ -119,6 +127,8 @@ function approveButtonEffectText(item: InboxItem, isIrreversible: boolean, pause
   const approvals = item.votes.filter(({ verdict }) => verdict === 'approve').length;
   const total = approvals + countMissingApprovals(item.needs);
   if (total > 1) return `${approves}: ${approvals + 1} of ${total} approvals`;
+  if (isAnswer(item)) return 'Accepts the answer, and ends the task';
+  if (readCodingAgentCall(item) !== undefined && paused === undefined) return 'Allows this call once, as shown';
   if (!doesMandateExecuteAction(item)) return approves;
   return paused === undefined
     ? `${approves}. The action is executed at once`
@@ -195,7 +205,7 @@ export function RejectSheet({ item, viewer }: FormProps): Html {
         <button class="button" type="button" popovertarget="reject">
           Back
         </button>
-        <button class="button button-primary" data-busy="Rejecting…">
+        <button class="button button-danger" data-busy="Rejecting…">
           Reject
         </button>
       </p>
@@ -217,9 +227,12 @@ export function ChangesSheet({ item, viewer }: FormProps): Html {
     >
       <HiddenDecisionFields item={item} viewer={viewer} />
       <input type="hidden" name="verdict" value="reject" />
-      <h2 id="changes-title">Request changes</h2>
+      <input type="hidden" name="comments" />
+      <h2 id="changes-title">{isAnswer(item) ? 'Reply' : 'Request changes'}</h2>
+      <ul class="comment-list small"></ul>
       <label class="field">
-        What should the agent change? <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
+        {isAnswer(item) ? 'What should the agent do next?' : 'What should the agent change?'}{' '}
+        <textarea name="changes" rows={5} required autofocus maxlength={9_000}></textarea>
       </label>
       <p class="small">The work returns to the agent with your text. You decide again about its next version.</p>
       <p class="buttons">
@@ -230,6 +243,17 @@ export function ChangesSheet({ item, viewer }: FormProps): Html {
           Send to the agent
         </button>
       </p>
+    </form>
+  );
+}
+
+export function TakeBackForm({ item, viewer }: FormProps): Html {
+  return (
+    <form class="take-back" method="post" action={`${requestPath(item.requestId)}/take-back`}>
+      <input type="hidden" name="form" value={viewer.formToken} />
+      <button class="button button-reject" data-busy="Taking back…">
+        Take back the approval
+      </button>
     </form>
   );
 }

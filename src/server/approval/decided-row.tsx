@@ -1,12 +1,15 @@
+import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { DecidedRequest } from '../../store/approval/request-pages.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { decisionSourceText, getRequestOutcome } from '../record/outcome.ts';
-import { requestPath, summarizeRequest } from './request-summary.ts';
+import { requestPath } from './request-summary.ts';
+import { RequestTitle } from './request-title.tsx';
 import type { FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
+import { Age, Origin } from './row.tsx';
 
 /** A closed request, and when it was closed. */
 export type Decided = FoundRequest & Pick<DecidedRequest, 'decidedAt'>;
@@ -16,19 +19,20 @@ export function DecidedRow({ decided, clock }: { decided: Decided; clock: Clock 
   const { item, state, decidedAt } = decided;
   const by = decisionSourceText(state);
   return (
-    <li class="row">
+    <li class="row request-row">
       <ResultIcon kind={getRequestOutcome(state).group} />
       <p class="row-title">
-        <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>
+        <a href={requestPath(item.requestId)}>
+          <RequestTitle item={item} />
+        </a>
       </p>
-      <p class="row-meta small">
-        <span>{by === '' ? '' : escapeMisleadingCharacters(by)}</span>
+      <p class="row-notes small">
+        <Origin row={toInboxRow(item)} />
       </p>
-      <time class="deadline" datetime={decidedAt}>
-        {clock.formatDateTime(decidedAt)}
-      </time>
+      <Age since={decidedAt} clock={clock} />
       <p class="row-result small">
         <Result state={state} hasIcon={false} />
+        {by !== '' && item.status !== 'rejected' && <> · by {escapeMisleadingCharacters(by)}</>}
       </p>
     </li>
   );

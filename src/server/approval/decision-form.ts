@@ -18,16 +18,16 @@ export function parseDecisionForm(
   form: Form,
   item: InboxItem,
 ): (IncomingDecision & { readonly digest: string }) | string {
-  const { digest, decision: decisionId, quick, changes, reason: written = changes } = form;
+  const { digest, decision: decisionId, quick, changes, comments, reason: written = changes } = form;
   // The buttons with a reason, and a request for changes, only reject.
   const verdict = (quick ?? changes) === undefined ? form['verdict'] : 'reject';
   if (verdict !== 'approve' && verdict !== 'reject') return 'Choose to approve or to reject. Nothing was decided.';
   if (typeof digest !== 'string' || typeof decisionId !== 'string')
     return 'The form was incomplete. Nothing was decided. Reload the page and try again.';
-  const text = [quick, written]
+  const text = [quick, written, comments]
     .map((each) => (typeof each === 'string' ? normalizeLineBreaks(each).trim() : ''))
     .filter((each) => each !== '')
-    .join(': ');
+    .join(changes === undefined ? ': ' : '\n\n');
   if (changes !== undefined && text === '') return 'The agent needs to know what to change. Nothing was decided.';
   const reason = changes === undefined ? text : `${REQUEST_CHANGES} ${text}`;
   if (verdict === 'reject' && reason === '') {

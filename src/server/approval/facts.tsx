@@ -24,7 +24,10 @@ interface FactsProps {
 
 /** Lists undo, risk, approvers, and the deadline or the result. */
 export function RequestFacts({ item, state, summary, viewer }: FactsProps): Html {
-  const { undo, risk } = summary;
+  const { undo } = summary;
+  // A long risk is cut off, and the details have all of it.
+  const { details } = item.context;
+  const risk = item.kind === 'git_push' && typeof details === 'string' ? details : summary.risk;
   return (
     <dl class="facts" data-live="facts">
       {undo !== undefined && (

@@ -2,13 +2,11 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { isOpen } from '../../policy/approval/request-state.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest } from './request-summary.ts';
-import { Result } from './result.tsx';
+import { findAgentNamedInRequest, findAuthor } from './request-summary.ts';
 
 interface HistoryProps {
   readonly item: InboxItem;
@@ -16,7 +14,7 @@ interface HistoryProps {
   readonly viewer: Viewer;
 }
 
-/** Lists who asked, who decided with which comment, and the result. */
+/** Lists who asked, and who decided with which comment. */
 export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps): Html {
   const isCall = readCodingAgentCall(item)?.isFromHook === true;
   const accepted = state.question?.approval.accepted ?? [];
@@ -25,7 +23,7 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
       <h2>History</h2>
       <dl class="pairs">
         <dt>{clock.formatDateTime(item.createdAt)}</dt>
-        <dd>{escapeNonAscii(findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
+        <dd>{escapeNonAscii(findAuthor(state) ?? findAgentNamedInRequest(item) ?? item.requester)} asked</dd>
         {accepted.map(({ decision, atMs }) => {
           const { by, edits } = decision;
           const { verb, reason } = describeVote(decision);
@@ -42,14 +40,6 @@ export function DecisionHistory({ item, state, viewer: { clock } }: HistoryProps
             </>
           );
         })}
-        {!isOpen(item) && (
-          <>
-            <dt>Result</dt>
-            <dd>
-              <Result state={state} />
-            </dd>
-          </>
-        )}
       </dl>
     </section>
   );

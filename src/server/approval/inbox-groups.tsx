@@ -1,43 +1,46 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { Clock } from '../frame/clock.ts';
-import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { ResultBadge, ResultIcon } from '../frame/result.tsx';
 import { BatchDecisionForm } from './batch.tsx';
-import { Deadline } from './deadline.tsx';
-import { getKindIcon, isIrreversible, countMissingApprovals, requestPath } from './request-summary.ts';
-import { groupSimilar } from './similar-requests.ts';
+import { isDueSoon } from './deadline.tsx';
+import { RequestRow } from './row.tsx';
+import { batchDecisionKey, groupSimilar } from './similar-requests.ts';
 
 interface GroupsProps {
   readonly rows: readonly InboxRow[];
   readonly pipelines: ReadonlyMap<string, string>;
-  readonly alike: ReadonlyMap<string, InboxItem>;
+  /** The requests of the rows, by id. */
+  readonly items: ReadonlyMap<string, InboxItem>;
+  /** Whether the viewer can decide the requests, and so similar ones together. */
+  readonly mayDecide: boolean;
   readonly viewer: Viewer;
   /** Whether the page has all requests, so that they can be counted. */
   readonly isComplete: boolean;
 }
 
-const GROUPS = ['Waiting now', 'Critical', 'Overdue', 'Within the hour', 'Today', 'Later'] as const;
-const HOUR_MS = 3_600_000;
+const GROUPS = ['Waiting now', 'Critical', 'Overdue', 'Due within the hour', 'Due today', 'Due later'] as const;
 
 function getGroup({ priority, deadline, overdue, waitsUntil }: InboxRow, clock: Clock): (typeof GROUPS)[number] {
   if (waitsUntil !== undefined) return 'Waiting now';
   // The first in the order of the inbox, whatever their deadlines.
   if (priority === 'P0') return 'Critical';
   if (overdue || Date.parse(deadline) <= clock.nowMs) return 'Overdue';
-  if (Date.parse(deadline) - clock.nowMs < HOUR_MS) return 'Within the hour';
-  return clock.isToday(deadline) ? 'Today' : 'Later';
+  if (isDueSoon(deadline, clock)) return 'Due within the hour';
+  return clock.isToday(deadline) ? 'Due today' : 'Due later';
 }
 
 /**
  * Shows open requests: those that an agent waits for, the critical ones, then the others grouped by deadline. Similar
  * ones can be decided together.
  */
-export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: GroupsProps): Html {
+export function InboxGroups({ rows, pipelines, items, mayDecide, viewer, isComplete }: GroupsProps): Html {
   const { clock } = viewer;
+  const mayJoinBatch = ({ requestId }: InboxRow): boolean => {
+    const item = items.get(requestId);
+    return item !== undefined && batchDecisionKey(item) !== undefined;
+  };
   return (
     <>
       {GROUPS.map((name) => ({ name, members: rows.filter((row) => getGroup(row, clock) === name) }))
@@ -48,23 +51,16 @@ export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: Grou
               {name} {isComplete && <span class="count">{members.length}</span>}
             </h2>
             <ul class="rows">
-              {groupSimilar(members).map((similar) => {
-                const items = similar.flatMap(({ requestId }) => alike.get(requestId) ?? []);
-                const [first] = items;
-                // Each waiting call shows its own time.
-                return name !== 'Waiting now' &&
-                  first !== undefined &&
-                  items.length > 1 &&
-                  items.length === similar.length ? (
-                  <BatchDecisionForm
-                    who={formatOrigin(similar[0], pipelines)}
-                    first={first}
-                    items={items}
-                    viewer={viewer}
-                  />
-                ) : (
-                  similar.map((row) => <Row row={row} who={formatOrigin(row, pipelines)} clock={clock} />)
-                );
+              {listEntries(
+                members,
+                (similar) => mayDecide && name !== 'Waiting now' && similar.every(mayJoinBatch),
+              ).map(([row, ...others]) => {
+                const item = items.get(row?.requestId ?? '');
+                if (row === undefined || item === undefined) return <></>;
+                const pipeline = pipelines.get(row.runId ?? '');
+                if (others.length === 0) return <RequestRow {...{ row, item, pipeline, clock }} />;
+                const batch = [item, ...others.flatMap(({ requestId }) => items.get(requestId) ?? [])];
+                return <BatchDecisionForm pipeline={pipeline} first={item} items={batch} viewer={viewer} />;
               })}
             </ul>
           </section>
@@ -73,49 +69,11 @@ export function InboxGroups({ rows, pipelines, alike, viewer, isComplete }: Grou
   );
 }
 
-const ON_TIMEOUT: Readonly<Record<string, string>> = {
-  approve: 'Approves on timeout',
-  suspend: 'Stays open',
-  cancelRun: 'Timeout ends run',
-};
-
-function formatOrigin(row: InboxRow | undefined, pipelines: ReadonlyMap<string, string>): string {
-  const { agent, requester = '', runId = '', repository } = row ?? {};
-  return [repository, agent ?? requester, pipelines.get(runId)].filter((each) => each !== undefined).join(', ');
-}
-
-function Row({ row, who, clock }: { row: InboxRow; who: string; clock: Clock }): Html {
-  const { requestId, title, summary, kind, priority, warning } = row;
-  const onTimeout = row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout;
-  return (
-    <li class="row">
-      <Icon name={getKindIcon(kind)} />
-      <p class="row-title">
-        <a href={requestPath(requestId)}>{escapeMisleadingCharacters(summary ?? title)}</a>
-        {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
-        {isIrreversible(row) && <span class="badge badge-final">Cannot be undone</span>}{' '}
-        {ON_TIMEOUT[onTimeout] !== undefined && <span class="badge">{ON_TIMEOUT[onTimeout]}</span>}{' '}
-        {warning !== undefined && <ResultBadge kind="unknown">Warning</ResultBadge>}
-      </p>
-      <p class="row-meta small">
-        <span>{escapeMisleadingCharacters(who)}</span>
-        <ApprovalProgress row={row} />
-      </p>
-      <Deadline deadline={row.waitsUntil ?? row.deadline} clock={clock} />
-    </li>
-  );
-}
-
-function ApprovalProgress({ row: { votes, needs } }: { row: Pick<InboxItem, 'votes' | 'needs'> }): Html {
-  const approvals = votes.filter(({ verdict }) => verdict === 'approve').length;
-  const total = approvals + countMissingApprovals(needs);
-  if (total < 2) return <></>;
-  return (
-    <span class="votes">
-      {Array.from({ length: Math.min(total, 5) }, (_, index) =>
-        index < approvals ? <ResultIcon kind="done" /> : <Icon name="open" />,
-      )}{' '}
-      {approvals} of {total}
-    </span>
-  );
+/** Returns batches and single rows. A batch takes the place of its first row. */
+function listEntries(rows: readonly InboxRow[], isBatch: (similar: readonly InboxRow[]) => boolean): InboxRow[][] {
+  const batches = groupSimilar(rows).filter(isBatch);
+  return rows.flatMap((row) => {
+    const batch = batches.find((each) => each.includes(row)) ?? [row];
+    return batch[0] === row ? [batch] : [];
+  });
 }

@@ -1,6 +1,5 @@
 import type { Context } from 'hono';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { DecidedQuery } from '../../store/approval/request-pages.ts';
@@ -10,19 +9,24 @@ import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { readInboxPage } from '../inbox-pages.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
+import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx';
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import type { Decided } from './decided-row.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
-import { FILTERS, InboxPage } from './inbox.tsx';
-import type { InboxFilter, InboxTab } from './inbox.tsx';
+import { inboxPath, readSelection } from './inbox-filters.tsx';
+import type { InboxFilter } from './inbox-filters.tsx';
+import { InboxPage } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, extractInboxItems, ROWS_PER_PAGE } from './requests.tsx';
+import { findApprovalRequest, loadItems, ROWS_PER_PAGE } from './requests.tsx';
 import type { FoundRequest } from './requests.tsx';
-import { groupSimilar, batchDecisionKey } from './similar-requests.ts';
+import { batchDecisionKey } from './similar-requests.ts';
+
+// The filters offer the projects and agents of this many requests.
+const ROWS_FOR_FILTERS = 500;
 
 /** Adds the inbox, where people can also decide several similar requests together. */
-export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): void {
+export function addInboxRoutes(app: Page, { store, mandate, limits }: ServerOptions): void {
   app.get('/inbox', (context) => showInboxTab(context));
 
   app.post('/inbox', async (context) => {
@@ -93,48 +97,42 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     notice?: Html,
     status: 200 | 400 | 409 = 200,
   ): Promise<Response> {
-    const { tab: wantedTab, q = '', only: wanted, after } = context.req.query();
-    const tab: InboxTab = wantedTab === 'all' || wantedTab === 'decided' ? wantedTab : 'mine';
-    const filters: readonly InboxFilter[] = FILTERS[tab === 'decided' ? 'decided' : 'open'];
-    const only = filters.find((each) => each === wanted);
+    const { after, ...query } = context.req.query();
+    const selection = readSelection(query);
+    const { tab, q: search, only, project, agent } = selection;
     const viewer = context.get('viewer');
-    const search = q.trim() || undefined;
+    const who = tab === 'mine' ? viewer.person : undefined;
+    const texts = { search, project, agent };
     const {
       rows = [],
       decided = [],
       end,
     } = tab === 'decided'
       ? await listClosedRequests({
+          ...texts,
           statuses: only && STATUSES[only],
-          search,
           after: splitCursor(after, DECIDED_ORDER),
         })
       : await listOpenRequests(
-          {
-            who: tab === 'mine' ? viewer.person : undefined,
-            search,
-            priority: only === 'critical' ? 'P0' : undefined,
-            overdue: only === 'overdue',
-          },
+          { ...texts, who, priority: only === 'critical' ? 'P0' : undefined, overdue: only === 'overdue' },
           after,
         );
-    const next = new URLSearchParams({ tab, q, only: only ?? '', after: end ?? '' });
-    const mayDecide = !viewer.areDecisionsStopped && !viewer.isAuditor;
+    const unfiltered = await (tab === 'decided'
+      ? store.requestPages.listClosedRows(ROWS_FOR_FILTERS)
+      : store.requests.listInbox({ who, limit: ROWS_FOR_FILTERS }));
+    const isWholeList = tab !== 'decided' && (after ?? search ?? only ?? project) === undefined;
+    const blocking = isWholeList && viewer.counts.unknown > 0 ? await loadBlockingCalls(store) : [];
     return context.html(
       <InboxPage
-        viewer={viewer}
-        tab={tab}
-        rows={rows}
-        decided={decided}
+        {...{ viewer, selection, rows, decided, unfiltered }}
+        items={await loadItems(store.requests, rows)}
+        blocking={blocking.filter(({ draft }) => agent === undefined || draft.request.agent === agent)}
         hasDecided={(await store.requestPages.listClosed({ limit: 1 })).length > 0}
-        alarms={await loadAlarmsExceptGlobalStop(store)}
+        alarms={await loadAlarmsExceptGlobalStop({ store, limits })}
         pipelines={await store.runs.mapRunsToPipelineNames([...new Set(rows.flatMap(({ runId }) => runId ?? []))])}
-        alike={tab === 'mine' && mayDecide ? await findRequestsForBatchDecision(rows) : new Map()}
-        search={q}
-        only={only}
         isFirst={after === undefined}
-        next={end === undefined ? undefined : `/inbox?${next.toString()}`}
-        notice={notice ?? (await createDecisionNotice(context, store))}
+        next={end === undefined ? undefined : inboxPath({ ...selection, after: end })}
+        notice={notice ?? (await createDecisionNotice(context, store)) ?? (await createSettledNotice(context, store))}
       />,
       status,
     );
@@ -155,14 +153,6 @@ export function addInboxRoutes(app: Page, { store, mandate }: ServerOptions): vo
     );
     const last = decided[ROWS_PER_PAGE - 1];
     return { decided, end: last && createCursor({ ...last, requestId: last.item.requestId }, DECIDED_ORDER) };
-  }
-
-  /** Loads the requests that can be decided together, by id. */
-  async function findRequestsForBatchDecision(rows: readonly InboxRow[]): Promise<ReadonlyMap<string, InboxItem>> {
-    const groups = groupSimilar(rows).filter((members) => members.length > 1);
-    const ids = groups.flat().map(({ requestId }) => requestId);
-    const items = extractInboxItems(await store.requests.listStates({ ids, limit: ROWS_PER_PAGE }));
-    return new Map(items.filter((item) => batchDecisionKey(item) !== undefined).map((item) => [item.requestId, item]));
   }
 }
 

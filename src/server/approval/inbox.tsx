@@ -1,40 +1,36 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
-import { capitalizeFirstLetter } from '../../contract/text.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame, ShowMoreLink } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
+import { BlockingCalls } from '../run/unknown-calls.tsx';
 import { AlarmList } from './alarms.tsx';
 import type { Alarms } from './alarms.tsx';
 import { DecidedRow } from './decided-row.tsx';
 import type { Decided } from './decided-row.tsx';
+import { FilterMenus, inboxPath, listSelected } from './inbox-filters.tsx';
+import type { InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
-
-export type InboxTab = 'mine' | 'all' | 'decided';
-
-/** Filters of the open requests, and of the decided ones. */
-export const FILTERS = {
-  open: ['critical', 'overdue'],
-  decided: ['done', 'failed', 'rejected'],
-} as const;
-export type InboxFilter = (typeof FILTERS)['open' | 'decided'][number];
 
 export interface InboxProps {
   readonly viewer: Viewer;
-  readonly tab: InboxTab;
+  readonly selection: InboxSelection;
   readonly rows: readonly InboxRow[];
   readonly decided: readonly Decided[];
+  /** Calls whose unknown outcome blocks their agent. */
+  readonly blocking: readonly CallRequest[];
   /** Whether any request was ever closed. */
   readonly hasDecided: boolean;
   readonly alarms: Alarms;
   /** The pipelines of the runs, by run id. */
   readonly pipelines: ReadonlyMap<string, string>;
-  /** Requests that can be decided together with others, by their ids. */
-  readonly alike: ReadonlyMap<string, InboxItem>;
-  readonly search: string;
-  readonly only: InboxFilter | undefined;
+  /** The requests of the rows, by id. */
+  readonly items: ReadonlyMap<string, InboxItem>;
+  /** Rows of the tab without filters, whose projects and agents are offered. */
+  readonly unfiltered: readonly InboxRow[];
   /** Whether this is the first page of the list. */
   readonly isFirst: boolean;
   /** The URL of the next page; undefined on the last one. */
@@ -44,7 +40,9 @@ export interface InboxProps {
 
 /** Shows the open requests, most urgent first, or the decided ones. */
 export function InboxPage(props: InboxProps): Html {
-  const { viewer, tab, rows, decided, alarms, pipelines, alike, search, only, isFirst, next, notice } = props;
+  const { viewer, selection, rows, decided, alarms, pipelines, items, unfiltered, isFirst, next, notice } = props;
+  const { tab, q = '' } = selection;
+  const mayDecide = tab === 'mine' && !viewer.areDecisionsStopped && !viewer.isAuditor;
   const { requests: mine, all } = viewer.counts;
   const isComplete = isFirst && next === undefined;
   return (
@@ -56,16 +54,10 @@ export function InboxPage(props: InboxProps): Html {
         <>
           <h1>Inbox</h1>
           <form class="search" role="search" action="/inbox">
-            <input type="hidden" name="tab" value={tab} />
-            {only !== undefined && <input type="hidden" name="only" value={only} />}
-            <input
-              type="search"
-              name="q"
-              value={search}
-              aria-label="Search requests"
-              placeholder="Search"
-              data-key="/"
-            />
+            {listSelected({ ...selection, q: undefined }).map(([name, value]) => (
+              <input type="hidden" name={name} value={value} />
+            ))}
+            <input type="search" name="q" value={q} aria-label="Search requests" placeholder="Search" data-key="/" />
           </form>
         </>
       }
@@ -73,30 +65,29 @@ export function InboxPage(props: InboxProps): Html {
     >
       <AlarmList alarms={alarms} viewer={viewer} />
       <div class="tabs" data-live="tabs">
-        <Tab tab="mine" now={tab} count={mine}>
+        <Tab tab="mine" now={selection} count={mine}>
           For me
         </Tab>
         {(all > mine || tab === 'all') && (
-          <Tab tab="all" now={tab} count={all}>
+          <Tab tab="all" now={selection} count={all}>
             Everyone’s
           </Tab>
         )}
         {(props.hasDecided || tab === 'decided') && (
-          <Tab tab="decided" now={tab}>
+          <Tab tab="decided" now={selection}>
             Decided
           </Tab>
         )}
       </div>
       {tab !== 'decided' && (
         <p class="new-rows" data-new>
-          <a href={`/inbox?tab=${tab}`} hidden></a>
+          <a href={inboxPath(selection)} hidden></a>
         </p>
       )}
-      {(tab === 'decided' || only !== undefined || rows.length > FEW) && (
-        <FilterLinks tab={tab} only={only} search={search} />
-      )}
+      <FilterMenus selection={selection} rows={unfiltered} />
       <div data-live="rows">
-        {rows.length + decided.length === 0 ? (
+        <BlockingCalls calls={props.blocking} viewer={viewer} back="inbox" />
+        {rows.length + decided.length + props.blocking.length === 0 ? (
           <NoRequests {...props} />
         ) : tab === 'decided' ? (
           <ul class="rows">
@@ -105,7 +96,7 @@ export function InboxPage(props: InboxProps): Html {
             ))}
           </ul>
         ) : (
-          <InboxGroups rows={rows} pipelines={pipelines} alike={alike} viewer={viewer} isComplete={isComplete} />
+          <InboxGroups {...{ rows, pipelines, items, mayDecide, viewer, isComplete }} />
         )}
       </div>
       <ShowMoreLink next={next} />
@@ -121,30 +112,21 @@ export function InboxPage(props: InboxProps): Html {
   );
 }
 
-// Fewer rows need no filters.
-const FEW = 10;
-
-function Tab({ tab, now, count, children }: { tab: InboxTab; now: InboxTab; count?: number; children?: string }): Html {
-  return (
-    <a href={`/inbox?tab=${tab}`} aria-current={tab === now ? 'page' : undefined}>
-      {children} {count !== undefined && <span class="count">{count.toLocaleString('en')}</span>}
-    </a>
-  );
+interface TabProps {
+  readonly tab: InboxSelection['tab'];
+  readonly now: InboxSelection;
+  readonly count?: number;
+  readonly children?: string;
 }
 
-function FilterLinks({ tab, only, search }: Pick<InboxProps, 'tab' | 'only' | 'search'>): Html {
-  const link = (filter: InboxFilter | undefined): Html => {
-    const query = new URLSearchParams({ tab, ...(search !== '' && { q: search }), ...(filter && { only: filter }) });
-    return (
-      <a href={`/inbox?${query.toString()}`} aria-current={filter === only ? 'true' : undefined}>
-        {filter === undefined ? 'All' : capitalizeFirstLetter(filter)}
-      </a>
-    );
-  };
+function Tab({ tab, now, count, children }: TabProps): Html {
   return (
-    <p class="filters small">
-      {[undefined, ...FILTERS[tab === 'decided' ? 'decided' : 'open']].map((filter) => link(filter))}
-    </p>
+    <a
+      href={inboxPath({ tab, project: now.project, agent: now.agent })}
+      aria-current={tab === now.tab ? 'page' : undefined}
+    >
+      {children} {count !== undefined && <span class="count">{count.toLocaleString('en')}</span>}
+    </a>
   );
 }
 
@@ -154,15 +136,17 @@ const EMPTY = {
   decided: ['No decisions yet', 'Requests appear here once they are approved, rejected or expired.'],
 } as const;
 
-function NoRequests({ tab, search, only, hasDecided, viewer: { counts } }: InboxProps): Html {
-  if (search !== '' || only !== undefined) {
+function NoRequests({ selection, hasDecided, viewer: { counts } }: InboxProps): Html {
+  const { tab, q: search = '', only, project, agent } = selection;
+  if (search !== '' || (only ?? project ?? agent) !== undefined) {
     const what = only === undefined ? 'No requests' : `No ${only} requests`;
     return (
       <Empty
         icon="filter"
         title={
           <>
-            {what} {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
+            {what} {(project ?? agent) !== undefined && search === '' && 'match these filters'}
+            {search !== '' && <>match “{escapeMisleadingCharacters(search)}”</>}
           </>
         }
       >

@@ -1,4 +1,5 @@
 import type { Context } from 'hono';
+import { mayTakeBack } from '../../calls/take-back.ts';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
@@ -10,6 +11,7 @@ import type { Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { getRequestOutcome } from '../record/outcome.ts';
 import type { PageEnv } from '../routes.ts';
+import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
 import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
 import { findApprovalRequest, ROWS_PER_PAGE } from './requests.tsx';
@@ -18,7 +20,8 @@ import { Result } from './result.tsx';
 
 /** Shows the result of the viewer's last decisions. Reads them from the database, because anyone can write a URL. */
 export async function createDecisionNotice(context: Context<PageEnv>, store: Store): Promise<Html | undefined> {
-  const { person } = context.get('viewer');
+  const viewer = context.get('viewer');
+  const { person } = viewer;
   const ids = (context.req.queries('decided') ?? []).slice(0, ROWS_PER_PAGE);
   const all = await Promise.all(ids.map((id) => findApprovalRequest(store, id)));
   const found = all.flatMap((each) => (each?.item.votes.some(({ by }) => by === person) === true ? [each] : []));
@@ -39,7 +42,10 @@ export async function createDecisionNotice(context: Context<PageEnv>, store: Sto
   const repetitions = countAllowedRepetitions(standingApproval, first);
   const missing = countMissingApprovals(item.needs);
   return (
-    <Notice liveUpdateName="decided">
+    <Notice
+      liveUpdateName="decided"
+      action={mayTakeBack(state, person) && <TakeBackForm item={item} viewer={viewer} />}
+    >
       <>
         You {hasRequestedChanges(own) ? 'requested changes to' : verdictText(verdict)}{' '}
         <a href={requestPath(item.requestId)}>{escapeMisleadingCharacters(summarizeRequest(item).sentence)}</a>.{' '}

@@ -25,6 +25,7 @@ import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } fro
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage, Notice, runOrderWithNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
+import { addLineText } from './rule-line.ts';
 import { FilePage, listRequestFiles } from './files.tsx';
 import { RequestPage } from './request.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
@@ -64,11 +65,14 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     const found = await findApprovalRequest(store, id);
     const patch = found && (await readPatches(found.item.action, artifacts)).find((each) => each.digest === digest);
     const file = parseDiff(patch?.text ?? '')[Number(index)];
-    if (file === undefined) {
+    if (found === undefined || file === undefined) {
       return context.html(<MessagePage title="Not found" text={patch?.problem ?? 'The diff has no such file.'} />, 404);
     }
     const from = Math.max(Number.parseInt(context.req.query('from') ?? '', 10) || 0, 0);
-    return context.html(<DiffFilePage viewer={context.get('viewer')} requestId={id} file={file} from={from} />);
+    const viewer = context.get('viewer');
+    const takesComments =
+      mayDecide(found.item, viewer) && (await readReview(found.item, store))?.mayRequestChanges === true;
+    return context.html(<DiffFilePage {...{ viewer, file, from, takesComments }} requestId={id} />);
   });
 
   app.get('/requests/:id/confirm', async (context) => {
@@ -131,6 +135,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
     return showRequest(context, id, notice, status);
   });
 
+  app.post('/requests/:id/take-back', async (context) => {
+    const id = context.req.param('id');
+    const orders = ordersOf(context.get('session'), options);
+    const { notice, status } = await runOrderWithNotice(() => orders.takeBack({ requestId: id }));
+    return showRequest(context, id, notice, status);
+  });
+
   /** Shows the second step to people who may decide and have seen the current action. Others see the request. */
   async function showConfirmation(
     context: Context<PageEnv>,
@@ -184,12 +195,13 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
+    const facts = item.kind === TOOL_CALL ? await store.callLog.getFacts(id) : undefined;
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(
       <RequestPage
         viewer={viewer}
-        item={{ ...item, ...omitUndefined({ review }) }}
+        item={{ ...item, context: await addLineText(item, store), ...omitUndefined({ review, facts }) }}
         state={state}
         earlier={earlier}
         pipeline={pipelines.get(item.runId ?? '')}

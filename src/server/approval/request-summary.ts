@@ -9,13 +9,17 @@ import { actionWorkflowId } from '../../contract/ids.ts';
 import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
 import { findActionReversibility } from '../../policy/approval/request-undo.ts';
+import { readFileEdit } from '../../policy/review/file-edit.ts';
 import type { IconName } from '../frame/icon.tsx';
 
 /** A short description of a request. Mandate writes it if it knows the kind of action. */
 export interface RequestSummary {
   /** Starts with a verb. */
   readonly sentence: string;
+  /** What Mandate will do, if the sentence is the task of a review. */
+  readonly effect?: string;
   readonly undo?: Reversibility;
   readonly risk?: string;
   /** The word that an approver types to approve an irreversible action. */
@@ -24,18 +28,37 @@ export interface RequestSummary {
 
 const ICONS: Readonly<Record<string, IconName>> = {
   deploy_publish_prevalidated_artifact: 'package',
+  git_push: 'branch',
   github_comment: 'comment',
+  github_pull_request: 'branch',
   ledger_done: 'item',
   notify_routing_update: 'bell',
   social_post: 'post',
-  webhook: 'command',
+  webhook: 'globe',
+  answer: 'comment',
+  budget: 'gauge',
+  confidence: 'question',
+  finding: 'question',
+  gate: 'shield',
+  login: 'person',
+  [TOOL_CALL]: 'tool',
   plan: 'plan',
   promotion: 'tier',
   [MANDATE_GRANT]: 'plan',
 };
 
 export function getKindIcon(kind: string): IconName {
-  return ownValue(ICONS, kind) ?? 'command';
+  return ownValue(ICONS, kind) ?? 'item';
+}
+
+/** Returns the icon for the sort of a request. That of a call tells commands, files, MCP tools and own tools apart. */
+export function getRequestIcon(item: InboxItem): IconName {
+  const { command, diff } = item.action.payload;
+  const call = readCodingAgentCall(item);
+  if (typeof command === 'string') return 'command';
+  if (call === undefined) return ownValue(ICONS, item.kind) ?? (diff === undefined ? 'item' : 'file');
+  if (readFileEdit(call.input) !== undefined) return 'file';
+  return /^mcp__|\//.test(call.tool) ? 'plug' : 'tool';
 }
 
 /** Summarizes a request. Unknown properties are left out. */
@@ -51,6 +74,8 @@ export function summarizeRequest(item: InboxItem): RequestSummary {
     const { summary, confirmation } = read;
     // The author of the pipeline may know more about the risk.
     const known = omitUndefined({ undo, risk: risk ?? read.risk });
+    if (action.kind === 'git_push' && context['titledBy'] === undefined)
+      return { sentence: title, effect: summary, confirmation, ...known };
     return { sentence: summary, confirmation, ...known };
   }
   // A configured kind may have no module in this process. Its worker wrote the summary.
@@ -83,6 +108,29 @@ export function doesMandateExecuteAction({ requestId, workflowId }: InboxItem): 
 
 export function findAgentNamedInRequest({ context }: InboxItem): string | undefined {
   return typeof context['agent'] === 'string' ? context['agent'] : undefined;
+}
+
+// What an agent of a run asks about its own work.
+const QUESTIONS = ['plan', 'answer', 'budget', 'login', 'finding', 'confidence'];
+
+/** Returns the agent that wrote a question, such as a plan. Its requester is the person who started the run. */
+export function findAuthor({ question }: RequestState): string | undefined {
+  const { action, actingAgent } = question?.approval.terms ?? {};
+  return QUESTIONS.includes(action?.kind ?? '') ? actingAgent : undefined;
+}
+
+/** Returns whether a request is the plan or the answer of an agent: a text that is only read, and never sent. */
+export function isAgentText(item: InboxItem): boolean {
+  const { kind, action } = item;
+  return (
+    (kind === 'plan' || kind === 'answer') &&
+    typeof action.payload[kind] === 'string' &&
+    !doesMandateExecuteAction(item)
+  );
+}
+
+export function isAnswer(item: InboxItem): boolean {
+  return item.kind === 'answer' && isAgentText(item);
 }
 
 export function verdictText(verdict: Verdict): string {

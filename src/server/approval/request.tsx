@@ -1,18 +1,23 @@
 import { findPatchProblem } from '../../activities/review/read-patches.ts';
 import type { Patch } from '../../activities/review/read-patches.ts';
+import { mayTakeBack } from '../../calls/take-back.ts';
 import type { Action } from '../../contract/action.ts';
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
-import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { findProject } from '../../contract/approval/inbox-row.ts';
+import { capitalizeFirstLetter } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { findEdits } from '../../policy/call/call-request.ts';
 import { ActionView } from './action-view.tsx';
-import { OtherCalls, RequestedCall, TextWithUnbrokenWords } from './agent-call.tsx';
+import { OtherCalls, RequestedCall } from './agent-call.tsx';
+import { CallContext } from './call-context.tsx';
 import { PayloadChanges } from './changes.tsx';
 import { Deadline } from './deadline.tsx';
-import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet } from './decide-form.tsx';
+import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
 import { readEditable } from './editable.tsx';
 import type { EditableFields } from './editable.tsx';
@@ -21,18 +26,28 @@ import { RequestFiles } from './files.tsx';
 import type { RequestFile } from './files.tsx';
 import { DecisionHistory } from './history.tsx';
 import { CollapsibleText } from './long-text.tsx';
+import { Markdown } from './markdown.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { findAgentNamedInRequest, doesMandateExecuteAction, requestPath, summarizeRequest } from './request-summary.ts';
+import {
+  findAgentNamedInRequest,
+  findAuthor,
+  isAgentText,
+  doesMandateExecuteAction,
+  requestPath,
+  summarizeRequest,
+} from './request-summary.ts';
+import { RequestTitle } from './request-title.tsx';
+import { Result } from './result.tsx';
 import type { RequestPlace } from './requests.tsx';
-import { EvidenceSections, PatchSections } from './review.tsx';
+import { EvidenceSections, PatchSections, TryCommand } from './review.tsx';
 import { EarlierWorkSection } from '../record/track-record.tsx';
 import type { EarlierWork } from '../record/track-record.tsx';
 import { Warnings } from './warnings.tsx';
-import { escapeNonAscii, Paragraphs, Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { escapeNonAscii, Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 export interface RequestProps {
   readonly viewer: Viewer;
@@ -66,9 +81,15 @@ export function RequestPage(props: RequestProps): Html {
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
   const edits = isMine ? readEditable(item, entered) : undefined;
-  // The only edit of a hook's call is how long its approval lasts.
-  const editor = call?.isFromHook === true ? undefined : findEditor(item);
+  // How long an approval lasts is stored as an edit, but changes no argument.
+  const isArgumentEdited = Object.keys((state.draft && findEdits(state.draft)) ?? {}).some(
+    (name) => name !== ALLOWED_FOR,
+  );
+  const editor =
+    call?.isFromHook === true || (call?.isForSession === true && !isArgumentEdited) ? undefined : findEditor(item);
   const comment = entered?.['reason'];
+  const takesComments = isMine && item.review?.mayRequestChanges === true;
+  const author = findAuthor(state);
   return (
     <Frame
       title={summary.sentence}
@@ -82,40 +103,52 @@ export function RequestPage(props: RequestProps): Html {
         data-address={requestPath(item.requestId)}
         data-version={`${item.digest} ${isMine}`}
         data-deadline={item.deadline}
+        data-comments={takesComments ? item.requestId : undefined}
       >
         <header class="request-head">
-          {isOpen(item) && (item.priority === 'P0' || summary.undo?.possible === 'no') && (
-            <p>
-              {item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
-              {summary.undo?.possible === 'no' && <span class="badge badge-final">Cannot be undone</span>}
-            </p>
-          )}
           <h1>
-            {call === undefined ? (
-              escapeMisleadingCharacters(summary.sentence)
-            ) : (
-              <TextWithUnbrokenWords text={summary.sentence} />
-            )}
+            <RequestTitle item={item} />
           </h1>
           <p class="byline">
-            <Asker item={item} pipeline={pipeline} />
+            {isOpen(item) && item.priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
+            {isOpen(item) && summary.undo?.possible === 'no' && <span class="badge badge-final">Cannot be undone</span>}{' '}
+            <Asker item={item} author={author} pipeline={pipeline} />{' '}
+            {summary.effect !== undefined && <>{escapeMisleadingCharacters(summary.effect)}.</>}
           </p>
           <Warnings item={item} />
+          {isOpen(item) || (
+            <div class="closed-request" data-live="result">
+              <p>
+                <Result state={state} />
+              </p>
+              {mayTakeBack(state, viewer.person) && <TakeBackForm item={item} viewer={viewer} />}
+            </div>
+          )}
         </header>
         <div class="request-body">
-          {item.review !== undefined && <EvidenceSections review={item.review} />}
+          {item.review !== undefined && (
+            <EvidenceSections review={item.review} title={summary.sentence} isBrief={patches.length > 0} />
+          )}
           <PatchSections patches={patches} requestId={item.requestId} />
           {call === undefined ? (
-            <RequestedAction item={item} editor={editor} edits={edits} />
+            <RequestedAction item={item} author={author} editor={editor} edits={edits} />
           ) : (
-            <RequestedCall {...{ call, edits, editor, clock }} isOpen={isOpen(item)} endedAt={session?.endedAt} />
+            <RequestedCall
+              {...{ call, edits, editor, clock }}
+              context={item.context}
+              isOpen={isOpen(item)}
+              endedAt={session?.endedAt}
+            />
           )}
+          {item.facts !== undefined && <CallContext facts={item.facts} clock={clock} />}
           {editor !== undefined && <Changes item={item} state={state} editor={editor} />}
           <RequestFiles
             files={files.filter(({ digest }) => !patches.some((patch) => patch.digest === digest))}
             requestId={item.requestId}
           />
           {call === undefined && <AgentExplanation item={item} />}
+        </div>
+        <div class="request-more">
           {session !== undefined && <OtherCalls session={session} requestId={item.requestId} clock={clock} />}
           {agent !== undefined && earlier !== undefined && (
             <EarlierWorkSection agent={agent} earlier={earlier} clock={clock} />
@@ -139,11 +172,12 @@ export function RequestPage(props: RequestProps): Html {
             <CannotDecideNotice item={item} state={state} viewer={viewer} next={place.upNext[0]} />
           )}
           {mayAskAgain && <AllowAskingAgainForm item={item} viewer={viewer} />}
-          <UpNext rows={place.upNext} clock={clock} />
+          {item.review?.command !== undefined && <TryCommand command={item.review.command} />}
+          <UpNext items={place.upNext} clock={clock} />
         </div>
       </article>
       {isMine && <RejectSheet item={item} viewer={viewer} />}
-      {isMine && item.review?.mayRequestChanges === true && <ChangesSheet item={item} viewer={viewer} />}
+      {takesComments && <ChangesSheet item={item} viewer={viewer} />}
     </Frame>
   );
 }
@@ -183,7 +217,7 @@ function CannotDecideNotice({
   state,
   viewer,
   next,
-}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: InboxRow | undefined }): Html {
+}: Pick<RequestProps, 'item' | 'state' | 'viewer'> & { next: InboxItem | undefined }): Html {
   const { endedAtMs } = state.question?.approval ?? {};
   const decidedAt = endedAtMs === undefined ? undefined : new Date(endedAtMs).toISOString();
   return (
@@ -204,17 +238,16 @@ function CannotDecideNotice({
   );
 }
 
-function UpNext({ rows, clock }: { rows: readonly InboxRow[]; clock: Clock }): Html {
-  if (rows.length === 0) return <></>;
+function UpNext({ items, clock }: { items: readonly InboxItem[]; clock: Clock }): Html {
+  if (items.length === 0) return <></>;
   return (
     <aside class="up-next small">
       <h2>Up next</h2>
       <ul>
-        {rows.map((row) => (
+        {items.map((item) => (
           <li>
-            <a href={requestPath(row.requestId)}>
-              <span>{escapeMisleadingCharacters(row.summary ?? row.title)}</span>{' '}
-              <Deadline deadline={row.deadline} clock={clock} />
+            <a href={requestPath(item.requestId)}>
+              <RequestTitle item={item} /> <Deadline deadline={item.deadline} clock={clock} />
             </a>
           </li>
         ))}
@@ -223,13 +256,26 @@ function UpNext({ rows, clock }: { rows: readonly InboxRow[]; clock: Clock }): H
   );
 }
 
-function Asker({ item, pipeline }: { item: InboxItem; pipeline: string | undefined }): Html {
+interface AskerProps {
+  readonly item: InboxItem;
+  readonly author: string | undefined;
+  readonly pipeline: string | undefined;
+}
+
+function Asker({ item, author, pipeline }: AskerProps): Html {
+  const project = findProject(item);
   const agent = findAgentNamedInRequest(item);
   const call = readCodingAgentCall(item);
   if (call !== undefined) {
     return (
       <>
-        <b>{escapeNonAscii(call.client)}</b> asks before it makes this call.
+        <b>{escapeNonAscii(call.client)}</b>
+        {project !== undefined && project !== call.client && (
+          <>
+            , in <b>{escapeMisleadingCharacters(project)}</b>,
+          </>
+        )}{' '}
+        asks before it makes this call.
       </>
     );
   }
@@ -239,6 +285,14 @@ function Asker({ item, pipeline }: { item: InboxItem; pipeline: string | undefin
       <a href={`/runs/${encodeURIComponent(item.runId)}`}>{escapeMisleadingCharacters(pipeline ?? item.runId)}</a>,
     </>
   );
+  if (author !== undefined) {
+    return (
+      <>
+        The agent <b>{escapeNonAscii(author)}</b>
+        {run} works for {escapeNonAscii(item.requester)}, and waits for a decision.
+      </>
+    );
+  }
   if (agent !== undefined && doesMandateExecuteAction(item)) {
     return (
       <>
@@ -262,18 +316,26 @@ function findEditor({ digest, digests, votes }: InboxItem): string | undefined {
 
 interface RequestedProps {
   readonly item: InboxItem;
+  readonly author: string | undefined;
   readonly editor: string | undefined;
   readonly edits: EditableFields | undefined;
 }
 
-function RequestedAction({ item, editor, edits }: RequestedProps): Html {
+function RequestedAction({ item, author, editor, edits }: RequestedProps): Html {
   return (
     <section>
-      <h2>{isOpen(item) ? 'What will be done' : 'What was requested'}</h2>
+      <h2>
+        {isAgentText(item)
+          ? capitalizeFirstLetter(item.kind)
+          : isOpen(item)
+            ? 'What will be done'
+            : 'What was requested'}
+      </h2>
       <ActionView
         action={withoutShownFiles(item)}
-        who={editor ?? findAgentNamedInRequest(item) ?? item.requester}
+        who={editor ?? author ?? findAgentNamedInRequest(item) ?? item.requester}
         isEdited={editor !== undefined}
+        isMarkdown={isAgentText(item)}
         edits={edits}
       />
     </section>
@@ -292,15 +354,22 @@ function Changes({ item, state, editor }: { item: InboxItem; state: RequestState
 }
 
 /** Omits the digests of files that the page shows as a diff or a list. The exact action has them. */
-function withoutShownFiles({ action, review, editable }: InboxItem): Action {
+function withoutShownFiles(item: InboxItem): Action {
+  const { action, review, editable, runId } = item;
   // Only the requests of runs have evidence, so Mandate has written or checked these members.
   const shown = review === undefined ? [] : listFieldsShownAsFiles(action.kind);
   const rest = Object.entries(action.payload).filter(([name]) => !shown.includes(name) || editable.includes(name));
-  return { ...action, payload: Object.fromEntries(rest) };
+  // The byline links to the run of a plan or an answer.
+  const target = isAgentText(item) && action.target['run'] === runId ? omitRun(action.target) : action.target;
+  return { ...action, target, payload: Object.fromEntries(rest) };
+}
+
+function omitRun({ run: _run, stage: _stage, agent: _agent, ...others }: Action['target']): Action['target'] {
+  return others;
 }
 
 function listFieldsShownAsFiles(kind: string): readonly string[] {
-  if (kind === 'gate') return ['artifacts'];
+  if (kind === 'gate' || kind === 'budget') return ['artifacts'];
   return findBuiltIn(kind) === 'git_push' ? ['bundle', 'diff'] : [];
 }
 
@@ -316,7 +385,7 @@ function AgentExplanation({ item }: { item: InboxItem }): Html {
       <h2>What the agent says</h2>
       <Quote who={agent}>
         <CollapsibleText text={text}>
-          <Paragraphs text={text} />
+          <Markdown text={text} />
         </CollapsibleText>
       </Quote>
     </section>

@@ -34,7 +34,7 @@ export interface RequestPlace {
   readonly previous?: string | undefined;
   readonly next?: string | undefined;
   /** The following requests in the inbox, then those from its start. */
-  readonly upNext: readonly InboxRow[];
+  readonly upNext: readonly InboxItem[];
 }
 
 const UP_NEXT = 4;
@@ -50,8 +50,20 @@ export async function findPlaceInInbox(
     requestPages.findInboxPosition(person, item),
   ]);
   const known = new Set([item.requestId, ...after.map(({ requestId }) => requestId)]);
-  const upNext = [...after, ...first.filter(({ requestId }) => !known.has(requestId))].slice(0, UP_NEXT);
+  const rows = [...after, ...first.filter(({ requestId }) => !known.has(requestId))].slice(0, UP_NEXT);
+  const upNext = [...(await loadItems(requests, rows)).values()];
   return mayStillDecide(person, item) ? { position, previous, next: after[0]?.requestId, upNext } : { upNext };
+}
+
+/** Loads the whole requests of some rows, by id and in their order. */
+export async function loadItems(
+  requests: Store['requests'],
+  rows: readonly Pick<InboxRow, 'requestId'>[],
+): Promise<ReadonlyMap<string, InboxItem>> {
+  const ids = rows.map(({ requestId }) => requestId);
+  const items = extractInboxItems(await requests.listStates({ ids, limit: ids.length }));
+  items.sort((one, other) => ids.indexOf(one.requestId) - ids.indexOf(other.requestId));
+  return new Map(items.map((item) => [item.requestId, item]));
 }
 
 /** Returns requests as inbox items. Omits those without approvers. */

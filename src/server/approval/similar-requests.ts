@@ -4,8 +4,9 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { hasDiff, listNamedFiles } from '../../policy/approval/request-files.ts';
-import { isIrreversible } from './request-summary.ts';
+import { isAgentText, isIrreversible } from './request-summary.ts';
 
 // Longer actions are decided one by one.
 const MAX_CHARACTERS = 4_000;
@@ -20,14 +21,20 @@ function similarityKey(row: InboxRow): string | undefined {
 }
 
 /**
- * Returns the same key for a whole request. Undefined also for long actions, for requests with a warning, and for files
- * and diffs, which a batch does not show.
+ * Returns the same key for a whole request. Undefined also for long actions, for requests with a warning, and for files,
+ * diffs, plans, answers and tools, which a batch does not show.
  */
 export function batchDecisionKey(item: InboxItem): string | undefined {
   const { concern, found, nonDelegable } = item.context;
   const isDoubtful = [concern, found, nonDelegable].some((each) => each !== undefined);
   const hasFiles = hasDiff(item.action) || listNamedFiles(item.action).length > 0;
-  return isDoubtful || hasFiles || JSON.stringify(item.action).length > MAX_CHARACTERS
+  // Each call of a tool has its own facts and its own line.
+  const isToolCall = readCodingAgentCall(item)?.isFromHook === false;
+  return isDoubtful ||
+    hasFiles ||
+    isToolCall ||
+    isAgentText(item) ||
+    JSON.stringify(item.action).length > MAX_CHARACTERS
     ? undefined
     : similarityKey(toInboxRow(item));
 }

@@ -54,7 +54,8 @@ function lockDecided(fresh) {
 }
 
 function showNew(rows, fresh) {
-  const links = (part) => [...(part?.querySelectorAll('a[href^="/requests/"]') ?? [])].map(({ href }) => href);
+  const links = (part) =>
+    [...(part?.querySelectorAll('a[href^="/requests/"], [data-row]') ?? [])].map((row) => row.href ?? row.dataset.row);
   const known = links(rows);
   const count = links(fresh).filter((href) => !known.includes(href)).length;
   const link = document.querySelector('[data-new] a');

@@ -8,6 +8,7 @@ if (fromLink && location.hash.length > 1) {
   fromLink.value = location.hash.slice(1);
   history.replaceState(null, '', location.pathname + location.search);
   document.querySelector('#token-hint').textContent = 'Your link has filled it in: press Sign in.';
+  if (fromLink.dataset.fromLink === 'send') fromLink.form.submit();
 }
 
 for (const button of document.querySelectorAll('[data-print]')) {
@@ -31,4 +32,11 @@ addEventListener('keydown', (event) => {
   } else marked.click();
   if (event.key === 'r') document.querySelector('#reject textarea')?.focus();
   event.preventDefault();
+});
+
+addEventListener('click', ({ target }) => {
+  for (const menu of document.querySelectorAll('.menu[open]')) if (!menu.contains(target)) menu.open = false;
+});
+addEventListener('keydown', ({ key }) => {
+  if (key === 'Escape') document.querySelector('.menu[open]')?.removeAttribute('open');
 });

@@ -37,6 +37,12 @@ export class Clock {
     return formatRoughDuration(Math.abs(Date.parse(iso) - this.nowMs));
   }
 
+  /** Returns `just now`, `38 min ago`, `3 h ago` or `4 days ago`. */
+  formatAge(iso: string): string {
+    const ms = this.nowMs - Date.parse(iso);
+    return ms < MINUTE ? 'just now' : `${formatRoughDuration(ms < HOUR ? ms : ms - (ms % HOUR))} ago`;
+  }
+
   isToday(iso: string): boolean {
     return this.formatDate(iso) === this.formatDate(new Date(this.nowMs).toISOString());
   }

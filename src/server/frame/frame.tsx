@@ -26,7 +26,16 @@ export interface Viewer {
 }
 
 export type MenuItem =
-  'Overview' | 'Inbox' | 'Runs' | 'Agents' | 'Standing approvals' | 'Limits' | 'Unknown outcomes' | 'Ledger' | 'Status';
+  | 'Overview'
+  | 'Inbox'
+  | 'Runs'
+  | 'Agents'
+  | 'Rules'
+  | 'Standing approvals'
+  | 'Limits'
+  | 'Unknown outcomes'
+  | 'Ledger'
+  | 'Status';
 
 interface FrameProps {
   readonly title: string;
@@ -60,6 +69,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
         {(counts.unknown > 0 || place === 'Unknown outcomes') &&
           link('Unknown outcomes', '/unknown', 'question', counts.unknown)}
         {link('Agents', '/agents', 'agent')}
+        {link('Rules', '/rules', 'rules')}
         {link('Runs', '/runs', 'play')}
         {link('Standing approvals', '/mandates', 'item')}
         {link('Limits', '/limits', 'gauge')}
@@ -72,7 +82,7 @@ export function Frame({ title, place, viewer, top, notice, children }: PropsWith
           </a>
         )}
         <button class="nav-keys" type="button" popovertarget="keys">
-          <Icon name="keys" /> Keys <kbd>?</kbd>
+          <Icon name="keys" /> Shortcuts <kbd>?</kbd>
         </button>
         <a href="/me">
           <Icon name="person" /> {person}
@@ -164,12 +174,13 @@ function KeyboardShortcuts(): Html {
     [['Enter'], 'Open it'],
     [['a'], 'Go to the button Approve; press Enter to approve'],
     [['r'], 'Reject, with a reason'],
+    [['↑', '↓'], 'Choose a line of a diff; press Enter to comment'],
     [['/'], 'Search'],
-    [['?'], 'These keys'],
+    [['?'], 'Show this list'],
   ];
   return (
     <section class="sheet" id="keys" popover="auto" aria-labelledby="keys-title">
-      <h2 id="keys-title">Keys</h2>
+      <h2 id="keys-title">Keyboard shortcuts</h2>
       <dl class="keys">
         {keys.map(([names, does]) => (
           <>

@@ -24,13 +24,16 @@ interface NoticeProps {
   readonly isBad?: boolean;
   /** The name under which the page updates the notice. */
   readonly liveUpdateName?: string;
+  /** A form beside the text. */
+  readonly action?: Html | false;
 }
 
 /** Shows the result of the viewer's last action. */
-export function Notice({ children, isBad = false, liveUpdateName: live }: NoticeProps): Html {
+export function Notice({ children, isBad = false, liveUpdateName: live, action }: NoticeProps): Html {
   return (
     <section class="notice" role="status" data-live={live}>
       <p class={isBad ? 'danger' : ''}>{children}</p>
+      {action}
     </section>
   );
 }

@@ -6,27 +6,28 @@ import type { Socket } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { getMcpPath, saveAddress } from '../../config/mcp/files.ts';
-import type { Greeting } from '../../contract/mcp.ts';
+import { digestOwnSecrets } from '../../config/mcp/environment.ts';
 import { errorMessage } from '../../contract/text.ts';
-import type { McpGateway } from './gateway.ts';
-import type { GatewayOptions } from './session.ts';
+import type { Greeting } from '../../mcp/gate.ts';
+import type { McpOptions } from './session.ts';
+import type { McpSessions } from './sessions.ts';
 
 // The limit of macOS, which is the lowest.
 const MAX_SOCKET_PATH = 103;
 
-/** Accepts MCP sessions. Loads the gateway with the first one, because the SDK takes time and memory. */
+/** Accepts MCP sessions. Loads their code with the first one, because the SDK takes time and memory. */
 export interface McpEntrance {
-  load(): Promise<McpGateway>;
+  load(): Promise<McpSessions>;
   /** Accepts the pipes of this machine, on a socket that only this user can open. */
   listen(isRestartable: boolean): Promise<void>;
   close(): Promise<void>;
 }
 
-export function createMcpEntrance(options: GatewayOptions): McpEntrance {
-  let gateway: Promise<McpGateway> | undefined;
+export function createMcpEntrance(options: McpOptions): McpEntrance {
+  let sessions: Promise<McpSessions> | undefined;
   let temporary: string | undefined;
-  const load = (): Promise<McpGateway> =>
-    (gateway ??= import('./gateway.ts').then(({ createGateway }) => createGateway(options)));
+  const load = (): Promise<McpSessions> =>
+    (sessions ??= import('./sessions.ts').then(({ createMcpSessions }) => createMcpSessions(options)));
   const greeted = async (socket: Socket): Promise<void> => {
     const [greeting, loaded] = [await readGreeting(socket), await load()];
     if (server.listening && !socket.destroyed) loaded.serve(socket, greeting);
@@ -54,12 +55,12 @@ export function createMcpEntrance(options: GatewayOptions): McpEntrance {
         socket = join(temporary, 'socket');
       }
       await once(server.listen(socket), 'listening');
-      saveAddress(options.dataFolder, { socket, isRestartable });
+      saveAddress(options.dataFolder, { socket, isRestartable, secrets: digestOwnSecrets(process.env) });
     },
 
     async close() {
       server.close();
-      await (await gateway)?.close();
+      await (await sessions)?.close();
       if (temporary !== undefined) rmSync(temporary, { recursive: true, force: true });
     },
   };

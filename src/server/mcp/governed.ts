@@ -1,82 +1,23 @@
-import { randomUUID } from 'node:crypto';
 import type { CallToolResult } from '@modelcontextprotocol/server';
 import type { Entrance } from '../../calls/call.ts';
-import { MAX_REPORT_BYTES } from '../../contract/call/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
-import type { Json, JsonObject } from '../../contract/json.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
+import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
+import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
 import type { OpenCall } from './open-calls.ts';
-import { refuse, say } from './session.ts';
-import type { Exchange } from './session.ts';
+import type { Exchange, McpShared } from './session.ts';
 
-const PROGRESS_MS = 10_000;
-// The gateway reports timeouts itself. This limit matters only if Mandate dies and the client never returns.
+// After this time, people see a running call as unknown. Its report still settles it.
 const REPORT_SECONDS = 900;
-const MAX_RESULT_BYTES = MAX_REPORT_BYTES - 4_096;
 
-/** How a call ended. */
-export type Execution =
-  | { readonly outcome: 'happened'; readonly result: CallToolResult }
-  | { readonly outcome: 'failed' | 'unknown'; readonly error: string };
-
-export const CHANGED_TOOL: Execution = {
-  outcome: 'failed',
-  error: 'The definition of the tool has changed since the request. You may call it again.',
-};
-
-/** A call that needs permission, and how to execute it. */
-export interface McpCall {
-  readonly tool: string;
-  readonly input: JsonObject;
+/** A call that needs permission. */
+export interface McpCall extends Pick<OpenCall, 'tool' | 'input' | 'exactInput'> {
   readonly entrance: Entrance;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;
-  /** Runs at most once, with the edits of approvers. Never rejects. */
-  readonly execute: (input: JsonObject, requestId: string) => Promise<Execution>;
-}
-
-/** Set by `check_request`. */
-export interface Continuation {
-  readonly open: OpenCall;
-  readonly waits: boolean;
-}
-
-export function getScope({ agent, session }: Exchange): string {
-  return JSON.stringify([agent, session.upstream?.server.id ?? session.folder]);
-}
-
-/** Executes a call once it is permitted, or tells the model why it was not executed. */
-export async function governCall(
-  call: McpCall,
-  exchange: Exchange,
-  continuation?: Continuation,
-): Promise<CallToolResult> {
-  const { session, message, signal } = exchange;
-  const { openCalls } = session.gateway;
-  const { tool, input, definition } = call;
-  const open =
-    continuation?.open ??
-    openCalls.find({ scope: getScope(exchange), session: session.id, tool, input, definition, message });
-  const release = openCalls.hold(open, message, signal);
-  // Some clients wait longer while they receive progress.
-  const timer = setInterval(() => exchange.onProgress({ progress: 0, message: 'Waiting for Mandate' }), PROGRESS_MS);
-  try {
-    const { result, isFinal, isRejected } = await advance(call, open, exchange, continuation?.waits ?? true);
-    if (isFinal && !signal.aborted) openCalls.markAnswered(open, isRejected && session.id);
-    return result;
-  } catch (error) {
-    const state =
-      open.attempt === undefined
-        ? 'has not executed this call now'
-        : 'has sent this call, but cannot record its outcome';
-    return refuse(
-      `Mandate ${state}: ${errorMessage(error).replace(/[.]$/, '')}. Make exactly the same call again later; it is never executed twice.`,
-    );
-  } finally {
-    clearInterval(timer);
-    release();
-  }
+  /** Whether the tool has an output schema. */
+  readonly hasSchema: boolean;
 }
 
 interface Reply {
@@ -86,24 +27,89 @@ interface Reply {
   readonly isRejected?: true;
 }
 
-async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<Reply> {
-  const { session, agent, signal, checkKey } = exchange;
-  const { calls, openCalls, executions } = session.gateway;
-  await executions.get(open.key)?.catch(() => undefined);
-  if (open.attempt !== undefined)
-    await report(open, { outcome: 'unknown', error: 'Mandate was interrupted during the call.' }, exchange);
+export function getScope({ agent, session }: Exchange): string {
+  return JSON.stringify([agent, session.target?.id ?? session.folder]);
+}
+
+/** Returns the permit of a call once it may run, or tells the model why it does not. */
+export async function governCall(call: McpCall, exchange: Exchange, continues?: ContinuedCall): Promise<RelayStep> {
+  const { session, attempt: message, signal } = exchange;
+  const { calls, openCalls } = session.shared;
+  const { tool, input, exactInput, definition } = call;
+  const open =
+    (continues && openCalls.get(continues.key)) ??
+    openCalls.find({ scope: getScope(exchange), session: session.id, tool, input, exactInput, definition, message });
+  openCalls.hold(open, message, signal);
+  try {
+    // The gate would start a failed call again.
+    const isOver = continues !== undefined && open.isAnswered === true;
+    const ended = isOver ? await calls.read(exchange.agent, open.requestId ?? '') : undefined;
+    const step =
+      ended?.status === 'failed'
+        ? toReply(ended, call, exchange)
+        : await advance(call, open, exchange, continues?.waits ?? true);
+    if ('do' in step) return step;
+    if (step.isFinal && !signal.aborted) openCalls.markAnswered(open, step.isRejected && session.id);
+    openCalls.release(open, message);
+    return { do: 'answer', result: step.result };
+  } catch (error) {
+    openCalls.release(open, message);
+    const why = errorMessage(error).replace(/[.]$/, '');
+    const next = 'Make exactly the same call again later; it is never executed twice.';
+    return { do: 'answer', result: refuse(`Mandate has not executed this call now: ${why}. ${next}`) };
+  }
+}
+
+/** Records how a permitted call ended. A report may come twice, late, or after a restart. */
+export async function recordRun(report: PermitReport, { calls, openCalls, running }: McpShared): Promise<void> {
+  const { agent, key, id, attempt } = report.permit;
+  const open = openCalls.get(key);
+  try {
+    if (open?.attempt === attempt && report.outcome === 'unknown') openCalls.update(open, { isUnknown: true });
+    await calls.report(agent, id, { ...toOutcome(report), attempt });
+    if (open?.sent?.at(-1) !== id) return;
+    if (open.attempt === attempt) openCalls.update(open, { attempt: undefined });
+    if (report.isDelivered && (report.outcome === 'happened' || report.outcome === 'failed'))
+      openCalls.markAnswered(open, undefined);
+  } finally {
+    running.delete(attempt);
+    if (open) openCalls.release(open, attempt);
+  }
+}
+
+function toOutcome(report: PermitReport): CallOutcome {
+  if (report.outcome === 'happened') return { outcome: 'happened', result: report.result };
+  const error = report.error.slice(0, 2_000).toWellFormed();
+  return report.outcome === 'unsent'
+    ? { outcome: 'failed', error, unstarted: true }
+    : { outcome: report.outcome, error };
+}
+
+async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits: boolean): Promise<RelayStep | Reply> {
+  const { session, agent, attempt, signal, checkKey } = exchange;
+  const { shared } = session;
+  const { calls, openCalls, running } = shared;
+  const { key } = open;
+  if (open.attempt !== undefined && open.attempt !== attempt && !running.has(open.attempt)) {
+    const permit = { agent, key, id: open.requestId ?? '', attempt: open.attempt };
+    await recordRun(
+      { outcome: 'unknown', error: 'Mandate was interrupted during the call.', permit, isDelivered: false },
+      shared,
+    );
+  }
   const { tool, input, entrance } = call;
   const { rules } = await session.loadRules();
-  const attempt = randomUUID();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
+  const lastSent = open.sent?.at(-1);
+  const isLost = lastSent !== undefined && (await calls.read(agent, lastSent)) === undefined;
   const answer = await calls.govern(
     agent,
     {
       session: open.session,
       tool,
       input,
-      key: open.key,
-      callId: open.key,
+      key,
+      callId: key,
       attempt,
       waitSeconds,
       repeatable: false,
@@ -116,68 +122,37 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   if (answer.status !== 'run') {
     if (answer.id !== undefined) openCalls.update(open, { requestId: answer.id });
     if (answer.status === 'unknown') openCalls.update(open, { isUnknown: true });
-    return toReply(answer, exchange);
+    return toReply(answer, call, exchange);
   }
-  const obstacle = findObstacle(call, open);
-  openCalls.update(open, { requestId: answer.id, attempt, isSent: true });
-  const execution = obstacle ?? call.execute({ ...input, ...answer.edits }, answer.id);
-  const running = settle(execution, open, answer, exchange).finally(() => executions.delete(open.key));
-  executions.set(open.key, running);
-  return running;
-}
-
-/** Returns how a permitted call ends if it must not be sent. */
-function findObstacle({ definition }: McpCall, open: OpenCall): Execution | undefined {
-  // Only a database that was restored permits a call again.
-  if (open.isSent === true)
-    return { outcome: 'unknown', error: 'This call was sent before, but the record of it is lost.' };
-  return open.definition === definition ? undefined : CHANGED_TOOL;
-}
-
-async function settle(
-  running: Execution | Promise<Execution>,
-  open: OpenCall,
-  { id, edits }: CallAnswer & { status: 'run' },
-  exchange: Exchange,
-): Promise<Reply> {
-  const execution = await running;
-  if (execution.outcome === 'happened') {
-    const { result } = execution;
-    const fits = Buffer.byteLength(JSON.stringify(result)) <= MAX_RESULT_BYTES;
-    // The model needs the result even if it cannot be recorded. The outcome then becomes unknown for operators.
-    await report(open, { outcome: 'happened', ...(fits && { result: result as Json }) }, exchange).catch(
-      (error: unknown) =>
-        exchange.session.gateway.log({
-          level: 'ERROR',
-          message: 'the outcome of an MCP call was not recorded',
-          id,
-          error: errorMessage(error),
-        }),
-    );
-    return { result: addNotes(result, describeEdits(edits)), isFinal: true };
+  const { id, edits, reversible } = answer;
+  // Only a restored database lacks an action, or permits it again. The same attempt has not received its permit.
+  const wasSent = isLost || (open.sent?.includes(id) === true && open.attempt !== attempt);
+  const sent = [...new Set(open.sent).add(id)];
+  openCalls.update(open, { requestId: id, attempt: wasSent ? undefined : attempt, isUnknown: wasSent, sent });
+  const permit = { agent, key, id, attempt };
+  if (wasSent) {
+    const error = 'This call was sent before, but the record of it is lost.';
+    await recordRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
+    return { result: say(`${error} ${explainUnknown(id, nameCheckTool(exchange))}`), isFinal: false };
   }
-  const { outcome, error } = execution;
-  await report(open, { outcome, error: error.slice(0, 2_000).toWellFormed() }, exchange);
-  return outcome === 'failed'
-    ? { result: refuse(`This call did not take effect: ${error}`), isFinal: true }
-    : { result: say(`${error} ${explainUnknown(id, exchange)}`), isFinal: false };
+  if (open.definition !== call.definition) {
+    await recordRun({ outcome: 'failed', error: CHANGED_TOOL, permit, isDelivered: false }, shared);
+    return { result: refuse(`This call did not take effect: ${CHANGED_TOOL}`), isFinal: true };
+  }
+  running.add(attempt);
+  return { do: 'run', permit, edits, isReversible: reversible === true };
 }
 
-async function report(open: OpenCall, outcome: CallOutcome, { agent, session }: Exchange): Promise<void> {
-  const { calls, openCalls } = session.gateway;
-  if (outcome.outcome === 'unknown') openCalls.update(open, { isUnknown: true });
-  await calls.report(agent, open.requestId ?? '', { ...outcome, attempt: open.attempt });
-  openCalls.update(open, { attempt: undefined });
-}
-
-function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, exchange: Exchange): Reply {
+function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, { hasSchema }: McpCall, exchange: Exchange): Reply {
   switch (answer.status) {
     case 'done': {
       const stored = answer.result as CallToolResult | undefined;
       const note = `Mandate: this is the result of the same call at ${answer.at}. It was not executed again.`;
       const result =
-        stored?.content === undefined ? say(answer.message ?? 'This call took effect.') : addNotes(stored, [note]);
-      return { result: addNotes(result, describeEdits(answer.edits)), isFinal: true };
+        stored?.content === undefined
+          ? say(answer.message ?? 'This call took effect.')
+          : addNotes(stored, [note], hasSchema);
+      return { result: addNotes(result, describeEdits(answer.edits), hasSchema), isFinal: true };
     }
     case 'ready':
     case 'waiting': {
@@ -186,7 +161,7 @@ function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, exchange: Excha
       return { result: say(`Waiting. ${why} You can also call ${check}.`), isFinal: false };
     }
     case 'unknown':
-      return { result: say(explainUnknown(answer.id, exchange)), isFinal: false };
+      return { result: say(explainUnknown(answer.id, nameCheckTool(exchange))), isFinal: false };
     case 'failed':
       return { result: say(answer.message), isFinal: true };
     // After the stop, the same call continues its request.
@@ -202,21 +177,6 @@ function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, exchange: Excha
   }
 }
 
-function explainUnknown(id: string, exchange: Exchange): string {
-  return `It is not known whether this call took effect (request_id "${id}"). A person will find out. Do not do the same in another way; ${nameCheckTool(exchange)} tells you the outcome later.`;
-}
-
-function nameCheckTool({ session }: Exchange): string {
-  return (session.upstream === undefined ? CHECK_REQUEST : GATEWAY_CHECK).name;
-}
-
-function describeEdits(edits: JsonObject | undefined): string[] {
-  return edits === undefined ? [] : [`Mandate: an approver has changed these arguments: ${JSON.stringify(edits)}`];
-}
-
-function addNotes(result: CallToolResult, notes: readonly string[]): CallToolResult {
-  if (notes.length === 0) return result;
-  // Some clients show their model only the structured content, if there is any.
-  const { structuredContent: _, ...others } = result;
-  return { ...others, content: [...result.content, ...notes.map((text) => ({ type: 'text' as const, text }))] };
+export function nameCheckTool({ session }: Exchange): string {
+  return (session.target === undefined ? CHECK_REQUEST : GATEWAY_CHECK).name;
 }

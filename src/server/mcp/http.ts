@@ -1,21 +1,32 @@
 import { randomUUID } from 'node:crypto';
-import { createMcpHandler } from '@modelcontextprotocol/server';
-import type { McpHttpHandler, Notification } from '@modelcontextprotocol/server';
-import { loadCodingAgentRules } from '../../rules/file.ts';
-import { listWrappedFiles, resolveServer } from '../../config/mcp/wrapped.ts';
+import { classifyInboundRequest } from '@modelcontextprotocol/server';
+import { followWrappedFiles } from '../../config/mcp/moved.ts';
+import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient } from '../../contract/mcp.ts';
+import type { McpServer } from '../../contract/mcp.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { createMcpServer } from './protocol.ts';
+import { findHeaderMismatch } from '../../mcp/headers.ts';
+import { admitPacket, answerWith, createPacket, getStatedVersion, isRequest } from '../../mcp/message.ts';
+import type { Packet, RpcFields } from '../../mcp/message.ts';
+import { refuseHeader } from '../../mcp/tool-calls.ts';
+import { loadCodingAgentRules } from '../../rules/file.ts';
+import { checkAgentKey } from '../api/agent-key.ts';
+import { HttpSession } from './http-session.ts';
 import { refuseRequest } from './refusal.ts';
-import type { Gateway, McpSession } from './session.ts';
-import { Upstream } from './upstream.ts';
+import type { McpSession, McpShared } from './session.ts';
+import { toJsonResponse } from './streams.ts';
 
 const SESSION_HEADER = 'Mcp-Session-Id';
+const VERSION_HEADER = 'Mcp-Protocol-Version';
+// Clients of this version send no header.
+const DEFAULT_VERSION = '2025-03-26';
 // The id names the client, because only the first request of a session does, and Mandate may restart.
 const SESSION_ID = /^mcp-[\da-f]{12}\.([\w-]{0,40})$/;
 const IDLE_MS = 30 * 60_000;
 // Each session may have a process.
 const MAX_SESSIONS_PER_AGENT = 50;
+const MAX_DELETED = 1_000;
 
 /** A request of an agent whose key is valid. */
 export interface HttpCall {
@@ -31,107 +42,132 @@ export interface HttpSessions {
   close(): Promise<void>;
 }
 
-interface HttpSession {
+type HttpTarget = Omit<McpSession, 'shared' | 'id'> & { readonly server?: McpServer };
+
+interface Entry {
   readonly agent: string;
-  readonly handler: McpHttpHandler;
+  readonly session: HttpSession;
   readonly timer: NodeJS.Timeout;
-  /** Ends the wait for a request. The cancellation arrives on another connection. */
-  readonly cancel: (id: unknown) => void;
-  close(): Promise<void>;
+  /** Set once the server has accepted a request. */
+  isUsed?: true;
 }
 
-interface Message {
-  readonly method?: unknown;
-  readonly params?: { readonly requestId?: unknown; readonly clientInfo?: { readonly name?: unknown } };
-}
+export function createHttpSessions(shared: McpShared): HttpSessions {
+  const entries = new Map<string, Entry>();
+  const closing = new Set<Promise<void>>();
+  const deleted = new Set<string>();
 
-export function createHttpSessions(gateway: Gateway): HttpSessions {
-  const sessions = new Map<string, HttpSession>();
-
-  const open = (key: string, session: McpSession & { agent: string }, clientName: string | undefined): HttpSession => {
-    const waits = new Map<unknown, AbortController>();
-    const watch = (id: string | number): AbortSignal => {
-      if (waits.size > 1_000) waits.delete(waits.keys().next().value);
-      const wait = new AbortController();
-      waits.set(id, wait);
-      return wait.signal;
-    };
-    const handler = createMcpHandler(() => createMcpServer(session, { hasStableIds: false, clientName, watch }));
-    session.upstream?.setMaxListeners(0).on('notification', (notification) => publish(notification, handler));
-    const close = async (): Promise<void> => {
-      sessions.delete(key);
-      clearTimeout(timer);
-      for (const wait of waits.values()) wait.abort();
-      await handler.close();
-      await session.upstream?.close();
-    };
-    const timer = setTimeout(() => void close(), IDLE_MS).unref();
-    const others = [...sessions.values()].filter(({ agent }) => agent === session.agent);
-    if (others.length >= MAX_SESSIONS_PER_AGENT) void others[0]?.close();
-    return { agent: session.agent, handler, timer, cancel: (id) => waits.get(id)?.abort(), close };
+  const close = (key: string): void => {
+    const entry = entries.get(key);
+    if (entry === undefined) return;
+    entries.delete(key);
+    clearInterval(entry.timer);
+    const closed = entry.session.close().finally(() => closing.delete(closed));
+    closing.add(closed);
+  };
+  const add = (key: string, agent: string, session: HttpSession): Entry => {
+    const [oldest, ...others] = [...entries].filter(([, each]) => each.agent === agent);
+    if (oldest !== undefined && others.length + 1 >= MAX_SESSIONS_PER_AGENT) close(oldest[0]);
+    return { agent, session, timer: setInterval(() => session.isBusy() || close(key), IDLE_MS).unref() };
   };
 
   return {
     async answer(call) {
       const { agent, keyId, name, request } = call;
-      const message = (
-        request.method === 'POST'
-          ? await request
-              .clone()
-              .json()
-              .catch(() => undefined)
-          : undefined
-      ) as Message | undefined;
-      const isFirst = message?.method === 'initialize';
-      const given = isFirst ? createSessionId(message) : (request.headers.get(SESSION_HEADER) ?? '');
-      const [, clientName] = SESSION_ID.exec(given) ?? [];
-      // The protocol of 2026 has no sessions.
-      const id = clientName === undefined ? `mcp-${new Date().toISOString().slice(0, 10)}` : given;
-      const key = JSON.stringify([agent, name, id]);
-      if (request.method === 'DELETE') {
-        void sessions.get(key)?.close();
+      const { method, headers } = request;
+      const packet = method === 'POST' ? admitPacket(await request.text()) : undefined;
+      if (packet !== undefined && 'refusal' in packet) return toJsonResponse(packet.refusal, 400);
+      const isStateless = packet !== undefined && getStatedVersion(packet) !== undefined;
+      const isFirst = packet?.rpc.method === 'initialize' && !isStateless;
+      const given = isFirst ? createSessionId(packet) : isStateless ? '' : (headers.get(SESSION_HEADER) ?? '');
+      const [, client] = SESSION_ID.exec(given) ?? [];
+      // Clients without a session share one for a day.
+      const id = client === undefined ? `mcp-${new Date().toISOString().slice(0, 10)}` : given;
+      const key = JSON.stringify([agent, name, id, isStateless]);
+      const known = entries.get(key);
+      const target = known === undefined ? findTarget(call, shared) : undefined;
+      if (target instanceof Response) return target;
+      const refusal = packet && checkEnvelope(packet, headers);
+      if (refusal !== undefined) return refusal;
+      if (deleted.has(key) || (given !== '' && client === undefined))
+        return refuseRequest(404, 'This session has ended. Start a new one with initialize.');
+      if (packet === undefined && client === undefined) return refuseRequest(405, `${method} needs a session.`);
+      if (method === 'DELETE') {
+        close(key);
+        if (deleted.add(key).size > MAX_DELETED) deleted.delete(deleted.values().next().value ?? '');
         return new Response(null, { status: 200 });
       }
-      let session = sessions.get(key);
-      if (session === undefined) {
-        const target = findTarget(call, gateway);
-        if (target instanceof Response) return target;
-        session = open(key, { ...target, gateway, agent, id }, clientName);
+
+      let entry = known;
+      if (entry === undefined) {
+        const { server, ...rules } = target as HttpTarget;
+        entry = add(key, agent, new HttpSession({ ...rules, shared, agent, id }, server, client === undefined));
+        if (!isFirst && !isStateless) entry.session.relay.resume(createHandshake(client, headers));
       }
       // The least recently used session comes first.
-      sessions.delete(key);
-      sessions.set(key, session);
-      session.timer.refresh();
-      if (message?.method === 'notifications/cancelled') session.cancel(message.params?.requestId);
+      entries.delete(key);
+      entries.set(key, entry);
+      entry.timer.refresh();
+      if (packet === undefined) return entry.session.listen(request);
       // A session can be used with each key of its agent, so the key travels with the request.
-      const authInfo = { token: '', clientId: keyId, scopes: [] };
-      const response = await session.handler.fetch(request, {
-        authInfo,
-        ...(message !== undefined && { parsedBody: message }),
-      });
+      const response = await entry.session.post(packet, request, () => checkAgentKey(keyId, shared.store));
       if (isFirst) response.headers.set(SESSION_HEADER, id);
+      if (response.ok) entry.isUsed = true;
+      // A client has only tried whether the server speaks the protocol of 2026.
+      else if (packet.rpc.method === 'server/discover' && !entry.isUsed && !entry.session.isBusy()) close(key);
       return response;
     },
 
     async close() {
-      await Promise.all([...sessions.values()].map((session) => session.close()));
+      for (const key of entries.keys()) close(key);
+      await Promise.all(closing);
     },
   };
 }
 
-function createSessionId({ params }: Message): string {
-  const name = String(params?.clientInfo?.name);
+/** Refuses a message whose headers or `_meta` break the protocol, as the server would over HTTP. */
+function checkEnvelope(packet: Packet, headers: Headers): Response | undefined {
+  const route = classifyInboundRequest({
+    httpMethod: 'POST',
+    // The classification knows only safe integers.
+    body: {
+      ...packet.rpc,
+      ...(typeof packet.rpc.id === 'number' && !Number.isSafeInteger(packet.rpc.id) && { id: 0 }),
+    },
+    ...omitUndefined({
+      protocolVersionHeader: headers.get(VERSION_HEADER) ?? undefined,
+      mcpMethodHeader: headers.get('Mcp-Method') ?? undefined,
+    }),
+  });
+  if (route.kind === 'reject') {
+    const { code, message, data, httpStatus } = route;
+    const error = { code, message, data };
+    return toJsonResponse(
+      isRequest(packet) ? answerWith(packet, { error }) : createPacket({ id: null, error }),
+      httpStatus,
+    );
+  }
+  const mismatch = isRequest(packet) ? findHeaderMismatch(packet, headers) : undefined;
+  return mismatch === undefined ? undefined : toJsonResponse(refuseHeader(packet, mismatch), 400);
+}
+
+function createSessionId({ rpc }: Packet): string {
+  const name = String((rpc.params?.['clientInfo'] as RpcFields | undefined)?.['name']);
   const known = identifyClient(name).agent === 'mcp' ? '' : name.replaceAll(/[^\w-]/g, '').slice(0, 40);
   return `mcp-${randomUUID().slice(-12)}.${known}`;
 }
 
+/** Returns the first messages of a session that an earlier Mandate has opened. Its client's capabilities are lost. */
+function createHandshake(client: string | undefined, headers: Headers): Packet[] {
+  const protocolVersion = headers.get(VERSION_HEADER) ?? DEFAULT_VERSION;
+  const params = { protocolVersion, capabilities: {}, clientInfo: { name: client || 'mandate', version: '1' } };
+  return [createPacket({ id: 0, method: 'initialize', params }), createPacket({ method: 'notifications/initialized' })];
+}
+
 /** Finds a wrapped server by its name. If several projects have one, that of Mandate's own folder counts. */
-function findTarget(
-  { agent, name }: HttpCall,
-  { dataFolder, calls }: Gateway,
-): Omit<McpSession, 'gateway' | 'id'> | Response {
+function findTarget({ agent, name }: HttpCall, { dataFolder, calls }: McpShared): HttpTarget | Response {
   if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
-  const all = listWrappedFiles(dataFolder).flatMap(({ project, servers }) =>
+  const all = followWrappedFiles(dataFolder, []).flatMap(({ project, servers }) =>
     servers.filter((each) => each.name === name).map((server) => ({ project, server })),
   );
   const here = findProjectFolder(process.cwd());
@@ -144,18 +180,12 @@ function findTarget(
       409,
       'Several projects have an MCP server with this name. The operator must rename one, or start Mandate in the right project.',
     );
-  const upstream = new Upstream(resolveServer(server, project, process.env), project, dataFolder);
+  const resolved = resolveServer(server, project, process.env);
   return {
     folder: project,
-    upstream,
+    server: resolved,
+    target: { id: resolved.id, name, isLocal: 'command' in resolved.launch },
     loadRules: async () => loadCodingAgentRules(project),
     loadAppliedRules: () => calls.loadAppliedRules(agent),
   };
-}
-
-function publish({ method, params }: Notification, { notify }: McpHttpHandler): void {
-  if (method === 'notifications/tools/list_changed') notify.toolsChanged();
-  if (method === 'notifications/prompts/list_changed') notify.promptsChanged();
-  if (method === 'notifications/resources/list_changed') notify.resourcesChanged();
-  if (method === 'notifications/resources/updated') notify.resourceUpdated(String(params?.['uri']));
 }

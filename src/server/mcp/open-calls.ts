@@ -14,14 +14,17 @@ export interface OpenCall {
   readonly session: string;
   readonly tool: string;
   readonly input: JsonObject;
+  /** The input as JSON, if it may have large integers. */
+  readonly exactInput?: string | undefined;
   /** The digest of the tool's definition when the call was first made. */
   readonly definition: string;
-  /** The message that asked for it last: a session and a JSON-RPC id. */
+  /** The attempt that asked for it last. */
   message: string;
   requestId?: string;
   /** Set from before the call is sent until its outcome is reported. */
   attempt?: string | undefined;
-  isSent?: boolean;
+  /** The actions that were permitted. */
+  sent?: readonly string[];
   /** Set from an unknown outcome until a client has received its settlement. */
   isUnknown?: boolean;
   isAnswered?: boolean;
@@ -41,7 +44,7 @@ export class OpenCalls {
   private readonly folder: string;
   private readonly calls = new Map<string, OpenCall>();
   /** The calls whose clients wait now. */
-  private readonly awaited = new Map<OpenCall, AbortSignal>();
+  private readonly awaited = new Map<OpenCall, { readonly message: string; readonly signal: AbortSignal }>();
 
   constructor(dataFolder: string) {
     this.folder = getMcpPath(dataFolder, 'calls');
@@ -50,19 +53,23 @@ export class OpenCalls {
       if (call === undefined) continue;
       // Mandate has died during this call.
       if (call.attempt !== undefined && call.isAnswered !== true) call.isUnknown = true;
+      // Earlier releases permitted one action for a call.
+      if ('isSent' in call && call.requestId !== undefined) call.sent ??= [call.requestId];
       this.calls.set(call.key, call);
     }
   }
 
   /** Returns the call that a message continues, or a new one. */
-  find(given: Pick<OpenCall, 'scope' | 'session' | 'tool' | 'input' | 'definition' | 'message'>): OpenCall {
+  find(
+    given: Pick<OpenCall, 'scope' | 'session' | 'tool' | 'input' | 'exactInput' | 'definition' | 'message'>,
+  ): OpenCall {
     this.removeExpired();
     const digest = digestOf([given.scope, given.tool, given.input]);
     const equal = [...this.calls.values()].filter((call) => call.digest === digest);
     return (
       equal.find(({ message, rejectedIn }) => message === given.message || rejectedIn === given.session) ??
       equal.find(({ isUnknown }) => isUnknown === true) ??
-      equal.find((call) => call.isAnswered !== true && this.awaited.get(call)?.aborted !== false) ?? {
+      equal.find((call) => call.isAnswered !== true && this.awaited.get(call)?.signal.aborted !== false) ?? {
         ...given,
         key: sha256Hex(`${digest} ${given.message}`).slice(0, 32),
         digest,
@@ -71,24 +78,29 @@ export class OpenCalls {
     );
   }
 
+  get(key: string): OpenCall | undefined {
+    return this.calls.get(key);
+  }
+
   list(scope: string): OpenCall[] {
     return [...this.calls.values()].filter((call) => call.scope === scope && call.requestId !== undefined);
   }
 
-  /** Assigns a call to a message. Returns a function that ends the wait. */
-  hold(call: OpenCall, message: string, signal: AbortSignal): () => void {
+  /** Assigns a call to a message. Until its release, equal calls are new ones. */
+  hold(call: OpenCall, message: string, signal: AbortSignal): void {
     // People may have lifted the rejection.
     if (call.rejectedIn !== undefined) Object.assign(call, { isAnswered: false, rejectedIn: undefined });
     this.update(call, { message });
-    this.awaited.set(call, signal);
-    return () => {
-      if (this.awaited.get(call) === signal) this.awaited.delete(call);
-    };
+    this.awaited.set(call, { message, signal });
+  }
+
+  release(call: OpenCall, message: string): void {
+    if (this.awaited.get(call)?.message === message) this.awaited.delete(call);
   }
 
   update(
     call: OpenCall,
-    changes: Partial<Pick<OpenCall, 'message' | 'requestId' | 'attempt' | 'isSent' | 'isUnknown'>>,
+    changes: Partial<Pick<OpenCall, 'message' | 'requestId' | 'attempt' | 'sent' | 'isUnknown'>>,
   ): void {
     this.calls.set(call.key, Object.assign(call, changes, { changedMs: Date.now() }));
     saveJson(this.getFile(call), call);

@@ -1,14 +1,12 @@
-import type { CallToolResult } from '@modelcontextprotocol/server';
 import { z } from 'zod';
 import { APPROVAL_TOOL, createApprovalToolEntrance } from '../../calls/entrances/mcp.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
-import type { JsonObject } from '../../contract/json.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
 import { Text, toValidTitle } from '../../contract/text.ts';
+import type { ContinuedCall, RelayStep } from '../../mcp/gate.ts';
+import { refuse, say } from '../../mcp/results.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
-import { getScope, governCall } from './governed.ts';
-import type { Continuation, Execution } from './governed.ts';
-import { callServerTool } from './server-tools.ts';
-import { refuse, say } from './session.ts';
+import { getScope, governCall, recordRun } from './governed.ts';
 import type { Exchange } from './session.ts';
 
 const ApprovalInput = z.strictObject({ action: Text.trim().min(1).max(200), details: Text.max(10_000).optional() });
@@ -18,20 +16,25 @@ const CheckInput = z.strictObject({ request_id: z.string().max(100).optional(), 
 export async function requestApproval(
   input: JsonObject,
   exchange: Exchange,
-  continuation?: Continuation,
-): Promise<CallToolResult> {
+  continues?: ContinuedCall,
+): Promise<RelayStep> {
   const { data, error } = ApprovalInput.safeParse(input);
-  if (data === undefined) return refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`);
-  const execute = async (_: JsonObject, requestId: string): Promise<Execution> => {
-    const approvers = await describeApprovers(requestId, exchange).catch(() => 'a person');
-    return { outcome: 'happened', result: say(`Approved by ${approvers}. You may do exactly this, once.`) };
-  };
+  if (data === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
   const entrance = createApprovalToolEntrance(exchange.session, toValidTitle(data.action));
-  return governCall({ tool: APPROVAL_TOOL, input, entrance, definition: '', execute }, exchange, continuation);
+  const call = { tool: APPROVAL_TOOL, input, entrance, definition: '', hasSchema: false };
+  const step = await governCall(call, exchange, continues);
+  if (step.do !== 'run') return step;
+  const { permit } = step;
+  const approvers = await describeApprovers(permit.id, exchange).catch(() => 'a person');
+  const result = say(`Approved by ${approvers}. You may do exactly this, once.`);
+  const isDelivered = !exchange.signal.aborted;
+  await recordRun({ outcome: 'happened', result: result as Json, permit, isDelivered }, exchange.session.shared);
+  return { do: 'answer', result };
 }
 
 async function describeApprovers(requestId: string, { session }: Exchange): Promise<string> {
-  const state = (await session.gateway.store.requests.get(requestId))?.state;
+  const state = (await session.shared.store.requests.get(requestId))?.state;
   const decisions = state?.question === undefined ? [] : toApprovalResult(state, state.question).decisions;
   const names = decisions
     .filter(({ verdict }) => verdict === 'approve')
@@ -40,27 +43,30 @@ async function describeApprovers(requestId: string, { session }: Exchange): Prom
 }
 
 /** Continues the call of a request, or lists the calls that can be continued. */
-export async function checkRequest(input: JsonObject, exchange: Exchange): Promise<CallToolResult> {
+export async function checkRequest(input: JsonObject, exchange: Exchange): Promise<RelayStep> {
   const { data, error } = CheckInput.safeParse(input);
-  if (data === undefined) return refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`);
-  const { gateway, upstream } = exchange.session;
-  const all = gateway.openCalls.list(getScope(exchange));
+  if (data === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
+  const { shared, target } = exchange.session;
+  const all = shared.openCalls.list(getScope(exchange));
   if (!data.request_id) {
     const lines = all
       .filter(({ isAnswered }) => isAnswered !== true)
       .map(async ({ requestId = '', tool, input: given }) => {
-        const answer = await gateway.calls.read(exchange.agent, requestId);
+        const answer = await shared.calls.read(exchange.agent, requestId);
         return `request_id "${requestId}": ${answer?.status ?? 'waiting'}: ${tool} ${JSON.stringify(given).slice(0, 200)}`;
       });
-    return say((await Promise.all(lines)).join('\n') || 'No request is open.');
+    return { do: 'answer', result: say((await Promise.all(lines)).join('\n') || 'No request is open.') };
   }
-  const open = all.find(({ requestId }) => requestId === data.request_id);
-  if (open === undefined)
-    return refuse(
-      `No open request has the id ${JSON.stringify(data.request_id)}. Call this tool without request_id to list the open requests.`,
-    );
-  const continuation = { open, waits: data.wait };
-  if (upstream === undefined) return requestApproval(open.input, exchange, continuation);
-  const name = open.tool.slice(upstream.server.name.length + 1);
-  return callServerTool({ name, input: open.input }, upstream, exchange, continuation);
+  const open = all.find(
+    ({ requestId, sent }) => requestId === data.request_id || sent?.includes(data.request_id ?? ''),
+  );
+  if (open === undefined) {
+    const next = 'Call this tool without request_id to list the open requests.';
+    return { do: 'answer', result: refuse(`No open request has the id ${JSON.stringify(data.request_id)}. ${next}`) };
+  }
+  const continues = { key: open.key, waits: data.wait };
+  if (target === undefined) return requestApproval(open.input, exchange, continues);
+  const name = open.tool.slice(target.name.length + 1);
+  return { do: 'continue', name, exactInput: open.exactInput ?? JSON.stringify(open.input), continues };
 }

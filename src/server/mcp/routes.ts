@@ -1,3 +1,4 @@
+import { isIP } from 'node:net';
 import type { Context } from 'hono';
 import { bodyLimit } from 'hono/body-limit';
 import { MandateError } from '../../client/error.ts';
@@ -25,7 +26,11 @@ export function addMcpRoutes(app: Page, mcp: McpEntrance, options: ServerOptions
   app.on(['GET', 'POST', 'DELETE'], '/mcp/:name?', limitBody, async (context) => {
     const { req } = context;
     const origin = req.header('Origin');
-    if (origin !== undefined && !checks.isOwnOrigin(origin, context))
+    if (
+      origin !== undefined &&
+      origin !== options.page?.url &&
+      !(checks.isOwnOrigin(origin, context) && isFixedHost(origin))
+    )
       return refuseRequest(403, 'Pages of other sites may not use this address.');
     try {
       const { id: agent, keyId } = await authenticateAgent(req.header('Authorization'), store);
@@ -37,4 +42,10 @@ export function addMcpRoutes(app: Page, mcp: McpEntrance, options: ServerOptions
       return refuseRequest(tooMany === undefined ? 401 : 429, tooMany ?? error.message);
     }
   });
+}
+
+/** Returns false for a name whose owner could point it at this machine. */
+function isFixedHost(origin: string): boolean {
+  const { hostname } = new URL(origin);
+  return hostname === 'localhost' || isIP(hostname.replaceAll(/[[\]]/g, '')) !== 0;
 }

@@ -24,6 +24,8 @@ interface Scale {
 interface Metric {
   readonly title: string;
   readonly kind: ResultKind;
+  /** The page with what was counted. */
+  readonly href: string;
   readonly scale: Scale;
   /** Returns undefined if the periods have nothing to measure. */
   readonly measure: (figures: readonly Figures[]) => number | undefined;
@@ -61,12 +63,31 @@ const TIME: Scale = {
 };
 
 const METRICS: readonly Metric[] = [
-  { title: 'Calls allowed', kind: 'done', scale: COUNT, measure: (all) => sum(all, 'allowed') },
-  { title: 'Calls that asked', kind: 'open', scale: COUNT, measure: (all) => sum(all, 'asked') },
-  { title: 'Calls denied', kind: 'rejected', scale: COUNT, measure: (all) => sum(all, 'denied') },
+  {
+    title: 'Calls allowed',
+    kind: 'done',
+    href: '/ledger?calls=allowed',
+    scale: COUNT,
+    measure: (all) => sum(all, 'allowed'),
+  },
+  {
+    title: 'Calls that asked',
+    kind: 'open',
+    href: '/ledger?calls=asked',
+    scale: COUNT,
+    measure: (all) => sum(all, 'asked'),
+  },
+  {
+    title: 'Calls denied',
+    kind: 'rejected',
+    href: '/ledger?calls=denied',
+    scale: COUNT,
+    measure: (all) => sum(all, 'denied'),
+  },
   {
     title: 'Time to a decision',
     kind: 'running',
+    href: '/ledger?type=approval.decision',
     scale: TIME,
     measure: findMedianWait,
     describe: (all) => `Median of ${countText(countWaits(all), 'decision')}`,
@@ -74,6 +95,7 @@ const METRICS: readonly Metric[] = [
   {
     title: 'Cost of runs',
     kind: 'running',
+    href: '/runs',
     scale: MONEY,
     measure: (all) => sum(all, 'microUsd'),
     describe: (all) => `Estimated, ${SHORT.format(sum(all, 'tokens'))} tokens`,
@@ -81,6 +103,7 @@ const METRICS: readonly Metric[] = [
   {
     title: 'Runs started',
     kind: 'running',
+    href: '/ledger?type=run.started',
     scale: COUNT,
     measure: (all) => sum(all, 'runs'),
     describe: (all) => `${COUNT.format(sum(all, 'completed'))} completed, ${COUNT.format(sum(all, 'failed'))} failed`,
@@ -101,12 +124,14 @@ export function ActivityCharts({ buckets, figures, previous }: ActivityFigures):
     <div data-live="activity">
       <div class="metrics">
         {series.map(({ metric, bars }) => {
-          const { title, kind, scale, measure, describe } = metric;
+          const { title, kind, href, scale, measure, describe } = metric;
           const [total, before] = [measure(figures), measure([previous])];
           const top = scale.findTop(Math.max(...bars.map(({ value = 0 }) => value)));
           return (
             <section class={`card metric is-${kind}`}>
-              <h3>{title}</h3>
+              <h3>
+                <a href={href.startsWith('/ledger') ? `${href}&${buckets.query}` : href}>{title}</a>
+              </h3>
               <p class="metric-total">
                 <b>{format(metric, total)}</b>
                 {before !== undefined && before > 0 && <small>{scale.format(before)} in the period before</small>}

@@ -11,6 +11,8 @@ export interface Bucket extends Period {
 
 export interface Buckets {
   readonly unit: 'Hour' | 'Day';
+  /** The same time as the query of a page. */
+  readonly query: string;
   /** The last one contains the present. */
   readonly current: readonly Bucket[];
   /** The same time before them, which ends as far into its last hour or day as the present is. */
@@ -41,7 +43,8 @@ export function splitPeriod(days: number, { nowMs, zone }: Clock): Buckets {
   });
   const [firstMs = nowMs] = starts;
   const previous = { from: toIso(firstMs - days * DAY), to: toIso(Math.ceil(nowMs / SLOT_MS) * SLOT_MS - days * DAY) };
-  return { unit: isHourly ? 'Hour' : 'Day', current, previous };
+  const query = isHourly ? 'period=24h' : `from=${toIso(todayMs + (1 - days) * DAY).slice(0, 10)}`;
+  return { unit: isHourly ? 'Hour' : 'Day', query, current, previous };
 }
 
 function toIso(ms: number): string {

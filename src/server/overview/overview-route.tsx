@@ -1,4 +1,5 @@
 import { loadAlarmsExceptGlobalStop } from '../approval/alarms.tsx';
+import { loadItems } from '../approval/requests.tsx';
 import type { Clock } from '../frame/clock.ts';
 import type { Readiness } from '../health.ts';
 import { parsePeriodQuery } from '../record/period.tsx';
@@ -21,15 +22,16 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
     const shown = parsePeriodQuery({ period: wanted === 'all' ? '30d' : wanted }, clock, '7d');
     const [problems, alarms, waiting, working, activity, suggestions] = await Promise.all([
       findProblems(options, readReadiness()),
-      loadAlarmsExceptGlobalStop(store),
+      loadAlarmsExceptGlobalStop(options),
       store.requests.listInbox({ who: counts.requests > 0 ? person : undefined, waitingFirst: true, limit: MAX_ROWS }),
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
       readActivity(DAYS[shown.query.period] ?? 7, clock),
       // An open page does not replace them, so that a selected line stays selected.
       context.req.header('X-Live-Update') === undefined ? suggestRules(options) : [],
     ]);
+    const items = await loadItems(store.requests, waiting);
     return context.html(
-      <OverviewPage {...{ viewer, problems, alarms, waiting, working, shown, activity, suggestions }} />,
+      <OverviewPage {...{ viewer, problems, alarms, waiting, items, working, shown, activity, suggestions }} />,
     );
   });
 

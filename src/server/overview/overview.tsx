@@ -1,13 +1,12 @@
 import type { PropsWithChildren } from 'hono/jsx';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
-import { AlarmList } from '../approval/alarms.tsx';
+import { AlarmList, countAlarms } from '../approval/alarms.tsx';
 import type { Alarms } from '../approval/alarms.tsx';
-import { Deadline } from '../approval/deadline.tsx';
-import { getKindIcon, requestPath } from '../approval/request-summary.ts';
+import { RequestRow } from '../approval/row.tsx';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
-import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Frame } from '../frame/frame.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
@@ -28,6 +27,7 @@ interface OverviewProps {
   readonly alarms: Alarms;
   /** The viewer's most urgent requests, or else those of other people. */
   readonly waiting: readonly InboxRow[];
+  readonly items: ReadonlyMap<string, InboxItem>;
   readonly working: { readonly rows: readonly RosterRow[]; readonly total: number };
   readonly shown: ShownPeriod;
   readonly activity: ActivityFigures | undefined;
@@ -63,7 +63,7 @@ export function OverviewPage(props: OverviewProps): Html {
 }
 
 function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
-  const count = problems.length + alarms.pauses.length + alarms.undelivered.length + viewer.counts.unknown;
+  const count = problems.length + countAlarms(alarms, viewer);
   const isFine = count === 0 && !viewer.isStopped;
   return (
     <div class="health" data-live="health">
@@ -82,7 +82,7 @@ function Health({ viewer, problems, alarms, activity }: OverviewProps): Html {
   );
 }
 
-function OpenWork({ viewer, waiting, working }: OverviewProps): Html {
+function OpenWork({ viewer, waiting, items, working }: OverviewProps): Html {
   const { counts, clock } = viewer;
   const isForOthers = counts.requests === 0 && counts.all > 0;
   return (
@@ -100,18 +100,10 @@ function OpenWork({ viewer, waiting, working }: OverviewProps): Html {
         none="No request waits for a decision."
       >
         <ul class="rows">
-          {waiting.map(({ requestId, kind, title, summary, repository, agent, requester, waitsUntil, deadline }) => (
-            <li class="row">
-              <Icon name={getKindIcon(kind)} />
-              <p class="row-title">
-                <a href={requestPath(requestId)}>{escapeMisleadingCharacters(summary ?? title)}</a>
-              </p>
-              <p class="row-meta small">
-                <span>{escapeMisleadingCharacters([repository, agent ?? requester].filter(Boolean).join(', '))}</span>
-              </p>
-              <Deadline deadline={waitsUntil ?? deadline} clock={clock} />
-            </li>
-          ))}
+          {waiting.map((row) => {
+            const item = items.get(row.requestId);
+            return item && <RequestRow row={row} item={item} pipeline={undefined} clock={clock} />;
+          })}
         </ul>
       </Part>
       <Part

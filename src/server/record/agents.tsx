@@ -1,5 +1,6 @@
 import type { AgentActivity } from '../../contract/agent/roster.ts';
 import { sessionPlaceText, sortsText } from '../../policy/agent/activity-text.ts';
+import { watchText } from '../../policy/call/watch-text.ts';
 import { displayNameOfAgent, sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { RosterRow } from '../../store/agent/roster.ts';
 import { requestPath } from '../approval/request-summary.ts';
@@ -105,7 +106,7 @@ export function LastActive({ at, clock }: { at: string; clock: Clock }): Html {
 
 /** Says what an agent is doing now, with links to the request, the run and the session. */
 export function CurrentWork({ row: { activity, revocation }, viewer }: RowProps): Html {
-  const { request, stage, session, lastActiveAt } = activity;
+  const { request, stage, session, watched, lastActiveAt } = activity;
   if (revocation !== undefined) {
     return (
       <p class="is-failed">
@@ -134,7 +135,12 @@ export function CurrentWork({ row: { activity, revocation }, viewer }: RowProps)
           <a href={sessionPagePath(session.sessionId)}>{escapeNonAscii(`in ${sessionPlaceText(session)}`)}</a>
         </p>
       )}
-      {!request && !isWorking(activity) && <p>{lastActiveAt === undefined ? 'No activity yet' : 'Idle'}</p>}
+      {watched && (
+        <p class="is-open">
+          <b>Watched, not governed</b> {watchText(watched)}
+        </p>
+      )}
+      {!request && !watched && !isWorking(activity) && <p>{lastActiveAt === undefined ? 'No activity yet' : 'Idle'}</p>}
     </>
   );
 }

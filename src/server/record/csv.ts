@@ -4,24 +4,26 @@ import type { Context } from 'hono';
 /** Spreadsheets need the byte order mark for letters beyond ASCII. */
 export const CSV_START = '\uFEFF';
 
+type Cell = string | number;
+
 /** Responds with rows as CSV (RFC 4180). */
 export function streamCsvFile(
   context: Context,
   head: readonly string[],
-  rows: AsyncIterable<readonly string[]>,
+  rows: AsyncIterable<readonly Cell[]>,
 ): Response {
   context.header('Content-Type', 'text/csv; charset=utf-8');
   context.header('Content-Disposition', 'attachment');
   return context.body(Readable.toWeb(Readable.from(toCsv(head, rows))) as ReadableStream);
 }
 
-async function* toCsv(head: readonly string[], rows: AsyncIterable<readonly string[]>): AsyncGenerator<Buffer, void> {
+async function* toCsv(head: readonly string[], rows: AsyncIterable<readonly Cell[]>): AsyncGenerator<Buffer, void> {
   yield Buffer.from(CSV_START + toCsvLine(head));
   for await (const row of rows) yield Buffer.from(toCsvLine(row));
 }
 
 /** Returns a row in which spreadsheets read texts as texts. */
-export function toCsvLine(cells: readonly (string | number)[]): string {
+export function toCsvLine(cells: readonly Cell[]): string {
   const quote = (text: string): string => `"${preventSpreadsheetConversion(text).replaceAll('"', '""')}"`;
   return `${cells.map((cell) => (typeof cell === 'number' ? cell : quote(cell))).join(',')}\r\n`;
 }

@@ -56,6 +56,7 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'approval.ended': ['The request {what} {ended}'],
   'approval.allowed_again': ['{by} let the agent ask again'],
   'approval.vote_removed': ['The vote of {by} was removed'],
+  'approval.taken_back': ['{by} took back the approval of {what}', 'rejected'],
   'approval.undelivered': ['Approvers were not notified of {what}', 'failed'],
   'draft.created': ['The action {what} was recorded'],
   'draft.edited': ['{by} edited {what}'],
@@ -135,6 +136,10 @@ interface EntrySentence {
   readonly sentence: Html;
   /** The reason, or empty. */
   readonly detail: string;
+  /** The sentence with its reason, without markup. */
+  readonly text: string;
+  /** Empty if the entry is about no agent. */
+  readonly agent: string;
 }
 
 /** Describes an entry. If a text of its sentence is missing, for example after pruning, returns the title of its type. */
@@ -142,18 +147,19 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
   const texts = readTexts(entry, names);
   const [verb = 'ended', result] = ownValue(VERBS, texts.get('status') ?? '') ?? [];
   const [template = entryTitle(entry.type), fixed] = SENTENCES[entry.type] ?? [];
-  const parts = template.split(/\{(\w+)\}/).map((part, index) => {
+  const filled = template.split(/\{(\w+)\}/).map((part, index) => {
     // Every second part is a name.
-    if (index % 2 === 0) return part;
-    if (part === 'ended' || part === 'decided') return verb;
-    const text = texts.get(part);
-    return text && <b>{escapeMisleadingCharacters(text)}</b>;
+    if (index % 2 === 0) return { text: part };
+    return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
   });
-  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean);
+  const parts = filled.some(({ text }) => text === undefined) ? [{ text: entryTitle(entry.type) }] : filled;
+  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
   return {
     kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined),
-    sentence: <>{parts.includes(undefined) ? entryTitle(entry.type) : parts}</>,
-    detail: detail ?? '',
+    sentence: <>{parts.map(({ text = '', isName }) => (isName ? <b>{escapeMisleadingCharacters(text)}</b> : text))}</>,
+    detail,
+    text: `${parts.map(({ text }) => text).join('')}${detail && `: ${detail}`}`,
+    agent: texts.get('agent') ?? '',
   };
 }
 

@@ -1,43 +1,25 @@
 import type { Context } from 'hono';
-import { LedgerEntryType } from '../../contract/ledger.ts';
 import { toExportedEntries } from '../../policy/ledger-content.ts';
 import type { Html } from '../frame/icon.tsx';
 import { MessagePage } from '../frame/message.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { streamJsonLines } from '../streams.ts';
+import { streamCsvFile } from './csv.ts';
 import { EntryPage } from './ledger-entry.tsx';
+import {
+  LEDGER_CSV_HEAD,
+  listLedgerCsvRows,
+  loadEntryNames,
+  parseLedgerSearch,
+  streamFound,
+  toEntryQuery,
+} from './ledger-rows.ts';
 import { LedgerPage, VerificationNotice } from './ledger.tsx';
 import { parsePeriodQuery } from './period.tsx';
 import { createLedgerVerifier } from './verification.ts';
 import { recordExport } from './record-export.ts';
 
 const PAGE = 50;
-
-// Internal steps of runs, which most readers of the ledger do not need.
-const TECHNICAL: readonly LedgerEntryType[] = [
-  'stage.started',
-  'stage.ended',
-  'phase.entered',
-  'preflight.checked',
-  'plan.acknowledged',
-  'output.recorded',
-  'check.ran',
-  'package.made',
-  'agent.event',
-  'agent.recovering',
-  'agent.waits',
-  'proposal.judged',
-  'proposal.accepted',
-  'draft.created',
-  'draft.deferred',
-  'effect.claimed',
-  'item.opened',
-  'item.closed',
-  'notification.sent',
-  // Each sign-in adds several.
-  'token.issued',
-  'token.revoked',
-];
 
 /** Adds the pages of the ledger: a search, single entries, the export and the verification. */
 export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store'>): void {
@@ -57,25 +39,30 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
   async function showLedger(context: Context<PageEnv>, notice?: Html): Promise<Response> {
     const query = context.req.query();
     const viewer = context.get('viewer');
-    const { run = '', agent = '', technical = '' } = query;
-    const type = LedgerEntryType.safeParse(query['type']).data;
+    const search = parseLedgerSearch(query);
     const shown = parsePeriodQuery(query, viewer.clock);
-    const rows = await store.searchLedger({
-      run: run.trim() || undefined,
-      agent: agent.trim() || undefined,
-      type,
-      except: technical === '' && type === undefined ? TECHNICAL : [],
-      from: shown.from,
-      to: shown.to,
-      after: Number(query['before']) || undefined,
-      limit: PAGE,
-    });
-    const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(rows.map((row) => row.run))]);
-    const search = { run, agent, type: type ?? '', technical };
-    const next = new URLSearchParams({ ...search, ...shown.query, before: String(rows.at(-1)?.position) });
-    const more = rows.length < PAGE ? undefined : `/ledger?${next.toString()}`;
-    return context.html(<LedgerPage {...{ viewer, search, shown, rows, pipelines, notice }} next={more} />);
+    const after = /^\d{1,15}$/.test(query['before'] ?? '') ? Number(query['before']) : undefined;
+    const rows = await store.searchLedger({ ...toEntryQuery(search, shown), after, limit: PAGE });
+    const names = await loadEntryNames(rows, store);
+    const people = (await store.principals.list()).flatMap(({ id, kind }) => (kind === 'person' ? id : []));
+    const given = Object.entries({ ...search, ...shown.query }).filter(([, value]) => value !== '');
+    const filters = new URLSearchParams(given).toString();
+    const next = rows.length < PAGE ? undefined : `/ledger?${filters}&before=${rows.at(-1)?.position}`;
+    return context.html(<LedgerPage {...{ viewer, search, shown, rows, names, people, filters, next, notice }} />);
   }
+
+  // What the page shows, from all its pages.
+  app.get('/ledger/:file{found\\.(?:csv|jsonl)}', async (context) => {
+    const { person, clock } = context.get('viewer');
+    const [search, shown] = [parseLedgerSearch(context.req.query()), parsePeriodQuery(context.req.query(), clock)];
+    if (shown.problem !== undefined) return context.text(shown.problem, 400);
+    const query = toEntryQuery(search, shown);
+    await recordExport(ledger, { by: person, via: 'page', what: 'ledger', run: query.run ?? null });
+    if (context.req.param('file') === 'found.csv')
+      return streamCsvFile(context, LEDGER_CSV_HEAD, listLedgerCsvRows(query, store));
+    context.header('Content-Disposition', 'attachment');
+    return streamJsonLines(context, toExportedEntries(flatten(streamFound(query, store))));
+  });
 
   app.get('/ledger/:position{[1-9][0-9]{0,14}}', async (context) => {
     const position = Number(context.req.param('position'));
@@ -99,4 +86,8 @@ export function addLedgerRoutes(app: Page, { store }: Pick<ServerOptions, 'store
     context.header('Content-Disposition', 'attachment; filename="ledger.jsonl"');
     return streamJsonLines(context, toExportedEntries(ledger.streamEntries(run)));
   });
+}
+
+async function* flatten<Item>(parts: AsyncIterable<readonly Item[]>): AsyncGenerator<Item, void> {
+  for await (const part of parts) yield* part;
 }

@@ -11,33 +11,29 @@ import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { describeEntry, entryTitle, findTitles } from './entry-sentence.tsx';
+import type { EntryNames } from './entry-sentence.tsx';
+import { showsEveryEntry } from './ledger-rows.ts';
+import type { LedgerSearch } from './ledger-rows.ts';
 import { DateFields, PeriodTabs } from './period.tsx';
 import type { ShownPeriod } from './period.tsx';
 import type { VerificationProgress } from './verification.ts';
-
-/** The search fields of the page. Empty ones match everything. */
-export interface LedgerSearch {
-  readonly run: string;
-  readonly agent: string;
-  readonly type: string;
-  /** `yes` shows technical entries too. */
-  readonly technical: string;
-}
 
 interface LedgerProps {
   readonly viewer: Viewer;
   readonly search: LedgerSearch;
   readonly shown: ShownPeriod;
   readonly rows: readonly LedgerEntry[];
-  /** The pipelines of the entries' runs, by run id. */
-  readonly pipelines: ReadonlyMap<string, string>;
+  readonly names: EntryNames;
+  readonly people: readonly string[];
+  /** The search and the period as a query. */
+  readonly filters: string;
   readonly next: string | undefined;
   readonly notice?: Html | undefined;
 }
 
 /** Shows the entries of the ledger that a search finds, the latest first. */
-export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notice }: LedgerProps): Html {
-  const { run, type, technical } = search;
+export function LedgerPage({ viewer, search, shown, rows, names, people, filters, next, notice }: LedgerProps): Html {
+  const { run, calls } = search;
   const download = run === '' ? '/ledger.jsonl' : `/ledger.jsonl?run=${encodeURIComponent(run)}`;
   return (
     <Frame
@@ -55,74 +51,102 @@ export function LedgerPage({ viewer, search, shown, rows, pipelines, next, notic
       }
     >
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
-      <Filters search={search} shown={shown} />
+      <Filters search={search} shown={shown} people={people} />
+      {calls === 'allowed' && <Notice>Most calls that a hook allows, and reading MCP calls, are only counted.</Notice>}
       {rows.length === 0 ? (
         <Empty icon="ledger" title="No entries found">
-          {technical === '' && type === '' && 'Technical entries are hidden.'}
+          {!showsEveryEntry(search) && 'Technical entries are hidden.'}
         </Empty>
       ) : (
-        <LedgerRows rows={rows} pipelines={pipelines} clock={viewer.clock} />
+        <LedgerRows rows={rows} names={names} clock={viewer.clock} />
       )}
       <div class="hint buttons">
         <ShowMoreButton next={next} />
-        <a class="button" href={download} download="ledger.jsonl">
-          Download {run === '' ? 'all' : 'this run'}
+        <a class="button" href={`/ledger/found.csv?${filters}`} download="ledger.csv">
+          Download CSV
+        </a>
+        <a class="button" href={`/ledger/found.jsonl?${filters}`} download="ledger-found.jsonl">
+          Download JSON Lines
         </a>
       </div>
       <p class="small hint">
-        Each entry holds the hash of the previous one, so that later changes show. To verify a download without this
-        server, run <code>mandate ledger verify ledger.jsonl</code>.
+        Each entry holds the hash of the previous one, so that later changes show. To verify that without this server,{' '}
+        <a href={download} download="ledger.jsonl">
+          download {run === '' ? 'the whole ledger' : 'this whole run'}
+        </a>{' '}
+        and run <code>mandate ledger verify ledger.jsonl</code>.
       </p>
     </Frame>
   );
 }
 
-/** Shows the search form folded, with the filters in use beside its button. */
-function Filters({ search, shown }: Pick<LedgerProps, 'search' | 'shown'>): Html {
-  const { run, agent, type, technical } = search;
+/** Shows the search, and further filters folded, with those in use beside their button. */
+function Filters({ search, shown, people }: Pick<LedgerProps, 'search' | 'shown' | 'people'>): Html {
+  const { q, person, run, agent, type, calls, technical } = search;
   const dates = shown.query.period === '' ? shown.text : '';
-  const used = [run, agent, entryTitle(type), dates, technical && 'Technical'].filter((text) => text !== '');
+  const used = [person, run, agent, entryTitle(type), calls && `Calls ${calls}`, dates, technical && 'Technical'];
   return (
-    <details class="filter-fold">
-      <summary>
-        <span class="button">
-          <Icon name="filter" /> Filter
-        </span>
-        {used.map((text) => (
-          <span class="badge">{escapeMisleadingCharacters(text)}</span>
-        ))}
-      </summary>
-      <form class="filter" role="search" action="/ledger">
-        <input type="hidden" name="period" value={shown.query.period} />
-        <label>
-          Run <input name="run" value={run} data-key="/" autocomplete="off" />
-        </label>
-        <label>
-          Agent <input name="agent" value={agent} autocomplete="off" />
-        </label>
-        <DateFields shown={shown} />
-        <label>
-          Event
-          <select name="type">
-            <option value="">Any</option>
-            {LedgerEntryType.options.map((each) => (
-              <option value={each} selected={each === type}>
-                {entryTitle(each)}
-              </option>
-            ))}
-          </select>
-        </label>
-        <label class="check">
-          <input type="checkbox" name="technical" value="yes" checked={technical !== ''} /> Technical entries
-        </label>
-        <p class="buttons">
-          <a class="button" href="/ledger">
-            Clear
-          </a>
-          <button class="button button-primary">Search</button>
-        </p>
-      </form>
-    </details>
+    <form class="ledger-search" role="search" action="/ledger">
+      <input type="hidden" name="period" value={shown.query.period} />
+      <input type="hidden" name="calls" value={calls} />
+      <input
+        type="search"
+        name="q"
+        value={q}
+        data-key="/"
+        autocomplete="off"
+        aria-label="Search the ledger"
+        placeholder="Search for an order, a tool or a reason"
+      />
+      <details class="filter-fold">
+        <summary>
+          <span class="button">
+            <Icon name="filter" /> Filter
+          </span>
+          {used.map((text) => text !== '' && <span class="badge">{escapeMisleadingCharacters(text)}</span>)}
+        </summary>
+        <div class="filter">
+          <label>
+            Person
+            <select name="person">
+              <option value="">Anyone</option>
+              {[...new Set([...people, ...(person === '' ? [] : [person])])].map((id) => (
+                <option value={id} selected={id === person}>
+                  {id}
+                </option>
+              ))}
+            </select>
+          </label>
+          <label>
+            Agent <input name="agent" value={agent} autocomplete="off" />
+          </label>
+          <label>
+            Run <input name="run" value={run} autocomplete="off" />
+          </label>
+          <DateFields shown={shown} />
+          <label>
+            Event
+            <select name="type">
+              <option value="">Any</option>
+              {LedgerEntryType.options.map((each) => (
+                <option value={each} selected={each === type}>
+                  {entryTitle(each)}
+                </option>
+              ))}
+            </select>
+          </label>
+          <label class="check">
+            <input type="checkbox" name="technical" value="yes" checked={technical !== ''} /> Technical entries
+          </label>
+          <p class="buttons">
+            <a class="button" href="/ledger">
+              Clear
+            </a>
+            <button class="button button-primary">Search</button>
+          </p>
+        </div>
+      </details>
+    </form>
   );
 }
 
@@ -168,13 +192,17 @@ export function VerificationNotice({
 
 interface RowsProps {
   readonly rows: readonly LedgerEntry[];
-  readonly pipelines?: ReadonlyMap<string, string>;
+  /** Default: the titles that the rows have. */
+  readonly names?: EntryNames;
   readonly clock: Clock;
 }
 
 /** Shows each entry as a sentence that opens to its fields. */
-export function LedgerRows({ rows, pipelines = new Map(), clock }: RowsProps): Html {
-  const names = { pipelines, titles: findTitles(rows) };
+export function LedgerRows({
+  rows,
+  names = { pipelines: new Map(), titles: findTitles(rows) },
+  clock,
+}: RowsProps): Html {
   return (
     <ul class="rows">
       {rows.map((entry) => {

@@ -1,4 +1,7 @@
 import type { RequestState } from '../../policy/approval/request-state.ts';
+import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
@@ -8,6 +11,7 @@ import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';
 import { runPath } from './run-text.ts';
+import { BlockingCalls, UnknownGroupForm } from './unknown-calls.tsx';
 
 /** The form fields of an unknown outcome. */
 export interface OutcomeFormInput {
@@ -18,31 +22,41 @@ export interface OutcomeFormInput {
 
 interface UnknownProps {
   readonly viewer: Viewer;
+  readonly blocking: readonly CallRequest[];
+  readonly groups: readonly UnknownGroup[];
+  /** The members of the groups. */
   readonly actions: readonly RequestState[];
   readonly notice?: Html | undefined;
   /** Refused input, shown again in its form. */
   readonly refused?: OutcomeFormInput | undefined;
 }
 
-/** Lists actions whose outcome is unknown, with a form to settle each. */
-export function UnknownOutcomesPage({ viewer, actions, notice, refused }: UnknownProps): Html {
+/** Lists unknown outcomes: first those that block an agent, then the others by tool and error. */
+export function UnknownOutcomesPage({ viewer, blocking, groups, actions, notice, refused }: UnknownProps): Html {
   return (
     <Frame title="Unknown outcomes" place="Unknown outcomes" viewer={viewer} notice={notice}>
-      {actions.length === 0 ? (
+      {blocking.length + actions.length === 0 && (
         <Empty icon="question" title="No unknown outcomes">
           When Mandate cannot tell whether an action took effect, it appears here.
         </Empty>
-      ) : (
-        <ul class="not-stopped">
-          {actions.map((state) => (
-            <li>
-              <UnknownOutcomeForm
-                state={state}
-                viewer={viewer}
-                typed={refused?.id === state.requestId ? refused : undefined}
-              />
-            </li>
-          ))}
+      )}
+      <BlockingCalls calls={blocking} viewer={viewer} back="unknown" />
+      {actions.length > 0 && (
+        <ul class="not-stopped unknown-groups">
+          {groups.map((group) => {
+            const members = actions.filter(({ requestId }) => group.ids.includes(requestId));
+            const [state] = members;
+            const typed = refused?.id === state?.requestId ? refused : undefined;
+            return (
+              <li>
+                {state !== undefined && members.length === 1 ? (
+                  <UnknownOutcomeForm {...{ state, viewer, typed }} advice={group.advice} />
+                ) : (
+                  <UnknownGroupForm group={group} actions={members} viewer={viewer} />
+                )}
+              </li>
+            );
+          })}
         </ul>
       )}
     </Frame>
@@ -53,7 +67,9 @@ function UnknownOutcomeForm({
   state,
   viewer,
   typed,
+  advice,
 }: {
+  advice: string | undefined;
   state: RequestState;
   viewer: Viewer;
   typed: OutcomeFormInput | undefined;
@@ -61,6 +77,7 @@ function UnknownOutcomeForm({
   const { requestId, draft, question } = state;
   const title = escapeMisleadingCharacters(actionTitle(state));
   const { run = '', agent = '' } = draft?.request ?? {};
+  const session = draft?.call?.sessionId;
   return (
     <>
       <h2>{question === undefined ? title : <a href={requestPath(requestId)}>{title}</a>}</h2>
@@ -69,8 +86,17 @@ function UnknownOutcomeForm({
         {escapeMisleadingCharacters(draft?.error ?? '')}
       </p>
       <p class="small">
-        By {escapeNonAscii(agent)} in run <a href={runPath(run)}>{escapeNonAscii(run)}</a>. Check the service that it
-        was sent to, then record what you found.
+        By {escapeNonAscii(agent)} in{' '}
+        {session === undefined ? (
+          <>
+            run <a href={runPath(run)}>{escapeNonAscii(run)}</a>
+          </>
+        ) : (
+          <>
+            session <a href={sessionPagePath(session)}>{escapeNonAscii(session)}</a>
+          </>
+        )}
+        . Check the service that it was sent to, then record what you found. {advice}
       </p>
       {viewer.isOperator && (
         <form class="finding" method="post" action={`/unknown/${encodeURIComponent(requestId)}`}>

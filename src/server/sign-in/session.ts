@@ -4,8 +4,10 @@ import { deleteCookie, getCookie, setCookie } from 'hono/cookie';
 import type { CookieOptions } from 'hono/utils/cookie';
 import { validateTokenOwner, validateToken } from '../../activities/approval/author.ts';
 import { doesTokenMatchPublicKey, createPersonalToken } from '../../activities/approval/decision-proof.ts';
+import { INVITATION_LABEL } from '../../contract/approval/principal.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { isSameSecret } from '../is-same-secret.ts';
+import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 
 type SessionStore = Pick<Store, 'principals' | 'tokens' | 'sessions'>;
@@ -29,12 +31,14 @@ export interface LoginSession {
 /** The label of session tokens in a list of tokens. */
 const SESSION_LABEL = 'session on the page';
 const LINK_LABEL = 'link to the page';
+const INVITED_LABEL = 'from an invitation';
 
 const COOKIE = 'mandate_session';
 const MINUTE_MS = 60_000;
 // NIST SP 800-63B-4 requires a new sign-in at least once a day. Idle sessions end earlier.
 const SESSION_MS = 12 * 60 * MINUTE_MS;
 const LINK_MS = 10 * MINUTE_MS;
+const INVITED_MS = 90 * 24 * 60 * MINUTE_MS;
 
 /** Returns the valid session of a request, and records its use. */
 export async function resumeLoginSession(context: Context, store: SessionStore): Promise<LoginSession | undefined> {
@@ -64,23 +68,42 @@ export function isOwnForm({ formToken }: LoginSession, submittedToken: unknown):
   return typeof submittedToken === 'string' && isSameSecret(submittedToken, formToken);
 }
 
-/** Signs in the owner of a token, and returns their id. The token of a link works once. */
+export interface SignedIn {
+  readonly person: string;
+  /** The personal token that replaces an invitation. It is shown once. */
+  readonly issued?: IssuedToken;
+}
+
+export interface IssuedToken {
+  readonly token: string;
+  readonly id: string;
+  readonly expiresAt: string;
+}
+
+/** Signs in the owner of a token. The token of a link or an invitation works once. */
 export async function signInOwnerOfToken(
   context: Context,
   token: string,
   store: SessionStore,
-): Promise<string | undefined> {
+): Promise<SignedIn | undefined> {
   const owner = await findTokenOwner(token.trim(), store);
   if (owner === undefined || (await store.sessions.get(owner.tokenId)) !== undefined) return undefined;
-  if (owner.isLink) {
+  const isLink = [LINK_LABEL, INVITATION_LABEL].includes(owner.label);
+  if (isLink) {
     const revoked = await store.tokens.revokeWithSessions(owner.tokenId, {
       by: owner.id,
       time: new Date().toISOString(),
     });
     if (revoked.outcome !== 'revoked') return undefined;
   }
-  await replaceLoginSession(context, owner.id, store, owner.isLink ? undefined : owner);
-  return owner.id;
+  const person = owner.id;
+  if (owner.label !== INVITATION_LABEL) {
+    await replaceLoginSession(context, person, store, isLink ? undefined : owner);
+    return { person };
+  }
+  const issued = await issueToken(person, INVITED_LABEL, Date.now() + INVITED_MS, store);
+  await replaceLoginSession(context, person, store, { tokenId: issued.id, expiresAt: issued.expiresAt });
+  return { person, issued };
 }
 
 /** Replaces the session of the browser with a new one for this person. */
@@ -143,19 +166,32 @@ export async function createOneTimeSignInToken(person: string, store: Pick<Store
   return (await issueToken(person, LINK_LABEL, Date.now() + LINK_MS, store)).token;
 }
 
+/** Creates the token of an invitation. Revokes the person's earlier invitations, and the tokens that they gave. */
+export async function createInvitation(
+  person: string,
+  expiresAt: string,
+  changer: Changer,
+  store: Pick<Store, 'tokens'>,
+): Promise<string> {
+  for (const { id, label } of await store.tokens.list({ principal: person }))
+    if ([INVITATION_LABEL, INVITED_LABEL].includes(label)) await store.tokens.revokeWithSessions(id, changer);
+  return (await issueToken(person, INVITATION_LABEL, Date.parse(expiresAt), store, changer.by)).token;
+}
+
 async function issueToken(
   principal: string,
   label: string,
   expiresAtMs: number,
   { tokens }: Pick<Store, 'tokens'>,
-): Promise<{ readonly token: string; readonly id: string }> {
+  by = principal,
+): Promise<IssuedToken> {
   const { token, id, publicKey } = createPersonalToken();
   const expiresAt = new Date(expiresAtMs).toISOString();
-  const changer = { by: principal, time: new Date().toISOString() };
+  const changer = { by, time: new Date().toISOString() };
   const issued = await tokens.issueToActivePerson({ id, principal, label, publicKey, expiresAt }, changer);
   if (issued !== 'issued')
     throw new Error(`Cannot sign in ${principal}: ${issued}. Check the account with: mandate people list`);
-  return { token, id };
+  return { token, id, expiresAt };
 }
 
 /** The owner of a valid token. */
@@ -165,7 +201,7 @@ export interface TokenOwner {
   readonly signedUpWith: string | null;
   readonly tokenId: string;
   readonly expiresAt: string;
-  readonly isLink: boolean;
+  readonly label: string;
 }
 
 export async function findTokenOwner(
@@ -185,6 +221,6 @@ export async function findTokenOwner(
     signedUpWith: owner.signedUpWith,
     tokenId: token,
     expiresAt,
-    isLink: label === LINK_LABEL,
+    label,
   };
 }

@@ -14,7 +14,7 @@ import {
   getCookiePrefix,
   signInOwnerOfToken,
 } from './session.ts';
-import { MePage, SignInPage } from './sign-in.tsx';
+import { MePage, SignInPage, WelcomePage } from './sign-in.tsx';
 
 const BEGUN = 'mandate_sign_in';
 // Enough time to find a password.
@@ -41,21 +41,26 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
     return context.html(<SignInPage next={next} fault={fault} provider={provider?.name} />, isProviderDown ? 503 : 403);
   };
 
-  app.get('/sign-in', (context) =>
-    context.html(<SignInPage next={getSafeNextPath(context.req.query('next'))} provider={provider?.name} />),
-  );
+  app.get('/sign-in', (context) => {
+    const { req } = context;
+    // A link on another site must not sign people in, and a mail program that checks an invitation must not use it up.
+    const sendsLink = req.query('now') !== undefined && req.header('sec-fetch-site') === 'none';
+    const next = getSafeNextPath(req.query('next'));
+    return context.html(<SignInPage next={next} provider={provider?.name} sendsLink={sendsLink} />);
+  });
 
   app.post('/sign-in', async (context) => {
     const { token, next } = await context.req.parseBody();
     const to = getSafeNextPath(next);
-    const person = typeof token === 'string' ? await signInOwnerOfToken(context, token, store) : undefined;
-    if (person === undefined)
+    const signedIn = typeof token === 'string' ? await signInOwnerOfToken(context, token, store) : undefined;
+    if (signedIn === undefined)
       return reportSignInFault(
         context,
-        'This token is invalid or has expired. Ask an operator for a new token.',
+        'This token or link is invalid, used or expired. Ask an operator for a new one.',
         to,
         'token',
       );
+    const { person, issued } = signedIn;
     log({
       level: 'INFO',
       message: 'signed in',
@@ -63,7 +68,8 @@ export function addSignInRoutes(app: Page, { store, page, signInSecret, log }: S
       address: readClientAddress(context, page?.proxies),
       by: 'token',
     });
-    return context.redirect(to, 303);
+    if (issued === undefined) return context.redirect(to, 303);
+    return context.html(<WelcomePage person={person} issued={issued} next={to} />);
   });
 
   if (provider === undefined) return;

@@ -4,16 +4,19 @@ import type { Viewer } from '../frame/frame.tsx';
 import { Icon } from '../frame/icon.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { IssuedToken } from './session.ts';
 
 interface SignInProps {
   readonly fault?: string | undefined;
   readonly next: string;
   /** The name of the configured provider. */
   readonly provider: string | undefined;
+  /** Whether the token of a link is sent without a press. */
+  readonly sendsLink?: boolean;
 }
 
 /** Shows the sign-in page. Without a script, people paste the token of a link. */
-export function SignInPage({ fault, next, provider }: SignInProps): Html {
+export function SignInPage({ fault, next, provider, sendsLink = false }: SignInProps): Html {
   return (
     <Document title="Sign in">
       <main id="main" class="sign-in">
@@ -42,13 +45,48 @@ export function SignInPage({ fault, next, provider }: SignInProps): Html {
               required
               autocomplete="current-password"
               aria-describedby="token-hint"
-              data-from-link=""
+              data-from-link={sendsLink ? 'send' : ''}
             />
           </label>
           <p class="small" id="token-hint">
-            An operator creates your token with: <code>mandate tokens create</code>
+            On the machine that runs Mandate, use <code>mandate open</code>. Colleagues get their token through{' '}
+            <code>mandate people invite</code>.
           </p>
           <button class={provider === undefined ? 'button button-primary' : 'button'}>Sign in</button>
+        </form>
+      </main>
+    </Document>
+  );
+}
+
+interface WelcomeProps {
+  readonly person: string;
+  readonly issued: IssuedToken;
+  readonly next: string;
+}
+
+/** Shows an invited person their token. The form signs in with it, so that the browser offers to save it. */
+export function WelcomePage({ person, issued: { token, expiresAt }, next }: WelcomeProps): Html {
+  return (
+    <Document title="Welcome">
+      <main id="main" class="sign-in">
+        <Icon name="shield" tone="logo" />
+        <h1>Welcome, {escapeMisleadingCharacters(person)}</h1>
+        <form method="post" action="/sign-in">
+          <input type="hidden" name="next" value={next} />
+          <input hidden name="person" value={person} autocomplete="username" />
+          <input hidden type="password" name="token" value={token} autocomplete="current-password" />
+          <label class="field">
+            Your personal token
+            <textarea readonly rows={3} aria-describedby="token-hint">
+              {token}
+            </textarea>
+          </label>
+          <p class="small" id="token-hint">
+            Save it in your password manager: it is shown only now. It signs you in on any device until{' '}
+            {expiresAt.slice(0, 10)}.
+          </p>
+          <button class="button button-primary">Open the inbox</button>
         </form>
       </main>
     </Document>

@@ -28,6 +28,7 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
   /** The line that decided, and the version of its file. */
   readonly line?: number | undefined;
   readonly rulesVersion?: string | undefined;
+  readonly contextDigest?: string | undefined;
 }
 
 /** The information that a session needs before each call and at the end of a turn. */
@@ -192,7 +193,8 @@ async function recordCallOnce(database: Database, tx: Transaction<Tables>, recor
 export function toCallFact(recorded: RecordedCall): LedgerFact {
   const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
-  const body = { call, folder, rule, because, ...omitUndefined({ request, line, rulesVersion }) };
+  const { contextDigest } = recorded;
+  const body = { call, folder, rule, because, ...omitUndefined({ request, line, rulesVersion, contextDigest }) };
   return { entryId: `${run}/${id}`, run, agent: null, type: `call.${result}`, time, body };
 }
 

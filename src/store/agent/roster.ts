@@ -6,6 +6,7 @@ import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isCodingClient } from '../../policy/approval/agent-call-request.ts';
+import { countWatched } from '../call/watched-calls.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { sqlAgentOfSession, sqlCountCalls } from './agent-sessions.ts';
@@ -30,6 +31,7 @@ interface Presence {
   readonly agent: string;
   readonly lastEntryAt: string | null;
   readonly lastCallAt: string | null;
+  readonly lastWatchedAt: string | null;
   readonly requestId: string | null;
   readonly runId: string | null;
   readonly sessionId: string | null;
@@ -65,6 +67,7 @@ export function createRoster(database: Database) {
         (select time from ledger where agent between ids.agent and ids.agent and run not like 'trust/%'
           order by agent desc, position desc limit 1) as last_entry_at,
         (select max(last_call_at) ${ofSessions}) as last_call_at,
+        (select max(time) from watched_calls where agent = ids.agent) as last_watched_at,
         (select id from requests where agent = ids.agent and ${UNDECIDED}
           and created_at >= (select min(created_at) from requests where ended = 0)
           order by created_at desc limit 1) as request_id,
@@ -120,7 +123,10 @@ export function createRoster(database: Database) {
         from agents where agent = ${agent} and started_at >= ${since}
       ) as stages, (${sqlCountCalls(database, agent, { from: since, to: '9999' })}) as calls`.execute(db);
     const trust = await db.selectFrom('trust').selectAll().where('agent', '=', agent).executeTakeFirst();
-    return { ...toAgentTrust(agent, trust), activity: toActivity(presence, rows[0] as Details) };
+    const isWatched = (presence.lastWatchedAt ?? '') > (presence.lastCallAt ?? '');
+    const watched = isWatched ? await countWatched(db, agent, since) : undefined;
+    const activity = { ...toActivity(presence, rows[0] as Details), ...omitUndefined({ watched }) };
+    return { ...toAgentTrust(agent, trust), activity };
   }
 
   async function describeAll(db: Kysely<Tables>, presences: readonly Presence[], nowMs: number): Promise<RosterRow[]> {
@@ -168,8 +174,8 @@ function getUrgency({ requestId, runId, sessionId }: Presence): number {
   return (runId ?? sessionId) === null ? 0 : 1;
 }
 
-function getLastActiveMs({ lastEntryAt, lastCallAt }: Presence): number {
-  return Math.max(...[lastEntryAt, lastCallAt].map((time) => (time === null ? 0 : Date.parse(time))));
+function getLastActiveMs({ lastEntryAt, lastCallAt, lastWatchedAt }: Presence): number {
+  return Math.max(...[lastEntryAt, lastCallAt, lastWatchedAt].map((time) => (time === null ? 0 : Date.parse(time))));
 }
 
 function toActivity(presence: Presence, details: Details): AgentActivity {

@@ -43,6 +43,19 @@ export function createRules(database: Database) {
       return JSON.parse(text) as string;
     },
 
+    /** Returns the texts of those versions that are stored. */
+    async mapTexts(versions: readonly string[]): Promise<Record<string, string>> {
+      if (versions.length === 0) return {};
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('rule_versions')
+          .select(['version', 'text'])
+          .where('version', 'in', [...new Set(versions)])
+          .execute(),
+      );
+      return Object.fromEntries(rows.map(({ version, text }) => [version, JSON.parse(text) as string]));
+    },
+
     /**
      * Stores a source, and returns whether that changed it. With `revision`, which is 0 for a new source, stores
      * nothing if the source has another one.

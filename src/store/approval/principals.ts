@@ -14,6 +14,8 @@ export interface Changer {
   readonly time: string;
 }
 
+type NewPrincipal = Pick<Principal, 'id' | 'kind' | 'groups' | 'email'> & Partial<Pick<Principal, 'signedUpWith'>>;
+
 /** The changed fields. Missing fields stay unchanged. */
 export interface PrincipalChange {
   readonly join?: readonly string[];
@@ -50,7 +52,7 @@ export function createPrincipals(database: Database) {
   const list = (): Promise<Principal[]> => database.read((db) => readPrincipals(db));
   return {
     add(
-      { id, kind, groups, email }: Pick<Principal, 'id' | 'kind' | 'groups' | 'email'>,
+      { id, kind, groups, email, signedUpWith = null }: NewPrincipal,
       { by, time }: Changer,
     ): Promise<PrincipalAdded> {
       const principal: Principal = {
@@ -60,7 +62,7 @@ export function createPrincipals(database: Database) {
         email,
         createdAt: time,
         disabledAt: null,
-        signedUpWith: null,
+        signedUpWith,
       };
       return database.write(async (tx) => {
         await database.lockLedger(tx);
@@ -73,7 +75,7 @@ export function createPrincipals(database: Database) {
         if (holder !== undefined) return { outcome: 'email_taken', holder };
         await tx
           .insertInto('principals')
-          .values({ id, kind, email, createdAt: time, disabledAt: null, signedUpWith: null })
+          .values({ id, kind, email, createdAt: time, disabledAt: null, signedUpWith })
           .execute();
         await addToGroups(tx, id, principal.groups);
         await appendFacts(database, tx, [createPrincipalFact(principal, 'added', { by, time })]);

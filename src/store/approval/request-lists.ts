@@ -39,6 +39,17 @@ export function toGroupKey(name: string): string {
   return `group/${name}`;
 }
 
+export type SummaryFilter = Pick<InboxQuery, 'search' | 'project' | 'agent'>;
+
+/** Returns the texts that the summary of a matching request contains. In JSON, no text can imitate a field. */
+export function listSummaryTexts({ search, project, agent }: SummaryFilter): string[] {
+  const fields = Object.entries(omitUndefined({ project, agent }));
+  return [
+    ...(search === undefined ? [] : [search]),
+    ...fields.map(([name, value]) => `"${name}":${JSON.stringify(value)}`),
+  ];
+}
+
 // Literal conditions, because databases do not use a partial index for parameters.
 const OPEN = sql<boolean>`requests.ended = 0`;
 /** Includes approved actions that may have happened after a restored backup. */
@@ -71,10 +82,10 @@ export function createRequestListQueries(database: Database) {
       run,
       overdue,
       priority,
-      search,
       waitingFirst,
       limit,
       after,
+      ...texts
     }: InboxQuery): Promise<InboxRow[]> {
       const whom = who !== undefined ? toPersonKey(who) : group !== undefined ? toGroupKey(group) : ALL;
       const also = who !== undefined && group !== undefined ? toGroupKey(group) : undefined;
@@ -107,7 +118,7 @@ export function createRequestListQueries(database: Database) {
         }
         if (ids !== undefined) query = query.where('asked.requestId', 'in', ids);
         if (priority !== undefined) query = query.where('asked.priority', '=', priority);
-        if (search !== undefined) {
+        for (const search of listSummaryTexts(texts)) {
           // A subquery for each row, as above. Otherwise PostgreSQL would sort all matching rows.
           query = query.where(
             sql<boolean>`(select ${sqlContainsIgnoringCase(sql`found.summary`, search)} from requests as found where found.id = asked.request_id)`,

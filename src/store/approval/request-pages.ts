@@ -5,13 +5,12 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { ALL, toPersonKey } from './request-lists.ts';
+import { ALL, listSummaryTexts, toPersonKey } from './request-lists.ts';
+import type { SummaryFilter } from './request-lists.ts';
 
-export interface DecidedQuery {
+export interface DecidedQuery extends SummaryFilter {
   /** Statuses of the approval or of its action. */
   readonly statuses?: readonly (ApprovalStatus | DraftStatus)[] | undefined;
-  /** Text in the title, the agent or the people, ignoring case. */
-  readonly search?: string | undefined;
   /** The last request of the previous page. */
   readonly after?: { readonly decidedAt: string; readonly requestId: string } | undefined;
   readonly limit: number;
@@ -33,14 +32,14 @@ export interface InboxPlace {
 export function createRequestPageQueries(database: Database) {
   return {
     /** Returns closed requests, the latest decision first. */
-    async listClosed({ statuses, search, after, limit }: DecidedQuery): Promise<DecidedRequest[]> {
+    async listClosed({ statuses, after, limit, ...texts }: DecidedQuery): Promise<DecidedRequest[]> {
       const rows = await database.read((db) =>
         db
           .selectFrom('requests')
           .select(['decidedAt', 'state'])
           .where('decidedAt', 'is not', null)
           .$if(statuses !== undefined, (query) => query.where('status', 'in', statuses ?? []))
-          .$if(search !== undefined, (query) => query.where(sqlContainsIgnoringCase(sql`summary`, search ?? '')))
+          .where(({ and }) => and(listSummaryTexts(texts).map((text) => sqlContainsIgnoringCase(sql`summary`, text))))
           .$if(after !== undefined, (query) =>
             query.where(sql<boolean>`(decided_at, id) < (${after?.decidedAt}, ${after?.requestId})`),
           )
@@ -53,6 +52,20 @@ export function createRequestPageQueries(database: Database) {
         decidedAt: decidedAt ?? '',
         state: JSON.parse(state) as RequestState,
       }));
+    },
+
+    /** Returns the rows of the latest closed requests. */
+    async listClosedRows(limit: number): Promise<InboxRow[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('requests')
+          .select('summary')
+          .where('decidedAt', 'is not', null)
+          .orderBy('decidedAt', 'desc')
+          .limit(limit)
+          .execute(),
+      );
+      return rows.flatMap(({ summary }) => (summary === null ? [] : [JSON.parse(summary) as InboxRow]));
     },
 
     /** Returns the ids of open requests with a failed notification. Another channel may have reached their approvers. */

@@ -288,7 +288,7 @@ async function saveRequestChange<Answer>(
   const facts = changes.facts.map((fact, index) =>
     toLedgerFact(fact, `${state.workflowId}/${version}/${index}`, nowMs),
   );
-  const claimed = isCall(state) ? await saveCall(database, tx, state, current?.state.draft) : undefined;
+  const claimed = isCall(state) ? await saveCall(database, tx, state, current?.state.draft, changes.judged) : undefined;
   // All transactions wait for the ledger's lock, so it is taken last, and held for one round trip.
   await appendFacts(database, tx, claimed === undefined ? facts : [...facts, toCallFact(claimed)], claimEnd?.check);
   await claimEnd?.save();

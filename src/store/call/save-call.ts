@@ -1,6 +1,7 @@
 import type { Transaction } from 'kysely';
-import { getDueMs } from '../../policy/call/call-request.ts';
+import { getDueMs, getTool, isSessionGrant, toGrantKey } from '../../policy/call/call-request.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { CallRecord } from '../../policy/call/logged-call.ts';
 import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import type { RecordedCall } from '../agent/agent-sessions.ts';
@@ -8,6 +9,7 @@ import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { refundBudget } from './budgets.ts';
+import { saveCallRecord } from './call-log.ts';
 import { CHANGED_CALLS } from './call-watch.ts';
 
 /** Saves what follows from a change of a call's request. If it is the claim, returns the call for its session's record. */
@@ -16,15 +18,22 @@ export async function saveCall(
   tx: Transaction<Tables>,
   { requestId: id, draft, question }: CallRequest,
   before: DraftState | undefined,
+  records: readonly CallRecord[],
 ): Promise<RecordedCall | undefined> {
   database.runAfterCommit(tx, () => CHANGED_CALLS.emit(id));
+  for (const record of records) await saveCallRecord(tx, record);
   const { status, begunAtMs, call } = draft;
   if (status === before?.status && before.call !== undefined) return undefined;
-  const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because } = call;
+  const { identity, repetition, sessionId, callId, folder, rule, line, rulesVersion, because, contextDigest } = call;
   const columns = {
     callId,
     ended: isFinalStatus(status) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,
+    editedIdentity: status === 'completed_with_error' ? null : (call.editedIdentity ?? null),
+    grantKey: isSessionGrant(draft) ? toGrantKey(sessionId, getTool(draft)) : null,
+    // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
+    ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
+    ...(isFinalStatus(status) && status !== 'completed' && { soleIdentity: null }),
   };
   const upsert = tx
     .insertInto('tool_calls')
@@ -45,5 +54,6 @@ export async function saveCall(
     line,
     rulesVersion,
     because,
+    contextDigest,
   };
 }

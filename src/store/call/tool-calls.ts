@@ -9,7 +9,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { fitsBudget } from './budgets.ts';
 import { CallWatch, readControls } from './call-watch.ts';
-import type { WatchedCall } from './call-watch.ts';
+import type { WaitingCall } from './call-watch.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;
@@ -32,7 +32,10 @@ export function createToolCalls(database: Database) {
   const watch = new CallWatch(database);
 
   return {
-    /** Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. */
+    /**
+     * Returns those actions of an identity that are open, the latest, of this call id or `joinedId`, oldest first. Adds
+     * the actions of other identities that have executed these arguments.
+     */
     listEqual: (identity: string, callId: string, joinedId = ''): Promise<StoredCall[]> =>
       list(async (db) => {
         // One statement, because each call waits for it. A tool that is repeated often has many ended actions.
@@ -41,6 +44,8 @@ export function createToolCalls(database: Database) {
             select id, repetition from tool_calls where identity = ${identity} and ended = 0
             union select id, repetition from tool_calls where identity = ${identity} and call_id = ${callId} and call_id <> ''
             union select id, repetition from tool_calls where id = ${joinedId}
+            union select id, repetition from tool_calls where edited_identity = ${identity}
+            union select id, repetition from tool_calls where sole_identity = ${identity}
             union select id, repetition from tool_calls where identity = ${identity}
               and repetition = (select max(repetition) from tool_calls where identity = ${identity})
           ) equal on equal.id = requests.id order by repetition`.execute(db);
@@ -57,6 +62,10 @@ export function createToolCalls(database: Database) {
           .limit(limit)
           .execute(),
       ),
+
+    /** Returns the actions whose approval was given for a tool in a whole session. */
+    listGrants: (grantKey: string): Promise<StoredCall[]> =>
+      list((db) => selectCalls(db).where('grantKey', '=', grantKey).execute()),
 
     /** Returns claimed calls whose report is overdue, and other open calls from before `before` without a workflow. */
     listUnattended: (now: string, before: string, limit: number): Promise<StoredCall[]> =>
@@ -116,7 +125,7 @@ export function createToolCalls(database: Database) {
       return row && (JSON.parse(row.result) as Json);
     },
 
-    waitForChange: (call: WatchedCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
+    waitForChange: (call: WaitingCall, ms: number, signal?: AbortSignal): Promise<void> => watch.wait(call, ms, signal),
   };
 }
 

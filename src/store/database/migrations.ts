@@ -28,6 +28,7 @@ import { rules } from './migrations/0032-rules.ts';
 import { gaps } from './migrations/0035-gaps.ts';
 import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
+import { callContext } from './migrations/0038-call-context.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -73,4 +74,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0035_gaps': gaps,
   '0036_ledger_contents': ledgerContents,
   '0037_budget_totals': budgetTotals,
+  '0038_call_context': callContext,
 };

@@ -1,5 +1,6 @@
 import type { Principal } from '../../contract/approval/principal.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
+import type { WatchAnswer, WatchedCall } from '../../contract/call/call.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { RouteName } from '../../contract/notification.ts';
 import type { RuleSource } from '../../contract/rules.ts';
@@ -397,6 +398,47 @@ export const TABLES = {
     ended: whole,
     /** The deadline of the report, while the call is running. */
     dueAt: asNullable(text),
+    /** The identity of the arguments that were claimed, if approvers have changed them. */
+    editedIdentity: asNullable(text),
+    /** The identity of the claimed arguments, if they may run only once. Unique, so that two claims cannot both win. */
+    soleIdentity: asNullable(text),
+    /** The digest of the session and tool for which the approval lasts. */
+    grantKey: asNullable(text),
+    /** When the unknown outcome first kept an equal call from running. */
+    blockedAt: asNullable(text),
+  },
+
+  /** Each judged call of a framework or an MCP client, also a denied or a watched one. */
+  call_log: {
+    id: asKey(text),
+    time: text,
+    agent: text,
+    /** The request with which the row is erased. It equals `id`. */
+    requestId: asNullable(text),
+    /** Arguments, facts and verdict, as JSON. */
+    content: text,
+  },
+
+  /** The different facts by which an action was judged. */
+  call_facts: {
+    requestId: asKey(text),
+    digest: asKey(text),
+    /** When a caller last sent them. */
+    time: text,
+    content: text,
+  },
+
+  /** What would have become of the calls that agents only report. */
+  watched_calls: {
+    id: asKey(text),
+    time: text,
+    agent: text,
+    identity: text,
+    callId: text,
+    would: textOf<WatchAnswer['would']>(),
+    outcome: textOf<WatchedCall['outcome']>(),
+    budget: asNullable(text),
+    amount: whole,
   },
 
   /** Results of tool calls that are too large for a receipt, as JSON. */

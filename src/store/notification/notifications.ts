@@ -11,6 +11,7 @@ import type {
   RouteName,
 } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
+import { findDenialsDueMs } from '../../policy/notification/denials.ts';
 import {
   combineNotifications,
   createNotificationForFact,
@@ -148,7 +149,8 @@ export function createNotifications(
         Date.parse(entry.time),
       );
       const alike = similarityKey(told);
-      await insertNotices(tx, [alike === undefined ? row : await toScheduledRow(tx, row, alike)]);
+      const schedule = told.class === 'calls_denied' ? toDenialRow : toScheduledRow;
+      await insertNotices(tx, [alike === undefined ? row : await schedule(tx, row, alike)]);
     }
   });
 
@@ -293,6 +295,29 @@ async function toScheduledRow(
   if (last !== undefined && last.dueAt > row.createdAt) return { ...row, alike, toldWith: last.id };
   const turnMs = last === undefined ? 0 : Date.parse(last.dueAt) + ALIKE_EVERY_MS;
   return { ...row, alike, dueAt: new Date(Math.max(turnMs, Date.parse(row.createdAt))).toISOString() };
+}
+
+/** Adds a denial to the waiting message of its session and postpones that message, or begins a new one. */
+async function toDenialRow(tx: Transaction<Tables>, row: Tables['notices'], alike: string): Promise<Tables['notices']> {
+  // Not the time of the call, which a hook may have recorded while no server ran.
+  const nowMs = Date.now();
+  const toDueTime = (firstMs: number): string => new Date(findDenialsDueMs(firstMs, nowMs)).toISOString();
+  const createdAt = new Date(nowMs).toISOString();
+  const first = await tx
+    .selectFrom('notices')
+    .select(['id', 'createdAt'])
+    .where('alike', '=', alike)
+    .where('toldWith', 'is', null)
+    .where('toldAt', 'is', null)
+    .where('dueAt', '>', createdAt)
+    .executeTakeFirst();
+  if (first === undefined) return { ...row, alike, createdAt, dueAt: toDueTime(nowMs) };
+  await tx
+    .updateTable('notices')
+    .set({ dueAt: toDueTime(Date.parse(first.createdAt)) })
+    .where('id', '=', first.id)
+    .execute();
+  return { ...row, alike, createdAt, toldWith: first.id };
 }
 
 async function combineSimilar(database: Database, first: Notification): Promise<Notification> {

@@ -32,7 +32,16 @@ export type Pruning = ReturnType<typeof createPruning>;
 
 /** Removes ended things in short transactions, which several processes can repeat. */
 export function createPruning(database: Database) {
-  const deleteRows = async (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) => {
+  const deleteRows = (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) =>
+    changeRows(sql`delete from ${sql.table(table)}`, table, key, due, options);
+
+  const changeRows = async (
+    change: RawBuilder<unknown>,
+    table: string,
+    key: string,
+    due: RawBuilder<unknown>,
+    options: PruneOptions,
+  ) => {
     const [from, column] = [sql.table(table), sql.ref(key)];
     const read = (last = { id: '' }) =>
       sql<{
@@ -45,7 +54,7 @@ export function createPruning(database: Database) {
       options.signal?.throwIfAborted();
       const ids = sql.join(page.map(({ id }) => id));
       if (!options.isDryRun)
-        await database.write((tx) => sql`delete from ${from} where ${column} in (${ids}) and ${due}`.execute(tx));
+        await database.write((tx) => sql`${change} where ${column} in (${ids}) and ${due}`.execute(tx));
       count += page.length;
     }
     return count;
@@ -109,9 +118,14 @@ export function createPruning(database: Database) {
       return deleteRows('notices', 'id', due, options);
     },
 
-    /** Erases the contents of ledger entries that no request or run takes with it. */
-    async pruneEntries(period: RetentionPeriod, { isDryRun, signal }: PruneOptions): Promise<number> {
-      let count = 0;
+    /** Erases the contents of ledger entries that no request or run takes with it, and denied and watched calls. */
+    async pruneEntries(period: RetentionPeriod, options: PruneOptions): Promise<number> {
+      const { isDryRun, signal } = options;
+      const due = sql`time >= ${period.from} and time < ${period.before}`;
+      const isLogged = sql`${due} and request_id is null and content != ''`;
+      await changeRows(sql`update call_log set content = ''`, 'call_log', 'id', isLogged, options);
+      // A denied call counts by its entry in the ledger.
+      let count = await deleteRows('watched_calls', 'id', due, options);
       for await (const page of readPages<ContentPlace>((last) =>
         database.read((db) => listDueContents(db, period, last)),
       )) {

@@ -28,7 +28,9 @@ interface HabitRow extends Readonly<Record<'subject' | 'place' | 'approvers', st
 
 /** Saves the decision about a request in the transaction that closes it. */
 export async function saveDecision(tx: Transaction<Tables>, state: RequestState, before?: RequestState): Promise<void> {
-  const isNew = before?.question?.approval.endedAtMs === undefined && state.question?.approvedIn === undefined;
+  // An approval that is taken back changes its status again.
+  const isNew =
+    before?.question?.approval.status !== state.question?.approval.status && state.question?.approvedIn === undefined;
   const row = isNew ? toDecisionRow(state) : undefined;
   if (row === undefined) return;
   await tx

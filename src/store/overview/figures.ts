@@ -3,6 +3,7 @@ import type { Period } from '../agent/actions.ts';
 import type { Database } from '../database/database.ts';
 import { listHabits } from './decisions.ts';
 import type { Habit, HabitsQuery } from './decisions.ts';
+import { createRuleFigures } from './rule-figures.ts';
 import type { Tally } from './tallies.ts';
 
 /** What happened in a period. */
@@ -23,6 +24,8 @@ export function createOverviewQueries(database: Database) {
     database.kind === 'sqlite' ? 'group_concat(wait_seconds)' : `string_agg(wait_seconds::text, ',')`,
   );
   return {
+    ...createRuleFigures(database),
+
     /** Returns the figures of each period. Periods must begin and end at a quarter of an hour. */
     async readFigures(periods: readonly Period[]): Promise<Figures[]> {
       const figures: Figures[] = [];

@@ -112,6 +112,7 @@ function selectRuns(db: Kysely<Tables>) {
     .leftJoin('pauses', (join) => join.on((eb) => eb('pauses.what', '=', eb(eb.val('run/'), '||', eb.ref('runs.id')))))
     .select(['runs.id', 'runs.pipeline', 'runs.status', 'runs.startedAt', 'runs.endedAt', 'runs.state'])
     .select(['pauses.by', 'pauses.reason', 'pauses.since'])
+    .select(sql<number>`case when ${FILTERS.waiting} then 1 else 0 end`.as('waits'))
     .select((db) =>
       db
         .selectFrom('agents')
@@ -139,7 +140,7 @@ async function toRunStates(db: Kysely<Tables>, rows: readonly Row[]): Promise<Ru
 }
 
 function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: string | undefined): RunState {
-  const { id, pipeline, status, startedAt, endedAt, by, reason, since, findings } = row;
+  const { id, pipeline, status, startedAt, endedAt, by, reason, since, findings, waits } = row;
   const kept = JSON.parse(row.state) as Pick<RunRecord, 'stages' | 'stopping'>;
   // Parsing drops the fields that only the run's workflow needs.
   const stages = kept.stages.map((stage) =>
@@ -156,6 +157,7 @@ function toRunState(row: Row, phases: ReadonlyMap<string, string>, overdue: stri
     status: isPaused ? 'paused' : status,
     startedAt,
     stages,
+    ...(waits === 1 && { isWaiting: true }),
     ...omitUndefined({ phase, pause, endedAt: endedAt ?? undefined, overdue }),
   };
 }

@@ -1,44 +1,139 @@
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs';
+import { once } from 'node:events';
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { createServer } from 'node:net';
+import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { text } from 'node:stream/consumers';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startProgram } from '../../../src/activities/agent/command/process.ts';
+import { findPortFault } from '../../../src/activities/agent/sandbox-ports.ts';
 import { confineTo, findSandboxFault, withSandbox } from '../../../src/activities/agent/sandbox.ts';
+import { writeFiles } from '../../support/git-world.ts';
 import { until } from '../../support/until.ts';
+
+function createFolder(): string {
+  const folder = mkdtempSync(path.join(tmpdir(), 'mandate-sandbox-'));
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  return folder;
+}
+
+/** Starts a server that answers with a word. */
+async function listen(word: string) {
+  const server = createServer((socket) =>
+    socket
+      .on('error', () => undefined)
+      .end(`${word}\n`)
+      .resume(),
+  );
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => void server.close());
+  return { server, port: (server.address() as AddressInfo).port };
+}
 
 it('refuses a data folder whose path the sandbox would read as a pattern', async () => {
   expect(await findSandboxFault(process.env, '/data[3]')).toContain('MANDATE_DATA');
 });
 
+it("refuses Mandate's own ports under each name, and a port on which nothing listens", async () => {
+  const [own, other] = [await listen('own'), await listen('other')];
+  const addresses = { dataFolder: createFolder(), ownHosts: [`127.0.0.1:${own.port}`] };
+
+  for (const name of ['localhost', '127.0.0.1', '0.0.0.0', 'app.localhost'])
+    expect(await findPortFault([`${name}:${own.port}`], addresses)).toContain('belongs to Mandate');
+  expect(await findPortFault([`localhost:${other.port}`], addresses)).toBeUndefined();
+  await once(other.server.close(), 'close');
+  expect(await findPortFault([`localhost:${other.port}`], addresses)).toContain('Nothing listens');
+});
+
 describe.runIf((await findSandboxFault(process.env)) === undefined)('a program in the sandbox', () => {
+  interface Options {
+    readonly home?: string;
+    readonly hosts?: string[];
+    readonly ownHosts?: string[];
+    readonly homeFiles?: Map<string, Buffer>;
+    readonly meanwhile?: (folder: string, groupId: number) => Promise<void>;
+  }
+
   /** Runs a script in a data folder that is a link and has a space in its name. */
-  function run(script: string, meanwhile?: (folder: string, groupId: number) => Promise<void>) {
-    const root = mkdtempSync(path.join(tmpdir(), 'mandate-sandbox-'));
-    onTestFinished(() => rmSync(root, { recursive: true }));
-    const dataFolder = path.join(root, 'link');
-    mkdirSync(path.join(root, 'my data', 'work'), { recursive: true });
-    mkdirSync(path.join(root, 'my data', 'keys'));
-    symlinkSync(path.join(root, 'my data'), dataFolder);
+  function run(
+    script: string,
+    { home = createFolder(), hosts = [], ownHosts = [], homeFiles, meanwhile }: Options = {},
+  ) {
+    const dataFolder = path.join(home, 'link');
+    mkdirSync(path.join(home, 'my data', 'work'), { recursive: true });
+    mkdirSync(path.join(home, 'my data', 'keys'));
+    symlinkSync(path.join(home, 'my data'), dataFolder);
     const cwd = path.join(dataFolder, 'work');
-    const launch = { command: ['sh', '-c', script], cwd, env: { PATH: process.env['PATH'] ?? '', HOME: root } };
-    return withSandbox({ sandbox: true }, launch, confineTo(cwd, [], { dataFolder, hostEnv: {} }), async (boxed) => {
+    const launch = { command: ['sh', '-c', script], cwd, env: { PATH: process.env['PATH'] ?? '', HOME: home } };
+    const confinement = {
+      ...confineTo(cwd, [], { dataFolder, hostEnv: {}, ownHosts }),
+      ...(homeFiles && { homeFiles }),
+    };
+    return withSandbox({ sandbox: { hosts } }, launch, confinement, async (boxed, listRefused) => {
       const program = await startProgram({ ...boxed, killGraceMs: 500 });
       if ('failure' in program) throw new Error(program.message);
+      const printed = Promise.all([text(program.stdout), text(program.stderr)]);
       await meanwhile?.(cwd, program.groupId);
-      await program.exited;
+      const { code } = await program.exited;
       await program.end();
-      return (await program.exited).code;
+      const [stdout, stderr] = await printed;
+      return { code, lines: stdout.trim().split('\n'), stderr, refused: listRefused() };
     });
   }
 
-  it('writes its folder, and sees no other data', async () => {
-    expect(await run('touch made && test ! -e ../keys')).toBe(0);
+  it('writes its folder and a home folder with the settings, and sees no credentials or other data', async () => {
+    const home = createFolder();
+    writeFiles(home, { '.toolrc': 'set\n', '.ssh/key': 'key\n', '.npmrc': 'real\n', '.config/old/rc': 'old\n' });
+    const script = `set -e; touch made ~/new; mkdir ~/.config/new; mkdir -p ~/.cache/new; test ! -e ../keys; test ! -e ~/.ssh/key
+      cat ~/.toolrc ~/.config/old/rc ~/.npmrc; (echo changed > ~/.toolrc) 2>/dev/null || echo read-only`;
+
+    expect(await run(script, { home, homeFiles: new Map([['.npmrc', Buffer.from('copied\n')]]) })).toMatchObject({
+      code: 0,
+      lines: ['set', 'old', 'copied', 'read-only'],
+    });
+    expect(readFileSync(path.join(home, '.npmrc'), 'utf8')).toBe('real\n');
+    expect(existsSync(path.join(home, 'new'))).toBe(false);
+  });
+
+  it.runIf(process.platform === 'linux')('has a /tmp of its own, also with a long TMPDIR', async () => {
+    const other = mkdtempSync('/tmp/mandate-other-');
+    onTestFinished(() => rmSync(other, { recursive: true }));
+    const home = createFolder();
+    const long = path.join(home, 'long'.repeat(20));
+    mkdirSync(long);
+    vi.stubEnv('TMPDIR', long);
+    onTestFinished(() => void vi.unstubAllEnvs());
+    const name = path.basename(other);
+    const script = `set -e; cd /tmp; test ! -e ${name}; mkdir ${name}; touch ${name}/made "$TMPPREFIX"`;
+
+    expect(await run(script, { home })).toMatchObject({ code: 0, stderr: '' });
+    expect(existsSync(path.join(other, 'made'))).toBe(false);
+  });
+
+  it.runIf(process.platform === 'linux')("reaches a named port, but neither another one nor Mandate's", async () => {
+    const [named, other, own] = [await listen('named'), await listen('other'), await listen('own')];
+    const direct = (port: number): string => `socat -u TCP:127.0.0.1:${port} - 2>/dev/null || echo closed`;
+    const byProxy = (port: number): string =>
+      `auth=\${HTTP_PROXY#*//}; socat -u "PROXY:127.0.0.1:localhost:${port},proxyport=3128,proxyauth=$(printf %s "\${auth%@*}" | sed 's/%3D/=/g')" - 2>/dev/null || echo closed`;
+    const ports = [named.port, other.port, own.port];
+    const waitForProxy = 'until grep -qs ":0C38 0*:0000 0A" /proc/net/tcp /proc/net/tcp6; do sleep 0.01; done';
+
+    const { lines, refused } = await run([...ports.map(direct), waitForProxy, ...ports.map(byProxy)].join('\n'), {
+      hosts: [`localhost:${named.port}`, `localhost:${own.port}`],
+      ownHosts: [`127.0.0.1:${own.port}`],
+    });
+
+    expect(lines).toEqual(['named', 'closed', 'closed', 'named', 'closed', 'closed']);
+    expect(refused).toEqual([other, own].map(({ port }) => expect.stringContaining(`:${port}`)));
   });
 
   it('has not succeeded if SIGTERM ends it', async () => {
-    const code = await run('touch started; sleep 600', async (folder, groupId) => {
-      await until('the start', () => existsSync(path.join(folder, 'started')));
-      process.kill(-groupId, 'SIGTERM');
+    const { code } = await run('touch started; sleep 600', {
+      async meanwhile(folder, groupId) {
+        await until('the start', () => existsSync(path.join(folder, 'started')));
+        process.kill(-groupId, 'SIGTERM');
+      },
     });
 
     expect(code).not.toBe(0);

@@ -49,7 +49,9 @@ describe('findBase', () => {
     const main = await findBase({ folder }, options);
     const feature = await findBase({ folder, base: 'feature' }, options);
 
-    expect(await listWarnings(folder, main, options)).toEqual([expect.stringContaining('choose feature')]);
+    expect(await listWarnings(folder, main, options)).toEqual([
+      expect.stringContaining('--base feature or --branch feature'),
+    ]);
     expect(feature.commit).toBe(tip);
     expect(await listWarnings(folder, feature, options)).toEqual([]);
   });

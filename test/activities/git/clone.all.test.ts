@@ -1,5 +1,5 @@
 import { createHash, randomBytes } from 'node:crypto';
-import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync, utimesSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
 import { checkOut, createClone } from '../../../src/activities/git/clone.ts';
@@ -105,19 +105,17 @@ describe('commitTree', () => {
   });
 
   it('gives the same commit and bundle again', async () => {
-    const { gitFolder, git, clone } = createGitWorld();
+    const { folder, git, clone } = createGitWorld();
     const { change } = await clone();
-    await change({ 'cart.js': '2\n' });
-    const [date = ''] = readdirSync(gitFolder).filter((name) => name.startsWith('date-'));
-    utimesSync(path.join(gitFolder, date), 1e9, 1e9);
-    const first = await change();
+    const first = await change({ 'cart.js': '2\n' });
+    // Like the date and a signature, this would give another id.
+    git(folder, 'config', 'user.name', 'Another');
     const bundle = readFileSync(first.bundleFile);
 
     await change({ 'cart.js': '3\n' });
 
     expect(await change({ 'cart.js': '2\n' })).toEqual(first);
     expect(readFileSync(first.bundleFile)).toEqual(bundle);
-    expect(git(gitFolder, 'log', '-1', '--format=%at %ct', first.commit)).toBe('1000000000 1000000000');
   });
 
   it('commits as Mandate if the user has no name', async () => {
@@ -143,6 +141,17 @@ describe('commitTree', () => {
 
     expect(read(diffFile)).toContain('+++ b/cart.js\n@@ -1 +1 @@\n-const total = 1;\n+hidden\n');
     expect(existsSync(path.join(root, 'ran'))).toBe(false);
+  });
+
+  it("starts no git of the agent's, though the PATH has a relative folder", async () => {
+    const { root, tree, options, clone } = createGitWorld();
+    const { work } = await clone();
+    writeFiles(tree, { 'tools/git': `#!/bin/sh\ntouch '${root}/started'\n` }, 0o755);
+    const env = { ...options.env, PATH: `tools${path.delimiter}${options.env['PATH']}` };
+
+    const made = await commitTree(work, { env }).catch(() => undefined);
+
+    expect([existsSync(path.join(root, 'started')), made?.files]).toEqual([false, 1]);
   });
 
   it('handles 200 files, and shows a binary of 20 MB by size and digest', async () => {

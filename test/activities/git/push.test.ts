@@ -115,8 +115,9 @@ it('finds out before the work that a branch cannot be pushed', async () => {
   const local = { folder, base: { ...base, remote }, branch };
 
   await expect(requirePushable({ folder, base, branch }, options)).rejects.toThrow(/cannot push.*without a prompt/);
-  for (const name of ['main', 'mandate/a..b', 'mandate/a.lock', 'mandate/a b', 'mandate/'])
-    await expect(requirePushable({ ...local, branch: name }, options)).rejects.toThrow(/must be mandate\//);
+  for (const name of ['HEAD', 'refs/tags/v1', '-f', 'a..b', 'a.lock', 'a b', 'mandate/'])
+    await expect(requirePushable({ ...local, branch: name }, options)).rejects.toThrow(/must be a name/);
+  await expect(requirePushable({ ...local, branch: 'main' }, options)).rejects.toThrow(/default branch/);
   git(remote, 'branch', 'mandate', 'main');
   await expect(requirePushable(local, options)).rejects.toThrow(/cannot create mandate\/fix beside it/);
 });

@@ -1,5 +1,6 @@
 import { Agent } from '@mastra/core/agent';
 import { Mastra } from '@mastra/core/mastra';
+import { MockMemory } from '@mastra/core/memory';
 import { createTool } from '@mastra/core/tools';
 import { LibSQLStore } from '@mastra/libsql';
 import { createOpenAICompatible } from 'ai6-openai-compatible';
@@ -23,9 +24,23 @@ const support = new Agent({
   // The session is the thread.
   tools: govern({ refund }, { ...options, session: undefined }),
 });
+const delegating = {
+  id: 'supervisor',
+  name: 'supervisor',
+  instructions: 'Delegate.',
+  model: createOpenAICompatible(provider)('scripted'),
+  agents: { helper: support },
+};
+const supervisor = new Agent(delegating);
 const storage = new LibSQLStore({ id: 'runs', url: 'file:runs.db' });
-const agent = new Mastra({ agents: { support }, logger: false, storage }).getAgent('support');
-const memory = { thread: scenario.session, resource: 'customer' };
+const agent =
+  scenario.variant === 'unregistered'
+    ? new Agent({ ...delegating, memory: new MockMemory() })
+    : new Mastra({ agents: { support, supervisor }, logger: false, storage }).getAgent(
+        scenario.variant === 'delegate' ? 'supervisor' : 'support',
+      );
+// A resource that looks like that of a sub-agent.
+const memory = { thread: scenario.session, resource: 'customer-support' };
 
 await report(async () => {
   const result = scenario.resume

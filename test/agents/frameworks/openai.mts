@@ -1,5 +1,6 @@
 import { Agent, OpenAIProvider, Runner, RunState, tool } from '@openai/agents';
 import { getActionId, govern } from 'mandate/tools';
+import { z } from 'zod';
 import { aborting, options, pay, provider, readState, Receipt, Refund, report, saveState, scenario } from './shop.mts';
 
 const about = { name: 'refund', description: 'Refunds an order.', parameters: Refund };
@@ -12,7 +13,15 @@ const refund =
         ),
       )
     : tool(govern({ ...about, execute: (input, _, details) => pay(input, getActionId(details)) }, options));
-const agent = new Agent({ name: 'support', model: 'scripted', tools: [refund] });
+const support = new Agent({ name: 'support', model: 'scripted', tools: [refund] });
+const helper = tool({
+  name: 'agent_helper',
+  description: 'Refunds orders.',
+  parameters: z.object({ prompt: z.string() }),
+  execute: async ({ prompt }): Promise<string> => (await runner.run(support, prompt)).finalOutput ?? '',
+});
+const agent =
+  scenario.variant === 'delegate' ? new Agent({ name: 'lead', model: 'scripted', tools: [helper] }) : support;
 const useResponses = scenario.variant === 'output-schema';
 const runner = new Runner({ modelProvider: new OpenAIProvider({ ...provider, useResponses }), tracingDisabled: true });
 

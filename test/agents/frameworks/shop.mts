@@ -9,7 +9,10 @@ interface Scenario {
   readonly resume?: boolean;
   /** What goes wrong in the tool after its effect. */
   readonly fault?: 'kill' | 'throw';
-  readonly variant?: 'stream' | 'output-schema' | 'node';
+  readonly variant?: 'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'command';
+  readonly repeatable?: boolean;
+  readonly watch?: boolean;
+  readonly isShipped?: boolean;
 }
 
 export const scenario = JSON.parse(process.argv[2] ?? '') as Scenario;
@@ -21,11 +24,14 @@ export const Refund = z.object({
   currency: z.string().default('EUR'),
 });
 export const Receipt = z.object({ refunded: z.number() });
-// A killed tool's outcome becomes unknown after this time. A report that comes later still counts.
-const timeoutSeconds = 5;
+// A killed tool's outcome becomes unknown after this time. It also shortens the permission to start.
+const timeoutSeconds = scenario.fault === 'kill' ? 5 : 600;
 export const options = {
   session: scenario.session,
   pause: scenario.pause,
+  repeatable: scenario.repeatable,
+  watch: scenario.watch,
+  context: async () => ({ isShipped: scenario.isShipped ?? false }),
   waitSeconds: 600,
   retrySeconds: 200,
   timeoutSeconds,

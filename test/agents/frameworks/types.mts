@@ -31,6 +31,15 @@ typeOf(govern(ai, { session, key: (input) => typeOf(input).is<Refund>(), lookUp:
 govern(ai, { session, lookUp: () => 'found' });
 // @ts-expect-error: the tool has no such argument
 govern(ai, { session, key: ({ customer }) => customer });
+interface User {
+  readonly id: string;
+}
+declare const user: User;
+govern(ai, { session, watch: true, repeatable: 'ask', context: user });
+govern(ai, { session, context: async (input, { tool }) => ({ user, order: typeOf(input).is<Refund>(), tool }) });
+govern(ai, { session, nothingHappened: (error) => error['status'] === 404 || error.message.startsWith('No such') });
+// @ts-expect-error: facts are an object
+govern(ai, { session, context: () => 'shipped' });
 // @ts-expect-error: there is no such option
 govern(ai, { session, wait: 3 });
 const { staticToolResults } = await generateText({ model: 'scripted', prompt: '', tools: govern(ai, { session }) });

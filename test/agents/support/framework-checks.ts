@@ -10,6 +10,10 @@ import type { RunOptions, World } from './refund-agent.ts';
 
 export const RULES = `
 approvers: [ana]
+deny:
+  - { tool: refund, when: context.isShipped, because: the order has shipped }
+allow:
+  - { tool: refund, when: input.amount < 10 }
 ask:
   - { tool: refund, editable: [amount] }
 `;
@@ -132,6 +136,93 @@ async function checkError(agent: RefundAgent, world: World): Promise<void> {
   expect(agent.payments()).toEqual([`250 ${id}`]);
 }
 
+/** Returns the amounts that an agent has paid, the smallest first. */
+export const amountsOf = (agent: RefundAgent): number[] =>
+  agent
+    .payments()
+    .map((payment) => Number.parseInt(payment, 10))
+    .sort((a, b) => a - b);
+
+/** Approves the open requests of an agent as soon as there are so many. */
+export async function approveAll({ session }: RefundAgent, world: World, count: number): Promise<void> {
+  const requests = await until('the requests', async () => {
+    const open = await world.client.inbox({ run: `session/support/${session}` });
+    return open.length === count && open;
+  });
+  for (const { requestId } of requests) await approve(world, requestId);
+}
+
+async function checkParallel(agent: RefundAgent, world: World): Promise<void> {
+  const { error } = await runApproved(agent, world, { amounts: [5, 5, 250, 250], failsOnce: true });
+
+  expect({ error, paid: amountsOf(agent) }).toEqual({ paid: [5, 250] });
+}
+
+async function checkNeighbours(agent: RefundAgent, world: World): Promise<void> {
+  const options = { pause: true, repeatable: true, amounts: [5, 5, 250] };
+  const first = await agent.start(options);
+  await first.asked();
+  // Claude Code does not pause for one of several calls, so they wait.
+  if (agent.framework !== 'claude') expect(await first.ended).toMatchObject({ isPaused: true });
+  await approveAll(agent, world, 1);
+  if ((await first.ended).isPaused === true) {
+    expect(await agent.run({ ...options, resume: true })).toMatchObject({ isPaused: false });
+    await agent.run({ ...options, resume: true });
+  }
+
+  expect(amountsOf(agent)).toEqual([5, 5, 250]);
+}
+
+async function checkFacts(agent: RefundAgent, world: World): Promise<void> {
+  expect(await agent.run({ pause: true })).toMatchObject({ isPaused: true });
+  await approveAll(agent, world, 1);
+  const { told } = await agent.run({ pause: true, resume: true, isShipped: true });
+
+  expect(told).toContain('the order has shipped');
+  expect(told).not.toContain('isShipped');
+  expect(agent.payments()).toEqual([]);
+}
+
+async function checkWatching(agent: RefundAgent, { client }: World): Promise<void> {
+  const options = { watch: true, pause: true, isShipped: true };
+  const { isPaused, told } = await agent.run({ ...options, amounts: [250, 250] });
+  const failed = await agent.run({ ...options, fault: 'throw' });
+
+  expect({ isPaused, told }).toEqual({ isPaused: false, told: expect.stringMatching(receiptOf(250)) });
+  expect(told).not.toContain('already');
+  // OpenAI Agents hides the text of an error from the model.
+  expect(failed.error ?? failed.told).toMatch(/socket hang up|An error occurred while running/);
+  expect(failed.error ?? failed.told).not.toContain(UNKNOWN);
+  expect(amountsOf(agent)).toEqual([250, 250, 250]);
+  expect(await client.inbox({ run: `session/support/${agent.session}` })).toEqual([]);
+}
+
+export async function checkDelegation(agent: RefundAgent, world: World): Promise<void> {
+  // Finds the request in the session of the supervisor.
+  const { error, id } = await runApproved(agent, world, { variant: 'delegate' });
+
+  expect({ error, paid: agent.payments() }).toEqual({ paid: [`250 ${id}`] });
+}
+
+export async function checkCommands(agent: RefundAgent, world: World): Promise<void> {
+  const options = { variant: 'command', pause: true, amounts: [5, 250] } as const;
+  expect(await agent.run(options)).toMatchObject({ isPaused: true });
+  await approveAll(agent, world, 1);
+
+  expect(await agent.run({ ...options, resume: true })).toMatchObject({ isPaused: false, parts: [5, 250] });
+  // The stored commands answer calls with other ids.
+  expect(await agent.run(options)).toMatchObject({ parts: [5, 250], told: expect.stringMatching(receiptOf(250)) });
+  expect(amountsOf(agent)).toEqual([5, 250]);
+}
+
+export async function checkNode(agent: RefundAgent, world: World): Promise<void> {
+  const options = { variant: 'node', repeatable: true } as const;
+
+  expect(await runApproved(agent, world, options)).toMatchObject({ isPaused: true });
+  expect(await agent.run({ ...options, resume: true })).toMatchObject({ isPaused: false });
+  expect(amountsOf(agent)).toEqual([5, 5, 250]);
+}
+
 /** The checks for each framework, with their titles. */
 export const CHECKS = new Map<Check, string>([
   [checkCrashes, 'pays an edited refund once across two kills, and tells the model of both'],
@@ -140,6 +231,10 @@ export const CHECKS = new Map<Check, string>([
   [checkAbort, 'pays nothing if the run is aborted before the approval'],
   [checkKill, 'does not pay again after a kill that follows the effect'],
   [checkError, 'does not pay again after an error that follows the effect'],
+  [checkParallel, 'pays equal parallel calls once, also if the model is retried'],
+  [checkNeighbours, 'executes each repeatable call once beside a call that pauses'],
+  [checkFacts, 'does not pay after the approval if the facts have changed'],
+  [checkWatching, 'runs, repeats and fails untouched while it is watched'],
 ]);
 
 /** The check that CI runs for each framework. */
@@ -152,3 +247,12 @@ export const CI_CHECKS: Readonly<Record<Framework, Check>> = {
   claude: checkRejection,
   python: checkCrashes,
 };
+
+/** Further checks that CI runs, with their titles. */
+export const MORE_CI_CHECKS: readonly (readonly [Framework, string, Check])[] = [
+  ['ai7', 'runs untouched while it is watched', checkWatching],
+  ['langgraph', 'executes the repeatable calls of a retried node once', checkNode],
+  ['mastra', 'pays once if a sub-agent gets its job twice', checkDelegation],
+  ['python', 'executes each repeatable call once beside a call that pauses', checkNeighbours],
+  ['python', 'keeps the commands of stored results', checkCommands],
+];

@@ -1,8 +1,18 @@
 import { randomUUID } from 'node:crypto';
 
+interface Called {
+  readonly id: string;
+  readonly tool: string;
+  readonly input: object;
+  readonly namespace?: string;
+}
+
 /** A command that the model wants to run, or the text that ends its turn. */
 export type Reply =
-  | { readonly id: string; readonly tool: string; readonly input: object; readonly namespace?: string }
+  | (Called & {
+      /** Calls in the same reply. Only for the APIs of completions and of messages. */
+      readonly parallel?: readonly Called[];
+    })
   | { readonly text: string };
 
 /** What a client has sent so far in a conversation. */
@@ -90,9 +100,13 @@ const completions: Protocol = {
       ...(reason !== null && { usage: { prompt_tokens: IN, completion_tokens: OUT, total_tokens: IN + OUT } }),
     });
     if ('text' in reply) return [chunk({ role: 'assistant', content: reply.text }, null), chunk({}, 'stop'), '[DONE]'];
-    const called = { name: reply.tool, arguments: JSON.stringify(reply.input) };
-    const call = { index: 0, id: reply.id, type: 'function', function: called };
-    return [chunk({ role: 'assistant', tool_calls: [call] }, null), chunk({}, 'tool_calls'), '[DONE]'];
+    const calls = [reply, ...(reply.parallel ?? [])].map(({ id, tool, input }, index) => ({
+      index,
+      id,
+      type: 'function',
+      function: { name: tool, arguments: JSON.stringify(input) },
+    }));
+    return [chunk({ role: 'assistant', tool_calls: calls }, null), chunk({}, 'tool_calls'), '[DONE]'];
   },
   writeWhole(reply) {
     const [first, last] = this.write(reply) as readonly { choices: readonly Item[] }[];
@@ -116,17 +130,21 @@ const messages: Protocol = {
   },
   write(reply) {
     const isText = 'text' in reply;
-    const block = isText ? { type: 'text', text: '' } : { type: 'tool_use', id: reply.id, name: reply.tool, input: {} };
-    const delta = isText
-      ? { type: 'text_delta', text: reply.text }
-      : { type: 'input_json_delta', partial_json: JSON.stringify(reply.input) };
+    const blocks = isText
+      ? [{ block: { type: 'text', text: '' }, delta: { type: 'text_delta', text: reply.text } }]
+      : [reply, ...(reply.parallel ?? [])].map(({ id, tool, input }) => ({
+          block: { type: 'tool_use', id, name: tool, input: {} },
+          delta: { type: 'input_json_delta', partial_json: JSON.stringify(input) },
+        }));
     const usage = { input_tokens: IN, output_tokens: OUT };
     const message = { id: `message-${Date.now()}`, type: 'message', role: 'assistant', model: 'scripted', content: [] };
     return [
       { type: 'message_start', message: { ...message, stop_reason: null, stop_sequence: null, usage } },
-      { type: 'content_block_start', index: 0, content_block: block },
-      { type: 'content_block_delta', index: 0, delta },
-      { type: 'content_block_stop', index: 0 },
+      ...blocks.flatMap(({ block, delta }, index) => [
+        { type: 'content_block_start', index, content_block: block },
+        { type: 'content_block_delta', index, delta },
+        { type: 'content_block_stop', index },
+      ]),
       { type: 'message_delta', delta: { stop_reason: isText ? 'end_turn' : 'tool_use', stop_sequence: null }, usage },
       { type: 'message_stop' },
     ];

@@ -16,7 +16,16 @@ export interface RunOptions {
   readonly pause?: boolean;
   readonly resume?: boolean;
   readonly fault?: 'kill' | 'throw';
-  readonly variant?: 'stream' | 'output-schema' | 'node';
+  readonly variant?:
+    'stream' | 'output-schema' | 'node' | 'delegate' | 'unregistered' | 'command' | 'artifact' | 'tasks';
+  readonly repeatable?: boolean;
+  readonly watch?: boolean;
+  /** A fact of the order, in the context of each call. */
+  readonly isShipped?: boolean;
+  /** The amounts that the model refunds in one step. Default: 250. */
+  readonly amounts?: readonly number[];
+  /** The provider fails once after the calls, so that the framework retries. */
+  readonly failsOnce?: boolean;
   /** Kills the agent when it tells the model about the call. */
   readonly diesAfterReport?: boolean;
 }
@@ -25,7 +34,7 @@ export interface Ending {
   readonly isKilled: boolean;
   readonly isPaused?: boolean;
   readonly error?: string;
-  /** What a streaming tool has yielded. */
+  /** What a streaming tool has yielded, or what the commands of a tool have put into the state. */
   readonly parts?: readonly unknown[];
   /** What the model read about its last call. */
   readonly told: string | undefined;
@@ -42,9 +51,13 @@ export interface Run {
 
 const PATIENCE_SECONDS = 400;
 
+const toCall = (tool: string, input: object) => ({ id: `call_${randomUUID()}`, tool, input });
+
 /** One session of an agent whose model wants to refund 250. Each run is a new process, and has a new call id. */
 export class RefundAgent {
-  readonly session = randomUUID();
+  // Mastra's threads for sub-agents end like this too.
+  readonly session = `chat-${randomUUID()}`;
+  readonly framework: Framework;
   private readonly world: World;
   private readonly command: readonly [string, string];
   private readonly tool: string;
@@ -52,6 +65,7 @@ export class RefundAgent {
   private readonly runs: Run[] = [];
 
   constructor(world: World, project: FrameworkProject, framework: Framework, command: readonly [string, string]) {
+    this.framework = framework;
     this.world = world;
     this.command = command;
     this.tool = framework === 'claude' ? 'mcp__shop__refund' : 'refund';
@@ -69,13 +83,20 @@ export class RefundAgent {
     return (await this.start(options)).ended;
   }
 
-  async start({ diesAfterReport = false, ...scenario }: RunOptions = {}): Promise<Run> {
+  async start(options: RunOptions = {}): Promise<Run> {
+    const { diesAfterReport = false, amounts = [250], failsOnce = false, ...scenario } = options;
     const { session, tool, world, folder } = this;
-    const model = await startModel(async () => {
-      if (model.results().length === 0)
-        return { id: `call_${randomUUID()}`, tool, input: { order: 'A-1', amount: 250 } };
+    let mustFail = failsOnce;
+    const model = await startModel(async (_, request) => {
+      const helper = /"name":"(agent[-_]helper)"/.exec(request)?.[1];
+      const [first, ...parallel] = amounts.map((amount) => toCall(tool, { order: 'A-1', amount }));
+      // A supervisor gives its sub-agent the same job twice.
+      if (helper !== undefined && model.results().length < 2) return toCall(helper, { prompt: 'Refund.' });
+      if (first !== undefined && model.results().length === 0) return { ...first, parallel };
       if (diesAfterReport) killGroup();
-      return { text: 'Done.' };
+      if (!mustFail) return { text: 'Done.' };
+      mustFail = false;
+      return { status: 500, headers: { 'retry-after-ms': '1' }, body: { error: { message: 'Try again.' } } };
     });
     const [program, file] = this.command;
     const child = spawn(program, [file, JSON.stringify({ ...scenario, session, modelUrl: model.url })], {

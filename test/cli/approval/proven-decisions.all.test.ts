@@ -81,7 +81,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
     const id = ana.slice(4, 20);
     expect(ended).toMatchObject({ exitCode: 0, stderr: '' });
     expect(ended.stdout).toBe(
-      `Decision "approve" by ana, the owner of token ${id}: accepted. Request ${requestId} is approved\nDigest of the action: ${digest}`,
+      `Approved: ${(await itemOf(requestId)).title}\nDecision "approve" by ana, the owner of token ${id}: accepted. Request ${requestId} is approved\nDigest of the action: ${digest}`,
     );
     expect(JSON.parse(again.stdout)).toMatchObject({ requestId, digest, outcome: 'AlreadyDecided' });
     expect(again.exitCode).toBe(3);
@@ -138,7 +138,7 @@ describe('mandate approve with MANDATE_TOKEN', () => {
 
     const item = await itemOf(requestId);
     expect(item.action.payload).toEqual({ amount: '50.00', note: { a: 1 }, count: 2 });
-    expect(approved.stdout.split('\n').slice(1)).toEqual([
+    expect(approved.stdout.split('\n').slice(2)).toEqual([
       'amount: "49.00" becomes "50.00"',
       'note: "hi" becomes {"a":1}',
       'count: 1 becomes 2',

@@ -185,6 +185,9 @@ describe('before anything starts, it refuses', () => {
     ['a timeout that is no duration', ['x', '--check-timeout', 'soon'], 'check-timeout'],
     ['a budget of nothing', ['x', ...SCRIPTED, '--budget', '0'], 'budget'],
     ['dollars for a client without prices', ['x', '--agent', 'codex', '--budget', '5'], 'budget'],
+    ['a branch that git refuses', ['x', '--branch', 'a..b'], 'branch'],
+    ['a model that is an option', ['x', '--model=-x'], 'model'],
+    ['an empty approver', ['x', '--approver', ''], 'approver'],
     ['a missing program', ['x', '--program', 'none'], 'program'],
   ])('%s', async (_, args, field) => {
     expect(await earlyRefusal(['do', ...args])).toMatchObject({ exitCode: 2, type: 'Usage', field });

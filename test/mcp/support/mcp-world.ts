@@ -1,6 +1,9 @@
+import { spawn, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
 import type { CallToolResult, ClientOptions, RequestOptions, Transport } from '@modelcontextprotocol/client';
@@ -100,7 +103,7 @@ export class Project {
   /** The client that later sessions claim to be. */
   clientName = CLIENT.name;
   private readonly world: McpWorld;
-  private readonly clients: Client[] = [];
+  private readonly clients: { close(): Promise<unknown> }[] = [];
 
   constructor(world: McpWorld) {
     this.world = world;
@@ -150,6 +153,29 @@ export class Project {
     );
   }
 
+  /** Starts a pipe for a client that writes its lines itself. */
+  async startPipe(args: readonly string[] = FOR_BANK): Promise<RawPipe> {
+    const pipe = spawn(process.execPath, [await built(), 'mcp', ...args, '--no-start'], {
+      cwd: this.folder,
+      env: this.createEnv({}),
+    });
+    const exited = once(pipe, 'exit');
+    const lines = createInterface(pipe.stdout);
+    let errorOutput = '';
+    pipe.stderr.on('data', (part: Buffer) => (errorOutput += part.toString()));
+    const end = (signal?: NodeJS.Signals): Promise<unknown> => (signal ? pipe.kill(signal) : pipe.stdin.end(), exited);
+    this.clients.push({ close: () => end('SIGTERM') });
+    return {
+      end,
+      errorOutput: () => errorOutput,
+      async exchange(line) {
+        pipe.stdin.write(`${line}\n`);
+        const [answer] = (await once(lines, 'line')) as [string];
+        return (JSON.parse(answer) as { result?: { content: { text: string }[] } }).result?.content[0]?.text ?? answer;
+      },
+    };
+  }
+
   connectOverHttp(path: string, key: string, options: ClientOptions = {}): Promise<Session> {
     const requestInit = { headers: { Authorization: `Bearer ${key}` } };
     return this.open(new StreamableHTTPClientTransport(new URL(path, this.world.page), { requestInit }), options);
@@ -183,6 +209,23 @@ export class Project {
       },
     };
   }
+}
+
+export interface RawPipe {
+  /** Sends a call, and returns the first text of its result. */
+  exchange(line: string): Promise<string>;
+  errorOutput(): string;
+  /** Without a signal, closes the input. */
+  end(signal?: NodeJS.Signals): Promise<unknown>;
+}
+
+/** An ended process stays in the list of a container that does not reap orphans. */
+export function hasEnded(pid: number): boolean {
+  return /^Z?$/.test(
+    spawnSync('ps', ['-o', 'stat=', '-p', String(pid)], { encoding: 'utf8' })
+      .stdout.trim()
+      .slice(0, 1),
+  );
 }
 
 export interface Session {

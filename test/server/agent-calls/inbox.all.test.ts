@@ -17,7 +17,7 @@ describeOnEachDatabase('a waiting call in the inbox', (fresh) => {
 
     await store.agentSessions.beginWait('claude/s1', requestId, waitsUntil);
     const [first, ...others] = await readGroups();
-    for (const part of ['Waiting now', requestId, '>shop, ', `datetime="${waitsUntil}" data-counts`])
+    for (const part of ['Waiting now', requestId, '<b>shop</b>', `datetime="${waitsUntil}" data-counts`])
       expect(first).toContain(part);
     expect(others.join()).not.toContain(requestId);
 

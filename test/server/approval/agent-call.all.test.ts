@@ -10,6 +10,10 @@ function fieldsOf(page: string): Record<string, string> {
   return Object.fromEntries([...hidden, ...checked].map(([, name = '', value = '']) => [name, value]));
 }
 
+function withoutColours(page: string): string {
+  return page.replaceAll(/<(span class="code-|mark)[^>]*>([^<]*)<\/\w+>/g, '$2');
+}
+
 describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
   async function askAna(overrides: Parameters<typeof anAgentCall>[0] = {}) {
     const world = new PageWorld(await openFresh(fresh));
@@ -85,7 +89,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
 
     const page = await read();
 
-    expect(page).toContain('<del>a@1</del><ins>a@2</ins>');
+    expect(page).toContain('<del>a@<mark>1</mark></del><ins>a@<mark>2</mark></ins>');
     expect(page).toContain('/srv/shop/yarn.lock');
   });
 
@@ -100,7 +104,9 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
       action: { kind: 'agent_call', target: { tool: 'Edit', folder: '/srv/shop' }, payload },
     });
 
-    expect(await read()).toContain('<del>---</del><del>-- draft</del><ins>+++</ins><ins></ins><ins>++i</ins>');
+    expect(withoutColours(await read())).toContain(
+      '<del>---</del><del>-- draft</del><ins>+++</ins><ins></ins><ins>++i</ins>',
+    );
   });
 
   it.each([
@@ -120,6 +126,19 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
     expect(await read()).toContain(shown);
   });
 
+  it('shows the deciding line from the version of the rules that asked', async () => {
+    const world = new PageWorld(await openFresh(fresh));
+    await world.people('ana');
+    const text = 'ask:\n  - run: npm publish\n    irreversible: true\n  - run: make deploy\n';
+    const source = { owner: '/srv/shop', kind: 'project', file: 'rules', folder: null, faults: null } as const;
+    await world.store.rules.save({ ...source, version: 'v1', text }, { by: null });
+    const id = await world.ask(anAgentCall({ context: { line: 2, rulesVersion: 'v1' } }));
+
+    const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
+
+    expect(page).toContain('Line 2 of the rules</small><code>- run: npm publish\n  irreversible: true</code>');
+  });
+
   it('does not mark the file names of a unified diff', async () => {
     const world = new PageWorld(await openFresh(fresh));
     await world.people('ana');
@@ -128,7 +147,7 @@ describeOnEachDatabase('a request of a coding agent on the page', (fresh) => {
 
     const page = await (await world.get(`/requests/${id}`, await world.signIn('ana'))).text();
 
-    expect(page).toContain(
+    expect(withoutColours(page)).toContain(
       '<span data-line="1">kept</span><del data-line="2">-- old</del><ins data-line="2">new</ins></code>',
     );
   });

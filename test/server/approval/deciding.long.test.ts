@@ -327,6 +327,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
       await page.getByRole('searchbox').fill(tag);
       await page.keyboard.press('Enter');
       await page.getByRole('link', { name: `Paint ${tag}` }).waitFor();
+      await page.locator('.menu > summary', { hasText: 'Result' }).click();
       await page.getByRole('link', { name: 'Rejected' }).click();
       await page.getByText('too cheap').waitFor();
 

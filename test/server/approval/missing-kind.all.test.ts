@@ -35,9 +35,9 @@ describeOnEachDatabase('a page without the module of a configured kind', (fresh)
       ['/inbox', `/requests/${id}`].map(async (path) => (await world.get(path, ana)).text()),
     );
 
-    expect(inbox).toContain('Send an invoice of 12 EUR to Zoe</a>');
+    expect(inbox).toContain('Send an invoice of 12 EUR to Zoe</span></a>');
     expect(inbox).toContain('Cannot be undone');
-    expect(request).toContain('<h1>Send an invoice of 12 EUR to Zoe</h1>');
+    expect(request).toContain('Send an invoice of 12 EUR to Zoe</span></h1>');
     expect(request).toContain(UNDO.how);
     expect(request).toMatch(/formaction="[^"]*\/confirm"/);
   });

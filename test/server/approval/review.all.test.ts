@@ -36,7 +36,10 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     expect(textOf(page)).toMatch(
       /npm test passed.*Before: npm test failed.*about \$0\.60.*git push origin main.*sum of floats.*2 files, \+2 -1.*Flagged: test/s,
     );
-    expect(page).toContain('<ins data-line="14">  return Math.round(sum * 100) / 100;</ins>');
+    expect(page).toMatch(/<h1>.{0,30}Round the total to cents<.*Push 9f2c41d7 to /s);
+    expect(/<ins data-line="14">(.*?)<\/ins>/.exec(page)?.[1]?.replaceAll(/<[^>]*>/g, '')).toBe(
+      '  return Math.round(sum * 100) / 100;',
+    );
     expect(page).not.toContain('Not sandboxed');
   });
 
@@ -73,7 +76,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
   it('requests changes with a text, and shows that instead of a rejection', async () => {
     const { read, send, votes } = await openReview();
 
-    expect(await read()).toContain('Request changes…');
+    expect(await read()).toContain('popovertarget="changes"');
     expect(await send({ changes: ' ' })).toBe(400);
     expect(await send({ changes: 'Test refunds' })).toBe(303);
     expect(await votes()).toMatchObject([{ verdict: 'reject', reason: 'Request changes: Test refunds' }]);
@@ -101,7 +104,7 @@ describeOnEachDatabase('the review of a change on the page', (fresh) => {
     const first = await read(link);
     const second = await read(link + (/href="(\?from=\d+)"/.exec(first)?.[1] ?? ''));
 
-    expect(page).toContain('Math.round');
+    expect(page).toContain('<ins data-line="14">');
     expect(page).not.toContain('line 1<');
     expect((first + second).match(/<ins /g)).toHaveLength(7_000);
   });

@@ -33,10 +33,13 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
     const id = await askForReview(MANY_FILES);
     const page = await world.signIn('ana', PHONE);
     await page.goto(`${world.url}/requests/${id}`);
-    await page.locator('summary.file-row').nth(100).click();
-
     expect(await page.locator('.file-row').count()).toBe(200);
-    expect(await page.locator('.diff ins:visible').count()).toBe(1);
+    expect((await page.locator('.diff').first().boundingBox())?.y).toBeLessThan(740);
+
+    await page.getByLabel('Filter files').fill('/99/');
+    expect(await page.locator('.file-row:visible').count()).toBe(2);
+    await page.getByLabel('Changed files').getByRole('link', { name: 'cart.test.js' }).click();
+    await page.locator('.diff ins:visible', { hasText: '20.01' }).waitFor();
     expect(await page.evaluate('document.documentElement.scrollWidth')).toBe(390);
     const { x = -1, y = -1, width = 0 } = (await page.getByRole('button', { name: /^Approve/ }).boundingBox()) ?? {};
     expect([x > 0 && x + width < 390, y > 0 && y < 844]).toEqual([true, true]);
@@ -51,7 +54,17 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
     await page.goto(`${world.url}/requests/${id}`);
     expect(await findPageFaults(page)).toEqual([]);
 
-    await page.getByRole('button', { name: 'Request changes…' }).click();
+    expect(await page.locator('.diff ins mark').allInnerTexts()).toContain('Math');
+    expect(await page.locator('.diff del .code-keyword').innerText()).toBe('return');
+
+    await page.locator('.diff ins').first().click();
+    await page.getByLabel('Comment on src/cart.js:14').fill('Use toFixed');
+    await page.reload();
+    await page.locator('.diff').last().focus();
+    for (const key of ['ArrowDown', 'ArrowDown', 'Enter']) await page.keyboard.press(key);
+    await page.keyboard.type('Add a negative price');
+    expect(await findPageFaults(page)).toEqual([]);
+    await page.getByRole('button', { name: /^Request changes\s*\(2\)/ }).click();
     expect(await findPageFaults(page)).toEqual([]);
     await page.getByLabel('What should the agent change?').fill('Test refunds');
     await page.getByRole('button', { name: 'Send to the agent' }).click();
@@ -59,7 +72,12 @@ describe.skipIf(inject('chromium') === '')('a review in a browser', () => {
 
     expect(await createMandate(world.mandate.client).request(id)).toMatchObject({
       status: 'rejected',
-      votes: [{ reason: 'Request changes: Test refunds' }],
+      votes: [
+        {
+          reason:
+            'Request changes: Test refunds\n\nsrc/cart.js:14: Use toFixed\n\ntest/cart.test.js:9: Add a negative price',
+        },
+      ],
     });
   });
 });

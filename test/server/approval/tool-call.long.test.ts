@@ -16,9 +16,11 @@ approvers: [ana]
 deny:
   - { tool: refund, when: input.amount > 5000 }
 allow:
+  - { tool: voucher }
   - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 100, per: 24h } }
 ask:
   - { tool: refund, editable: [amount] }
+  - { tool: cancel, when: context.order.status != 'open', title: 'Cancel order {{ input.order }}' }
 `;
 
 describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
@@ -69,11 +71,9 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.getByText('Edit', { exact: true }).click();
     await page.getByRole('textbox', { name: 'amount' }).fill('70');
     await page.getByRole('button', { name: /^Approve/ }).click();
-    await page.locator('[name=confirmation]').fill('approve');
-    await page.getByRole('button', { name: /^Approve/ }).click();
-    await page.waitForURL(({ pathname }) => !pathname.endsWith('/confirm'));
+    await page.getByText('You approved').waitFor();
     await page.goto(`${world.url}/requests/${await until('the approval', findApproved)}`);
-    expect(await read(page)).toMatch(/What was changed.*Approved, waits for the agent/s);
+    expect(await read(page)).toMatch(/Approved, waits for the agent.*What was changed/s);
 
     await refund({ order: 'A-3', amount: 80 });
     await page.getByRole('link', { name: `support ${session}` }).click();
@@ -84,6 +84,58 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
       const { calls } = await world.client.agentSession(`support/${session}`);
       return calls.find(({ draftStatus }) => draftStatus === 'approved')?.requestId;
     }
+  });
+
+  it('shows the title, the line and the facts that it reads, and takes the approval back', async () => {
+    const context = { order: { status: 'shipped', note: '<i>fragile</i>' } };
+    const call = { session: randomUUID(), tool: 'cancel', input: { order: 'A-9' }, context };
+    const page = await openRequest((await world.call(call)).id ?? '', PHONE);
+
+    const text = await read(page);
+    expect(text).toMatch(
+      /Cancel order A-9.*cancel when context\.order\.status != 'open'.*order\.status\s+shipped.*Decides/s,
+    );
+    expect(text).not.toContain('fragile');
+    await page.getByText('All facts').click();
+    expect(await read(page)).toContain('<i>fragile</i>');
+    await page.getByRole('button', { name: /^Approve/ }).click();
+    await page.getByRole('button', { name: 'Take back the approval' }).click();
+    await page.getByText('Took back the approval').waitFor();
+
+    expect(await world.call(call)).toMatchObject({ status: 'rejected' });
+  });
+
+  it('asks whether a call that blocks its agent happened, and settles the others together', async () => {
+    const session = randomUUID();
+    const calls = [1, 2, 3, 4].map((user) => ({ session, tool: 'voucher', input: { user }, attempt: randomUUID() }));
+    const ids: string[] = [];
+    for (const call of calls) {
+      const { id = '' } = await world.call(call);
+      await world.report(id, { attempt: call.attempt, outcome: 'unknown', error: `no balance for ${call.input.user}` });
+      ids.push(id);
+    }
+    const again = { session, tool: 'voucher', input: { user: 1 } };
+    await world.call(again);
+    const page = await openRequest((await world.call({ session, tool: 'other', input: {} })).id ?? '', PHONE);
+
+    await page.goto(`${world.url}/inbox`);
+    await page.getByText('Blocks the agent').click();
+    expect(await read(page)).toMatch(/Did it happen\?.*no balance for 1/s);
+    await page.getByRole('button', { name: 'No, let it run' }).click();
+    await page.getByText('Recorded for').waitFor();
+    expect(await world.call(again)).toMatchObject({ status: 'run' });
+
+    await page.goto(`${world.url}/unknown`);
+    expect(await read(page)).toMatch(/3 unknown outcomes.*no balance for ….*nothingHappened/s);
+    await page.getByRole('checkbox', { name: /user 4/ }).uncheck();
+    await page.getByRole('button', { name: 'They did not happen' }).click();
+    await page.getByText('Recorded 2 outcomes.').waitFor();
+    const drafts = await Promise.all(ids.slice(1).map((id) => world.client.draft(id)));
+    expect(drafts.map(({ status }) => status)).toEqual([
+      'completed_with_error',
+      'completed_with_error',
+      'needs_reconciliation',
+    ]);
   });
 
   it('shows a file edit and a changed definition as diffs', async () => {

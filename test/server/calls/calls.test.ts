@@ -109,16 +109,16 @@ describeOnSharedDatabases('tool calls', (useDatabase) => {
     });
   });
 
-  it('returns the amount of a failed call to its budget, and starts anew only for a new call id', async () => {
+  it('returns the amount of a failed call to its budget, and starts anew only for a new attempt', async () => {
     const [call, attempt] = [{ ...aCall('mail'), callId: 'a' }, randomUUID()];
     const id = idOf(await world.call({ ...call, attempt }));
     await world.report(id, { attempt, outcome: 'failed', error: 'no such address' });
 
-    expect(await execute(call)).toMatchObject({
+    expect(await world.call({ ...call, attempt })).toMatchObject({
       status: 'failed',
       message: expect.stringContaining('no such address'),
     });
-    expect(await execute({ ...call, callId: 'b' })).toMatchObject({ status: 'run' });
+    expect(await execute(call)).toMatchObject({ status: 'run' });
     expect(await execute(aCall('mail'))).toMatchObject({ status: 'waiting' });
   });
 

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { createApiAccessProof } from '../../../src/client/prove-order.ts';
-import { MAX_CALL_BYTES, MAX_REPORT_BYTES } from '../../../src/contract/call/call.ts';
+import { MAX_CALL_BYTES, MAX_CONTEXT_BYTES, MAX_REPORT_BYTES } from '../../../src/contract/call/call.ts';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
@@ -73,7 +73,7 @@ it.each([
 
 it('refuses bodies above the limits, and takes the report again without its result', async () => {
   const call = { ...aCall(), attempt: randomUUID() };
-  const large = { ...call, input: { text: 'x'.repeat(MAX_CALL_BYTES) } };
+  const large = { ...call, input: { text: 'x'.repeat(MAX_CALL_BYTES + MAX_CONTEXT_BYTES) } };
   expect(await refusalOf(world.post('/calls', large))).toEqual([413, 'InvalidInput']);
 
   const { id = '' } = await world.call(call);

@@ -69,7 +69,7 @@ describeOnSqlite('the page', (fresh) => {
     expect(used).toContain('tab=all');
   });
 
-  it('labels a row of the inbox with few words, and says that its time is a deadline', async () => {
+  it('labels a row of the inbox with few words, and says how old it is', async () => {
     const world = new PageWorld(await openFresh(fresh));
     const read = await openAsAna(world);
     const concern = 'the agent says that tests pass, but no check ran';
@@ -87,7 +87,7 @@ describeOnSqlite('the page', (fresh) => {
       'Approves on timeout',
       'Warning',
     ]);
-    expect(inbox).toMatch(/<time class="deadline"[^>]*>Due \w+ \d\d:\d\d</);
+    expect(inbox).toMatch(/<time class="age"[^>]*>(just now|\d+ min ago)</);
     expect(await read(`/requests/${id}`)).toContain('tests pass, but no check ran');
   });
 });

@@ -68,7 +68,7 @@ describe('a database of version 0.1.0', () => {
   ])('answers the repeated refund of %d with the step "%s"', async (amount, step) => {
     const given = ToolCall.parse({ session: 'chat', tool: 'refund', input: { amount }, attempt: 'after-the-upgrade' });
     const entrance = createFrameworkEntrance(given, () => rules.load('support'));
-    const call = createCall({ agent: 'support', given, entrance, connection: {} }, 'ana');
+    const call = createCall({ agent: 'support', given, entrance, connection: {} }, [{ id: 'ana' }]);
     const deps = { ...readConfig({ MANDATE_DATA: folder }), trustNamespace: true, store } as unknown as CallDeps;
 
     expect(nextCallStep(call, await readFacts(call, {}, deps), Date.now()).do).toBe(step);

@@ -5,6 +5,7 @@ import { MANDATES } from './mandates.ts';
 import type { Path } from './path.ts';
 import { REPLIES } from './replies.ts';
 import { RUNS } from './runs.ts';
+import { TASKS } from './tasks.ts';
 
 /** All recorded paths through the workflows, by name. */
 export const PATHS: Readonly<Record<string, Path>> = {
@@ -14,4 +15,5 @@ export const PATHS: Readonly<Record<string, Path>> = {
   ...MANDATES,
   ...REPLIES,
   ...RUNS,
+  ...TASKS,
 };

@@ -18,6 +18,7 @@ import { overseerOf } from '../../../policy/agent/next.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord, CodingState } from '../../../policy/agent/record.ts';
 import { CALL_DENIED, describeForbiddenCall } from '../../../policy/call/denial-text.ts';
+import { maskSecrets } from '../../../policy/passed-secrets.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { askAboutCall, needsGate } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
@@ -69,8 +70,13 @@ export class TurnCalls {
 
   /** Returns why a call is refused, or undefined if it may run. */
   async answer(message: string, gone: AbortSignal): Promise<string | undefined> {
-    const call = readHookCall(this.options.adapter, message);
-    const { decision, refusal } = this.decide(call);
+    const whole = readHookCall(this.options.adapter, message);
+    const { decision: judged, refusal } = this.decide(whole);
+    // The judge reads the call as it will run. People and records get it without the user's secrets.
+    const { secrets } = this.options.deps.passed ?? {};
+    const call = { ...whole, input: maskSecrets(whole.input, secrets) };
+    const texts = omitUndefined({ because: judged.because, reason: judged.reason });
+    const decision = { ...judged, ...maskSecrets(texts, secrets) };
     const after = await this.options.events.updateAgent((changing) => {
       if (isAgentWorking(changing.agent) && !askAboutBudget(changing))
         recordCall(changing, call, decision, this.version);

@@ -3,9 +3,11 @@ import { readFile, realpath } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
+import { errorMessage } from '../../../contract/text.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { findProgram, isProgramMissing } from '../../../lib/find-program.ts';
-import { TASK_CLIENTS, selectVariables } from './clients.ts';
+import { openCloud, TASK_CLIENTS, selectVariables } from './clients.ts';
+import type { Client } from './clients.ts';
 
 interface Machine {
   readonly env: Env;
@@ -25,7 +27,9 @@ export async function checkClient(
   if (process.platform === 'win32')
     return { fault: `Mandate runs ${client.name} only on Linux and macOS. On Windows, run Mandate in WSL 2.` };
   const [program = client.program, ...first] = command;
-  const env = selectVariables(hostEnv, client.variables);
+  const cloud = await openCloud(client, hostEnv).catch(errorMessage);
+  if (typeof cloud === 'string') return { fault: cloud };
+  const env = { ...selectVariables(hostEnv, client.variables), ...cloud.env };
   const run = (args: readonly string[]): Promise<{ readonly code: unknown; readonly said: string }> =>
     new Promise((resolve) => {
       execFile(program, [...first, ...args], { env, cwd: folder, timeout: ANSWER_MS }, (error, stdout, stderr) =>
@@ -36,7 +40,7 @@ export async function checkClient(
     readVersion(client.package, program, folder, env).then((found) =>
       found === undefined ? run(['--version']) : { code: 0, said: found },
     ),
-    command.length > 0 || client.hasLogin(env, async (args) => (await run(args)).code === 0),
+    command.length > 0 || cloud.hosts.length > 0 || client.hasLogin(env, async (args) => (await run(args)).code === 0),
   ]);
   if (await isProgramMissing(code, program, env['PATH'])) {
     const install =
@@ -51,6 +55,15 @@ export async function checkClient(
   const fault = client.refuseVersion?.(version);
   if (fault !== undefined) return { fault };
   return hasLogin ? { version } : { fault: `${client.name} is not logged in. Log in with: ${client.loginCommand}` };
+}
+
+/** Lets a client renew its login if that is due. A failure shows in its next turn. */
+export function renewLogin(client: Client, env: Env, folder: string): Promise<void> {
+  const args = client.findRenewal?.(env);
+  return new Promise((resolve) => {
+    if (args === undefined) return resolve();
+    execFile(client.program, args, { env, cwd: folder, timeout: ANSWER_MS }, () => resolve()).stdin?.end();
+  });
 }
 
 /** Returns the version of a program from npm. Some clients need seconds to print it. */

@@ -1,4 +1,5 @@
 import { ADAPTERS } from '../../../adapters/adapters.ts';
+import type { CloudAccess } from '../../../adapters/shared/clouds.ts';
 import type { TaskAdapter } from '../../../adapters/shared/task.ts';
 import { isReservedVariableName } from '../../../contract/agent/agent.ts';
 import { CODING_CLIENTS, listClientsWith } from '../../../contract/coding-clients.ts';
@@ -36,7 +37,20 @@ export const TOOL_VARIABLES = [
   'SSL_CERT_DIR',
   'npm_config_registry',
   'JAVA_HOME',
+  'VIRTUAL_ENV',
+  'CONDA_PREFIX',
 ];
+
+/** Returns the names of the variables that a client needs from this environment, with those of its cloud. */
+export function listClientVariables(client: Client, env: Env): string[] {
+  return [...client.variables, ...(client.findCloud?.(env)?.cloud.variables ?? [])];
+}
+
+/** Returns what a client needs to reach its cloud, if it has one. Throws if the user has no credentials for it. */
+export async function openCloud(client: Client, hostEnv: Env): Promise<CloudAccess> {
+  const found = client.findCloud?.(selectVariables(hostEnv, listClientVariables(client, hostEnv)));
+  return found === undefined ? { env: {}, hosts: [], read: [] } : found.cloud.open(found.env);
+}
 
 /** Returns the environment of a coding agent's program. A `*` at the end of a name matches the rest. */
 export function selectVariables(hostEnv: Env, names: readonly string[]): Record<string, string> {

@@ -2,16 +2,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Action } from '../../../contract/action.ts';
 import type { AgentRunInput, StoredArtifact } from '../../../contract/agent/agent.ts';
 import type { Change } from '../../../contract/agent/change.ts';
-import { MAX_DESCRIPTION, PushPayload } from '../../../contract/agent/delivery.ts';
-import type { PullRequest } from '../../../contract/agent/delivery.ts';
+import { PushPayload } from '../../../contract/agent/delivery.ts';
 import type { DecisionLine, ProposalEvent } from '../../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
-import { truncate, toValidTitle } from '../../../contract/text.ts';
-import { branchOf, toPullRequestAction } from '../../../policy/agent/delivery.ts';
+import { toValidTitle } from '../../../contract/text.ts';
+import { branchOf, pushRemoteOf, toPullRequestAction } from '../../../policy/agent/delivery.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
-import { redactSecrets } from '../../../policy/secrets.ts';
-import { findForge } from '../../git/forge.ts';
-import { Repo } from '../../kinds/github/settings.ts';
+import { describePullRequest } from './pull-request-text.ts';
 
 interface Work {
   readonly spec: AgentRunInput;
@@ -38,24 +35,26 @@ const LOOK_MS = 3_000;
  */
 export async function deliver(work: Work, propose: Propose): Promise<Delivery | undefined> {
   const { spec, change, bundle, diff, round } = work;
-  const target = { remote: change.base.remote, branch: branchOf(spec) };
+  const target = { remote: pushRemoteOf(change.base), branch: branchOf(spec) };
   const title = toValidTitle(change.title).trim() || `Changes of ${spec.stage.agent.id}`;
+  const isFollowUp = change.base.mergesInto !== undefined;
   const payload = {
     base: change.base.commit,
     commit: change.commit,
     bundle: bundle.digest,
     diff: diff.digest,
-    ...omitUndefined({ pullRequest: describePullRequest(work, title) }),
+    ...(isFollowUp && { isFollowUp }),
+    ...omitUndefined({ pullRequest: describePullRequest(spec, change, title) }),
   };
   const action: Action = { kind: 'git_push', target, payload };
   const push = await settle({ type: 'proposal', id: `push-${round}`, title, action }, propose);
   if (push?.outcome !== 'completed') return push && { push };
 
   const { url, note } = push.receipt ?? {};
-  const pushed = `Pushed ${target.branch}.`;
+  const pushed = isFollowUp ? `Added a commit to ${target.branch}.` : `Pushed ${target.branch}.`;
   const byHand =
     typeof url === 'string'
-      ? `Open the pull request: ${url}`
+      ? `${isFollowUp ? 'If it has no pull request, open one' : 'Open the pull request'}: ${url}`
       : `To see it, run: git fetch ${target.remote} ${target.branch} && git switch --detach FETCH_HEAD`;
   // An approver may have edited or removed the pull request.
   const { pullRequest } = PushPayload.parse((push.edited ?? action).payload);
@@ -80,16 +79,4 @@ async function settle(proposal: ProposalEvent, propose: Propose): Promise<Decisi
     if (decision?.outcome !== 'needs_reconciliation') return decision;
     await sleep(LOOK_MS);
   }
-}
-
-/** Only the executor knows whether it has a token, and whether a server with a name of its own is GitHub. */
-function describePullRequest({ spec, change }: Work, title: string): PullRequest | undefined {
-  const { product = 'github', repo = '' } = findForge(change.base.remote) ?? {};
-  const isAllowed = spec.stage.actions.some(({ kind }) => kind === 'github_pull_request');
-  if (!isAllowed || product !== 'github' || !Repo.safeParse(repo).success) return undefined;
-  const checks = spec.stage.verify.map(({ name }) => name).join(', ');
-  const facts = `Written by a coding agent (${spec.stage.agent.adapter}) in Mandate's run ${spec.runId}. ${checks === '' ? 'No checks ran.' : `Checks passed on ${change.commit}: ${checks}.`}`;
-  // The facts come first, where an unclosed comment or code fence of the summary cannot hide them.
-  const body = truncate(`${facts}\n\n${redactSecrets(change.summary)}`.trim(), MAX_DESCRIPTION);
-  return { repo, base: change.base.branch, title, body };
 }

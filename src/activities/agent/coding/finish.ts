@@ -13,12 +13,20 @@ import { GitError } from '../../git/git.ts';
 import { listRewritten } from '../../git/tree.ts';
 import { retryWhileUnavailable } from '../../retry-while-unavailable.ts';
 import type { AgentDeps } from '../agent-deps.ts';
+import { requireAgentRecord } from '../agent-record.ts';
 import { listLatestStageArtifacts, saveOutputManifest } from '../package.ts';
 import type { AgentWork } from '../turn/agent-work.ts';
 import { TurnEvents } from '../turn/turn-events.ts';
 import { foldersOf, runChecksIn } from './clone.ts';
 import type { Folders } from './clone.ts';
 import { deliver } from './deliver.ts';
+
+/** Workflows of earlier releases pass only the secret, or nothing. */
+export interface FinishInput {
+  readonly secret?: string | undefined;
+  /** Set if the workflow runs the actions of a delivery. Otherwise the activity starts them, and waits. */
+  readonly startsActions?: true;
+}
 
 interface Stored {
   readonly change: Change;
@@ -28,22 +36,26 @@ interface Stored {
 
 /**
  * Runs VERIFY and PACKAGE for a coding agent. VERIFY checks a clean checkout of the stored commit, and then proposes its
- * push, whose request is the review. A failed check or requested changes return the work to EXECUTE.
+ * push, whose request is the review. A failed check or requested changes return the work to EXECUTE. While the workflow
+ * runs an action of the delivery, the agent stays in VERIFY.
  */
 export async function finishChange(
   id: string,
   worked: AgentRecord,
-  secret: string | undefined,
+  input: FinishInput,
   deps: AgentDeps,
   work: AgentWork,
 ): Promise<AgentRecord> {
   const { agents } = deps.store;
   const { spec } = worked;
+  if (worked.answer !== undefined) return finishAnswer(id, worked, deps);
   const stored = await readChange(worked, deps);
   const agent = worked.isVerified ? worked : await verify(id, stored, deps, work.signal);
   if (!isAgentWorking(agent) || !agent.isVerified) return agent;
   const isDelivered = spec.stage.actions.some(({ kind }) => kind === 'git_push');
-  const { push, note } = isDelivered ? await awaitDelivery(id, agent, stored, secret, deps, work) : {};
+  const delivery = isDelivered ? await advanceDelivery(id, agent, stored, input, deps, work) : undefined;
+  if (isDelivered && delivery === undefined) return requireAgentRecord(id, deps.store);
+  const { push, note } = delivery ?? {};
   if (push === undefined || push.outcome === 'completed') await removeCaches(foldersOf(spec, deps));
   const made = await saveOutputManifest(spec, deps);
   return agents.update(id, (changing) => {
@@ -54,6 +66,18 @@ export async function finishChange(
       );
     changing.agent = { ...changing.agent, ...omitUndefined({ note }) };
     changing.applyPackaging(made);
+  });
+}
+
+/** Completes a stage whose result is an accepted answer. The commit of an earlier round is not passed on. */
+async function finishAnswer(id: string, { spec }: AgentRecord, deps: AgentDeps): Promise<AgentRecord> {
+  await removeCaches(foldersOf(spec, deps));
+  const made = await saveOutputManifest(spec, deps);
+  return deps.store.agents.update(id, (changing) => {
+    if (!isAgentWorking(changing.agent)) return;
+    changing.agent = { ...changing.agent, note: 'The agent answered, and changed no file.' };
+    changing.enterPhase('VERIFY');
+    changing.applyPackaging({ ...made, artifacts: [] });
   });
 }
 
@@ -72,7 +96,13 @@ async function readChange({ spec }: AgentRecord, deps: AgentDeps): Promise<Store
 
 async function verify(id: string, stored: Stored, deps: AgentDeps, signal: AbortSignal): Promise<AgentRecord> {
   const { agents } = deps.store;
-  const agent = await agents.update(id, (changing) => changing.enterPhase('VERIFY'));
+  const { change, bundle, diff } = stored;
+  const agent = await agents.update(id, (changing) => {
+    const { round = 1 } = changing.agent;
+    const files = { bundle: bundle.digest, diff: { name: diff.name, digest: diff.digest, size: diff.size } };
+    changing.agent = { ...changing.agent, lastChange: { round, commit: change.commit, ...files } };
+    changing.enterPhase('VERIFY');
+  });
   try {
     const results = agent.spec.stage.verify.length === 0 ? [] : await checkCommit(agent, stored, deps, signal);
     return await agents.update(id, (changing) => {
@@ -113,14 +143,15 @@ async function removeCaches({ clean, tree }: Folders): Promise<void> {
   await Promise.allSettled(removed);
 }
 
-async function awaitDelivery(
+/** Returns undefined if the workflow has to run an action first. */
+async function advanceDelivery(
   id: string,
   agent: AgentRecord,
   stored: Stored,
-  secret: string | undefined,
+  { secret, startsActions }: FinishInput,
   deps: AgentDeps,
   { signal, setWaiting }: AgentWork,
-): Promise<NonNullable<Awaited<ReturnType<typeof deliver>>>> {
+): ReturnType<typeof deliver> {
   const { spec, round = 1 } = agent;
   const events = new TurnEvents({
     id,
@@ -130,6 +161,7 @@ async function awaitDelivery(
     deps,
     retrying: (step) => retryWhileUnavailable(() => !signal.aborted, step),
     gone: signal,
+    leavesActionsToWorkflow: startsActions === true,
   });
   setWaiting(true);
   const delivery = await deliver({ spec, round, ...stored }, async (proposal) => {
@@ -137,7 +169,7 @@ async function awaitDelivery(
     if (decision !== undefined) await events.recordOutcomeReceivedByAgent(decision);
     return decision;
   });
-  if (delivery === undefined) throw signal.reason;
+  if (delivery === undefined) signal.throwIfAborted();
   setWaiting(false);
   return delivery;
 }

@@ -1,14 +1,14 @@
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, realpath, rm, writeFile } from 'node:fs/promises';
+import { rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { IncomingMessage } from 'node:http';
-import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { HOOK_SECONDS } from '../../../adapters/shared/task.ts';
 import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { formatRefusalAnswer, NO_OBJECTION } from '../../../judge/hook/message.ts';
+import { createSocketFolder } from '../../../lib/socket-folder.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 
 /** Returns why a call is refused, or undefined if it may run. `gone` fires if the client no longer waits. */
@@ -26,7 +26,7 @@ const FAILURE = 'Mandate could not judge this call, so it did not run.';
 /** Answers the hook of one turn on a Unix socket, and writes the script that asks there. */
 export async function startHook(adapter: CodingAdapter, script: string, answerCall: AnswerCall): Promise<HookSocket> {
   // The workspace's path may be too long for a socket.
-  const folder = await realpath(await mkdtemp(path.join(tmpdir(), 'mandate-hook-')));
+  const folder = await createSocketFolder('mandate-hook-');
   const socket = path.join(folder, 'socket');
   // Keeps the agents of other runs from making calls in this one's name.
   const secret = `/${randomUUID()}`;

@@ -16,12 +16,14 @@ import { createTurnFailure } from '../command/turn-outcome.ts';
 import type { AgentTurnOutcome, Failure } from '../command/turn-outcome.ts';
 import { runTurnProcess } from '../command/turn-process.ts';
 import { isSandboxed, listHosts, withSandbox } from '../sandbox.ts';
-import type { Confinement, ProgramLaunch } from '../sandbox.ts';
+import type { ProgramLaunch } from '../sandbox.ts';
+import type { Confinement } from '../sandbox-settings.ts';
 import { superviseProgram } from '../turn/run-agent-program.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { TurnCalls } from './calls.ts';
-import { TASK_CLIENTS, selectVariables } from './clients.ts';
+import { renewLogin } from './check-client.ts';
+import { openCloud, TASK_CLIENTS, selectVariables } from './clients.ts';
 import type { Client } from './clients.ts';
 import { confineToClone, foldersOf } from './clone.ts';
 import { startHook } from './hook.ts';
@@ -46,7 +48,8 @@ export async function runClient(
   const { adapter, program, agent, events, deps } = turn;
   const client = TASK_CLIENTS[adapter];
   const calls = new TurnCalls(turn);
-  const transcript = new Transcript(client, events, calls);
+  const { secrets } = deps.passed ?? {};
+  const transcript = new Transcript(client, events, calls, secrets);
   const { home } = foldersOf(agent.spec, deps);
   await mkdir(home, { recursive: true });
   const hookScript = path.join(home, 'hook.sh');
@@ -58,7 +61,7 @@ export async function runClient(
     calls.variables = prepared.launch.env;
     const outcome = await withSandbox(agent.spec.stage.agent, prepared.launch, prepared.confinement, (launch) =>
       superviseProgram(program, deps, ({ onHeard, ...supervision }) =>
-        runTurnProcess(program.agent.id, { ...program, ...launch, ...supervision }, async (control) => {
+        runTurnProcess(program.agent.id, { ...program, ...launch, ...supervision, secrets }, async (control) => {
           calls.onWaiting = control.setWaiting;
           control.program.stdin.end(createPrompt(program.packet, agent));
           await transcript.read(control, onHeard);
@@ -67,17 +70,28 @@ export async function runClient(
         }),
       ),
     );
-    return { outcome, transcript };
+    // The login has worked in this turn, so it has expired. The next turn begins with its renewal.
+    const hasExpired = transcript.problem?.cause === 'login' && transcript.executed > 0 && isRenewedOutside(turn);
+    if (!hasExpired || outcome.status === 'done') return { outcome, transcript };
+    transcript.problem = undefined;
+    return { outcome: { status: 'cancelled' }, transcript };
   } finally {
     await hook.close();
   }
 }
 
+/** A program in place of the client may not know how to renew a login. */
+function isRenewedOutside({ adapter, agent }: CodingTurn): boolean {
+  const { agent: its } = agent.spec.stage;
+  return TASK_CLIENTS[adapter].findRenewal !== undefined && isSandboxed(its) && its.command.length === 0;
+}
+
 async function prepareLaunch(
-  { adapter, agent, coding, deps }: CodingTurn,
+  turn: CodingTurn,
   hookScript: string,
   socket: string,
 ): Promise<{ readonly launch: ProgramLaunch; readonly confinement: Confinement }> {
+  const { adapter, agent, coding, deps } = turn;
   const { spec, phase } = agent;
   const client = TASK_CLIENTS[adapter];
   const { tree, home } = foldersOf(spec, deps);
@@ -86,7 +100,9 @@ async function prepareLaunch(
   if (refusal !== undefined) throw new Error(refusal);
   const given = renderCommand(spec.stage.agent.command, createCommandContext(spec, spec.artifacts));
   const command = given.length > 0 ? given : [client.program];
-  const env = selectVariables(deps.hostEnv, [...client.variables, ...spec.stage.agent.environment]);
+  const cloud = await openCloud(client, deps.hostEnv);
+  const env = { ...selectVariables(deps.hostEnv, client.variables), ...cloud.env, ...deps.passed?.variables };
+  if (isRenewedOutside(turn) && cloud.hosts.length === 0) await renewLogin(client, env, home);
   const maxUsd = limitOf(agent, 'maxUsd');
   const isPlan = phase === 'PLAN';
   const start = await client.start({
@@ -96,11 +112,12 @@ async function prepareLaunch(
     home,
     hookScript,
     session: coding.session?.id,
+    model: spec.stage.agent.model,
     isPlan,
     isSandboxed: isSandboxed(spec.stage.agent),
     usd: maxUsd === undefined ? undefined : maxUsd - (usageOf(agent).usd ?? 0),
   });
-  const confinement = confineToClone(tree, spec, deps);
+  const confinement = await confineToClone(tree, spec, deps);
   return {
     launch: {
       command: [...command, ...start.args],
@@ -112,8 +129,12 @@ async function prepareLaunch(
     confinement: {
       ...confinement,
       write: isPlan ? start.write : [tree, ...start.write],
-      read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? [])],
-      hosts: [...client.hosts, ...listModelHosts(client, env)],
+      read: [...confinement.read, tree, hookScript, path.dirname(socket), ...(start.read ?? []), ...cloud.read],
+      hosts: [
+        ...client.hosts,
+        ...cloud.hosts,
+        ...listModelHosts(client, selectVariables(deps.hostEnv, client.variables)),
+      ],
     },
   };
 }

@@ -2,6 +2,8 @@ import type { ClientEvent, Problem } from '../../../adapters/shared/task.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, recordUsage } from '../../../policy/agent/budget.ts';
+import { maskSecrets } from '../../../policy/passed-secrets.ts';
+import type { PassedSecret } from '../../../policy/passed-secrets.ts';
 import { createLineSplitter } from '../command/line-splitter.ts';
 import type { OutputLine } from '../command/line-splitter.ts';
 import { readChunks } from '../command/streams.ts';
@@ -22,12 +24,20 @@ export class Transcript {
   problem: Problem | undefined;
   /** The first line that is not JSON. */
   stray: string | undefined;
-  private executed = 0;
+  /** How many calls have run. */
+  executed = 0;
   private readonly client: Client;
   private readonly events: Pick<TurnEvents, 'updateAgent' | 'recordFact'>;
   private readonly calls: Pick<TurnCalls, 'allowed'>;
+  private readonly secrets: readonly PassedSecret[];
 
-  constructor(client: Client, events: Transcript['events'], calls: Transcript['calls']) {
+  constructor(
+    client: Client,
+    events: Transcript['events'],
+    calls: Transcript['calls'],
+    secrets: readonly PassedSecret[] = [],
+  ) {
+    this.secrets = secrets;
     this.client = client;
     this.events = events;
     this.calls = calls;
@@ -56,7 +66,7 @@ export class Transcript {
     try {
       return JSON.parse(text);
     } catch {
-      if (!tooLong && text.trim() !== '') this.stray ??= text;
+      if (!tooLong && text.trim() !== '') this.stray ??= maskSecrets(text, this.secrets);
       return undefined;
     }
   }
@@ -67,7 +77,7 @@ export class Transcript {
         await this.events.updateAgent((changing) => setSession(changing, event.id));
         return;
       case 'message': {
-        const text = event.text.trim();
+        const text = maskSecrets(event.text, this.secrets).trim();
         if (text === '' || text === this.lastMessage) return;
         this.lastMessage = text;
         return this.events.recordFact('agent.event', { event: 'message', message: truncate(text, MESSAGE_CHARACTERS) });
@@ -87,7 +97,7 @@ export class Transcript {
         this.isFinished = true;
         return;
       case 'failed':
-        this.problem = event.problem;
+        this.problem = { ...event.problem, message: maskSecrets(event.problem.message, this.secrets) };
         if (event.isWaiting) stop({ status: 'cancelled' });
     }
   }

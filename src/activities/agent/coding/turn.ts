@@ -1,46 +1,38 @@
-import path from 'node:path';
 import type { Problem } from '../../../adapters/shared/task.ts';
-import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
-import type { Change } from '../../../contract/agent/change.ts';
 import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
+import { nextAttemptMs } from '../../../policy/agent/provider-wait.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
-import { startRound } from '../../../policy/agent/rounds.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
-import { commitTree } from '../../git/commit.ts';
 import { GitError } from '../../git/git.ts';
 import { treeDigest } from '../../git/tree.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
-import { isSandboxed } from '../sandbox.ts';
 import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
+import { storeChange } from './change.ts';
 import { TASK_CLIENTS } from './clients.ts';
 import type { Client } from './clients.ts';
 import { foldersOf } from './clone.ts';
-import { createCommitMessage } from './prompt.ts';
 import { runClient } from './run-client.ts';
 import type { CodingTurn } from './run-client.ts';
 
-// For a provider that does not say when its limit ends.
-const UNKNOWN_WAIT_MS = 15 * 60_000;
-// Keeps a limit that has already ended from starting the client again and again.
-const SHORTEST_WAIT_MS = 5_000;
-// The waits double from one minute, so this lasts for an hour.
-const MAX_OUTAGES = 6;
 const OUTAGE =
   /\b(?:50[0234]|529)\b|overloaded|high demand|connection error|(?:unable to|cannot) connect|fetch failed|stream disconnected/i;
 const MAX_TEXT = 10_000;
+// Fits into a request in any script.
+const MAX_ANSWER = 50_000;
 
 const CANCELLED = { status: 'cancelled' } as const;
 
 /**
- * Runs one turn of a coding agent: its last message is the plan, or its files become a commit. If the turn has to be
- * repeated, it counts as cancelled, and the agent's record says what comes first.
+ * Runs one turn of a coding agent: its last message is the plan, or its files become a commit, or else its last message
+ * is an answer. If the turn has to be repeated or people are asked, it counts as cancelled, and the agent's record says
+ * what comes first.
  */
 export async function runCodingTurn(
   program: AgentProgram,
@@ -48,10 +40,12 @@ export async function runCodingTurn(
   events: TurnEvents,
   deps: AgentDeps,
 ): Promise<AgentTurnOutcome> {
-  const { coding, spec, phase } = agent;
+  const { coding, spec } = agent;
   const { adapter } = spec.stage.agent;
   if (coding === undefined || adapter === 'command') throw new Error(`Agent ${program.id} has no clone.`);
   const turn = { adapter, program, agent, coding, events, deps };
+  // Only the signature is missing, so the client does not start again.
+  if (coding.unsigned !== undefined) return keepResult(coding.unsigned, { status: 'done' }, turn);
   const client = TASK_CLIENTS[adapter];
   const { outcome, transcript } = await runClient(turn);
   const exitCause =
@@ -60,13 +54,17 @@ export async function runCodingTurn(
       : undefined;
   const { message = '', untilMs, cause: own } = transcript.problem ?? {};
   const cause = own ?? exitCause ?? (OUTAGE.test(message) ? 'outage' : undefined);
-  const { session, outages = 0 } = coding;
-  const isHopeless = cause === 'lost session' ? session === undefined : cause === 'outage' && outages >= MAX_OUTAGES;
-  const isCurable = outcome.status !== 'done' && cause !== undefined && !isHopeless;
+  let isCurable = false;
   const after = await events.updateAgent((changing) => {
     const { coding: now = coding } = changing.agent;
-    changing.agent = { ...changing.agent, coding: { ...now, outages: cause === 'outage' ? outages + 1 : 0 } };
-    const until = cause === 'outage' ? Date.now() + 60_000 * 2 ** outages : untilMs;
+    const isWait = cause === 'outage' || cause === 'usage limit';
+    // A long task may reach a usage limit many times.
+    const hasProgressed = cause === 'usage limit' && usageOf(changing.agent).calls > usageOf(agent).calls;
+    const waits = hasProgressed ? 0 : (coding.outages ?? 0);
+    const until = isWait ? nextAttemptMs(cause, waits, Date.now(), untilMs) : undefined;
+    const isHopeless = isWait ? until === undefined : cause === 'lost session' && coding.session === undefined;
+    isCurable = outcome.status !== 'done' && cause !== undefined && !isHopeless;
+    changing.agent = { ...changing.agent, coding: { ...now, outages: isWait ? waits + 1 : 0 } };
     if (isCurable) applyProblem(changing, client, { cause, message, untilMs: until });
     recordUsage(changing);
   });
@@ -74,11 +72,18 @@ export async function runCodingTurn(
   if (outcome.status !== 'done') return outcome;
   for (const id of listCallWorkflows(after.coding)) await cancelWorkflow(id);
   if (!isAgentWorking(after)) return CANCELLED;
-  const text = truncate(redactSecrets(transcript.lastMessage), MAX_TEXT);
-  const fault = await (phase === 'PLAN' ? submitPlan(text, turn) : storeChange(text, turn)).catch((error: unknown) => {
-    if (error instanceof GitError) return error.message;
-    throw error;
-  });
+  return keepResult(redactSecrets(transcript.lastMessage), outcome, turn);
+}
+
+async function keepResult(text: string, outcome: AgentTurnOutcome, turn: CodingTurn): Promise<AgentTurnOutcome> {
+  const { program, events } = turn;
+  const { phase } = turn.agent;
+  const fault = await (phase === 'PLAN' ? submitPlan(truncate(text, MAX_TEXT), turn) : storeResult(text, turn)).catch(
+    (error: unknown) => {
+      if (error instanceof GitError) return error.message;
+      throw error;
+    },
+  );
   if (program.signal.aborted) return CANCELLED;
   if (fault === undefined) return outcome;
   await events.updateAgent((changing) => changing.markAsFailing(`${phase} failed: ${fault}`));
@@ -97,10 +102,8 @@ function applyProblem(changing: AgentLifecycle, client: Client, { cause, message
     if (!askAboutBudget(changing))
       changing.markAsFailing(`${phase} failed: ${client.name} has used up its budget. ${error}`);
   }
-  if (cause === 'usage limit' || cause === 'outage') {
-    const until = new Date(
-      Math.max(untilMs ?? Date.now() + UNKNOWN_WAIT_MS, Date.now() + SHORTEST_WAIT_MS),
-    ).toISOString();
+  if (untilMs !== undefined) {
+    const until = new Date(untilMs).toISOString();
     changing.agent = { ...changing.agent, resumeAt: until };
     changing.addFact('agent.event', { phase, event: 'waiting', until, message: error });
   }
@@ -126,40 +129,23 @@ async function submitPlan(
   return undefined;
 }
 
-/** Makes the commit and stores it as the stage's outputs. Returns why there is none. */
-async function storeChange(
-  summary: string,
-  { program, agent, coding, events, deps }: CodingTurn,
-): Promise<string | undefined> {
-  const { base, startDigest: setUp } = coding;
-  const { agent: its } = agent.spec.stage;
-  const { checkout: folder, workspace, tree, gitFolder } = foldersOf(agent.spec, deps);
-  const { title, message } = createCommitMessage(summary, its.objective);
-  const work = { base, tree, gitFolder, setUp, message, folder, into: path.join(workspace, 'outputs') };
-  const made = await commitTree(work, { env: deps.hostEnv, signal: program.signal }).catch((error: unknown) => {
-    if (error instanceof GitError && !program.signal.aborted) return error;
-    throw error;
-  });
-  if (made instanceof GitError) {
-    // The agent can ignore generated files, or remove a nested repository.
-    await events.updateAgent((changing) =>
-      startRound(changing, { cause: 'check', check: 'commit', message: made.message }),
-    );
-    return undefined;
+/** Stores the commit of a turn, or else asks people to read its answer. Returns why there is neither. */
+async function storeResult(text: string, turn: CodingTurn): Promise<string | undefined> {
+  const { program, agent, events } = turn;
+  if (agent.answer !== undefined) {
+    await events.updateAgent((changing) => {
+      const { answer: _earlier, ...rest } = changing.agent;
+      changing.agent = rest;
+    });
   }
-  if (made === undefined) {
-    const said = summary === '' ? '' : ` It said: "${truncate(summary.replaceAll(/\s+/g, ' '), 500)}"`;
-    return `agent ${its.id} changed no file, so there is nothing to review.${said} Describe the task in more detail, and start again.`;
-  }
-  const { bundleFile, diffFile, ...facts } = made;
-  const change: Change = { base, ...facts, title, summary, isSandboxed: isSandboxed(its) };
-  await events.handleEvent({ type: 'output', name: CHANGE_OUTPUTS.bundle, path: path.relative(workspace, bundleFile) });
-  await events.handleEvent({
-    type: 'output',
-    name: CHANGE_OUTPUTS.diff,
-    path: path.relative(workspace, diffFile),
-    mediaType: 'text/x-diff',
+  if (await storeChange(text, turn)) return undefined;
+  if (text === '')
+    return `agent ${program.agent.id} changed no file and gave no answer. Describe the task in more detail, and start again.`;
+  const answer = text.length > MAX_ANSWER ? `${truncate(text, MAX_ANSWER)}\n\n(The rest was too long.)` : text;
+  await events.handleEvent({ type: 'output', name: 'answer', content: answer });
+  await events.updateAgent((changing) => {
+    changing.agent = { ...changing.agent, answer };
+    changing.ask({ about: 'answer' });
   });
-  await events.handleEvent({ type: 'output', name: CHANGE_OUTPUTS.change, content: change });
   return undefined;
 }

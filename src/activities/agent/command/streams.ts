@@ -1,6 +1,8 @@
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepLastBytes } from '../../../contract/text.ts';
+import { maskSecrets } from '../../../policy/passed-secrets.ts';
+import type { PassedSecret } from '../../../policy/passed-secrets.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 
 // How often to check whether a pipe is still used after its program has exited.
@@ -52,7 +54,11 @@ export interface LogTail {
 }
 
 /** Reads output as it arrives and keeps the last `maxBytes`. */
-export function keepLogTail(streams: readonly Readable[], maxBytes: number): LogTail {
+export function keepLogTail(
+  streams: readonly Readable[],
+  maxBytes: number,
+  secrets?: readonly PassedSecret[],
+): LogTail {
   let chunks: Buffer[] = [];
   let length = 0;
   let isCut = false;
@@ -81,7 +87,7 @@ export function keepLogTail(streams: readonly Readable[], maxBytes: number): Log
     const [all = Buffer.alloc(0)] = chunks;
     const firstLineEnd = all.indexOf('\n') + 1;
     const whole = isCut && firstLineEnd <= maxBytes ? all.subarray(firstLineEnd) : all;
-    return keepLastBytes(redactSecrets(whole.toString('utf8')), maxBytes);
+    return keepLastBytes(redactSecrets(maskSecrets(whole.toString('utf8'), secrets)), maxBytes);
   }
 
   return {

@@ -1,5 +1,6 @@
 import { once } from 'node:events';
 import { setAwakeTimeout } from '../../../lib/awake.ts';
+import type { PassedSecret } from '../../../policy/passed-secrets.ts';
 import { startProgram } from './process.ts';
 import type { Program, StartOptions } from './process.ts';
 import { keepLogTail } from './streams.ts';
@@ -20,6 +21,8 @@ export interface TurnProcessOptions
   readonly turnMs: number;
   /** Time from SIGTERM to SIGKILL, in milliseconds. Default: 500, so that a revoked agent stops quickly. */
   readonly killGraceMs?: number;
+  /** Removed from the log. */
+  readonly secrets?: readonly PassedSecret[] | undefined;
 }
 
 /** The reason for stopping a turn early. */
@@ -50,7 +53,7 @@ export async function runTurnProcess(
   const agent = await startProgram({ ...options, killGraceMs });
   if ('failure' in agent) return { status: 'failed', ...agent, stderrTail: '' };
 
-  const log = keepLogTail([agent.stderr], LOG_BYTES);
+  const log = keepLogTail([agent.stderr], LOG_BYTES, options.secrets);
   options.onLog?.(() => log.readTail());
   const stopper = new AbortController();
   const stopped = once(stopper.signal, 'abort').then((): Stopped => stopper.signal.reason);

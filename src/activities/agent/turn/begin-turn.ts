@@ -2,6 +2,7 @@ import type { ClarifiedPlan } from '../../../contract/agent/plan.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { applyReply, listRequestedChanges } from '../../../policy/agent/rounds.ts';
 import type { ApprovalState } from '../../../policy/approval/state.ts';
 import { toRequestStageEnd } from '../../../policy/run/stage-end.ts';
 import { newId } from '../../../lib/new-id.ts';
@@ -51,6 +52,9 @@ function applyAnswer(
   answer: ApprovalState | undefined,
   notAsked = `Request ${changing.agent.requestId} is not in the database, so no decision was found. Start a new run.`,
 ): void {
+  const isReply = changing.agent.asking?.about === 'answer' && answer?.status === 'rejected';
+  const reply = isReply ? listRequestedChanges(answer) : undefined;
+  if (reply !== undefined) return applyReply(changing, reply, newId());
   const end = toRequestStageEnd(answer, notAsked);
   if (end.status === 'failed') changing.failBecauseNotApproved(end.error);
   else if (answer !== undefined) {

@@ -1,7 +1,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
 import { WorkflowNotFoundError } from '@temporalio/client';
-import type { WorkflowClient } from '@temporalio/client';
+import type { WorkflowClient, WorkflowExecutionStatusName } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { DraftStatus } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';
@@ -81,11 +81,20 @@ async function hasUnfinishedDraft(drafts: readonly ProposedDraft[]): Promise<boo
 }
 
 async function isActionRunning(draftId: string): Promise<boolean> {
+  const status = await readActionStatus(draftId);
+  return status !== undefined && isWorkflowOpen(status);
+}
+
+/** Asks the database and Temporal, because a restore or the retention can make either forget an action. */
+export async function hasActionStarted(draftId: string, { requests }: Pick<Store, 'requests'>): Promise<boolean> {
+  return ((await requests.get(draftId)) ?? (await readActionStatus(draftId))) !== undefined;
+}
+
+async function readActionStatus(draftId: string): Promise<WorkflowExecutionStatusName | undefined> {
   try {
-    const { status } = await Context.current().client.workflow.getHandle(actionWorkflowId(draftId)).describe();
-    return isWorkflowOpen(status.name);
+    return (await Context.current().client.workflow.getHandle(actionWorkflowId(draftId)).describe()).status.name;
   } catch (error) {
-    if (error instanceof WorkflowNotFoundError) return false;
+    if (error instanceof WorkflowNotFoundError) return undefined;
     throw error;
   }
 }

@@ -38,7 +38,15 @@ export function deriveDraftId(workflowId: string, proposalId: string, secret: st
 }
 
 /** Judges a proposal and starts its action under this draft id if it is accepted. */
-export async function submitProposal(
+export async function submitProposal(...given: Parameters<typeof judgeProposal>): Promise<ProposalAnswer> {
+  const [, { runId, stage }] = given;
+  const answer = await judgeProposal(...given);
+  if (answer.outcome === 'accepted') await startActionWorkflow(answer.draftId, runId, stage.agent.id);
+  return answer;
+}
+
+/** Judges a proposal, and saves it under this draft id if it is accepted. */
+export async function judgeProposal(
   workflowId: string,
   spec: AgentRunInput,
   proposal: ProposalEvent,
@@ -50,7 +58,7 @@ export async function submitProposal(
   // Detectors may call other systems, so they run outside the transaction.
   const judged =
     tooLarge === undefined ? await judgeWithDetectors({ id: workflowId, spec, proposal }, deps) : undefined;
-  const answer = await deps.store.agents.judgeProposalOnce(workflowId, proposal, (agent, before, trust) => {
+  return deps.store.agents.judgeProposalOnce(workflowId, proposal, (agent, before, trust) => {
     if (before >= MAX_PROPOSALS)
       return createProposalRefusal(
         `A stage allows at most ${MAX_PROPOSALS} proposals. Divide the work into more stages.`,
@@ -66,8 +74,6 @@ export async function submitProposal(
     changed.addFact('proposal.refused', { proposalId, kind: action.kind, outcome: 'TooLarge', reason: tooLarge });
     return { ...createProposalRefusal(tooLarge), changed };
   });
-  if (answer.outcome === 'accepted') await startActionWorkflow(answer.draftId, spec.runId, spec.stage.agent.id);
-  return answer;
 }
 
 // The row of a draft is written within this time, unless the database was restored since.

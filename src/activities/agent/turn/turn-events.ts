@@ -17,7 +17,8 @@ import type { TurnEvent } from '../command/turn-reader.ts';
 import { findWorkspaceFile } from '../command/workspace-file.ts';
 import { wouldTimeoutCancelRun, NOBODY_DECIDED } from '../agent-record.ts';
 import type { Redirections } from './clarified-plans.ts';
-import { deriveDraftId, submitProposal, waitForDraftOutcome } from './proposals.ts';
+import { hasActionStarted } from './drafts.ts';
+import { deriveDraftId, judgeProposal, submitProposal, waitForDraftOutcome } from './proposals.ts';
 
 /** Retries a database operation until it succeeds or the turn is cancelled. */
 export type RetryIfUnavailable = <T>(step: () => Promise<T>) => Promise<T>;
@@ -36,6 +37,8 @@ interface TurnEventsOptions {
   readonly redirections?: Redirections;
   /** The id of the agent's new instructions, if an operator gave any. */
   readonly planId?: string;
+  /** If set, a proposal whose action has not started gets no answer: the agent's workflow runs the action. */
+  readonly leavesActionsToWorkflow?: boolean;
 }
 
 /** Handles the events of one turn: judges proposals and records everything else. */
@@ -155,8 +158,9 @@ export class TurnEvents {
   private async submitProposal(proposal: ProposalEvent): Promise<DecisionLine | undefined> {
     const { id, agent, secret = Context.current().info.workflowExecution?.runId, planId, deps, gone } = this.options;
     const { store } = deps;
+    const { leavesActionsToWorkflow = false } = this.options;
     const submitProposalWithId = (proposalId: string): Promise<ProposalAnswer> =>
-      submitProposal(
+      (leavesActionsToWorkflow ? judgeProposal : submitProposal)(
         id,
         agent.spec,
         { ...proposal, id: proposalId },
@@ -172,6 +176,7 @@ export class TurnEvents {
       answer = await submitProposalWithId(`${proposal.id}@${suffix}`);
     }
     if (answer.outcome === 'accepted') {
+      if (leavesActionsToWorkflow && !(await hasActionStarted(answer.draftId, store))) return undefined;
       this.drafts.set(proposal.id, answer.draftId);
       const decision = await waitForDraftOutcome(proposal.id, answer, store, gone);
       if (decision?.outcome === 'expired' && (await wouldTimeoutCancelRun([answer.draftId], store))) {

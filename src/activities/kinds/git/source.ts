@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { Change, CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import type { PushPayload, PushTarget } from '../../../contract/agent/delivery.ts';
 import { errorMessage } from '../../../contract/text.ts';
-import { isDelivery } from '../../../policy/agent/delivery.ts';
+import { isDelivery, pushRemoteOf } from '../../../policy/agent/delivery.ts';
 import { OutputChecksumMismatch } from '../../../store/run/outputs.ts';
 import type { GitOptions } from '../../git/git.ts';
 import { addAccess } from '../../git/remote.ts';
@@ -32,8 +32,12 @@ async function judgePush({ draft, target, payload, store, artifacts }: PushConte
   if (change?.commit !== payload.commit || change.base.commit !== payload.base) {
     return `The commit ${payload.commit} on ${payload.base} is not the latest work of stage "${spec.stage.name}". Start a new run.`;
   }
-  if (change.base.remote !== target.remote) {
-    return `Stage "${spec.stage.name}" may only push to the remote of its repository, ${change.base.remote}. Choose another in "repository.remote".`;
+  const isFollowUp = change.base.mergesInto !== undefined;
+  if (isFollowUp !== (payload.isFollowUp ?? false) || (isFollowUp && target.branch !== change.base.branch)) {
+    return `Stage "${spec.stage.name}" may only add a commit to the branch from which its agent started. Start a new run.`;
+  }
+  if (pushRemoteOf(change.base) !== target.remote) {
+    return `Stage "${spec.stage.name}" may only push to the remote of its repository, ${pushRemoteOf(change.base)}. Choose another in "repository.pushRemote".`;
   }
   const isChecked = spec.stage.verify.length > 0;
   if (isChecked && !(await store.outputs.isArtifactValidated({ run: draft.run, artifactDigest: payload.bundle }))) {
@@ -47,9 +51,12 @@ async function judgePush({ draft, target, payload, store, artifacts }: PushConte
 }
 
 /** Returns the git credentials of the executor's user, with those of the stage's checkout if it is on this machine. */
-export async function findAccess({ draft, target, store, signal }: PushContext): Promise<GitOptions> {
+export async function findAccess(
+  { draft, target, store, signal }: PushContext,
+  remote = target.remote,
+): Promise<GitOptions> {
   const options = { env: process.env, signal };
   const { spec } = (await store.agents.findProposingAgent(draft.id)) ?? {};
   if (spec === undefined) return options;
-  return addAccess(path.resolve(spec.baseDirectory ?? '', spec.stage.repository?.path ?? ''), target.remote, options);
+  return addAccess(path.resolve(spec.baseDirectory ?? '', spec.stage.repository?.path ?? ''), remote, options);
 }

@@ -1,3 +1,4 @@
+import type { PullRequest } from '../../../contract/agent/delivery.ts';
 import { findForge } from '../../git/forge.ts';
 import { createProviderApi } from '../../../lib/http/api.ts';
 import type { ProviderApi } from '../../../lib/http/api.ts';
@@ -23,11 +24,11 @@ export function isGitHubHost(host: string, settings: GitHubSettings | undefined)
 /** Returns why the executor cannot open a pull request in `repo` after a push to `remote`, or undefined. */
 export function explainNoPullRequest(
   remote: string,
-  repo: string,
+  { repo, fork = repo }: Pick<PullRequest, 'repo' | 'fork'>,
   settings: GitHubSettings | undefined,
 ): string | undefined {
   const forge = findForge(remote);
-  if (forge?.repo !== repo) return `The remote ${remote} is not the repository ${repo}.`;
+  if (forge?.repo !== fork) return `The remote ${remote} is not the repository ${fork}.`;
   if (settings === undefined || !isGitHubHost(forge.host, settings)) {
     return `Mandate opens pull requests only on GitHub. If ${forge.host} is a GitHub Enterprise Server, set MANDATE_GITHUB_URL.`;
   }

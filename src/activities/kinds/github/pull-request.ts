@@ -1,8 +1,10 @@
 import { z } from 'zod';
-import { NewBranch, PullRequest, PushPayload, PushTarget } from '../../../contract/agent/delivery.ts';
+import { Branch, PullRequest, PushPayload, PushTarget } from '../../../contract/agent/delivery.ts';
 import { digestOf } from '../../../contract/canonical.ts';
 import { BUILT_IN_UNDO } from '../../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../../contract/json.ts';
+import { omitUndefined } from '../../../contract/omit-undefined.ts';
+import { errorMessage } from '../../../contract/text.ts';
 import { toPullRequestAction } from '../../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';
 import { currentAction } from '../../../policy/dispatch/draft-state.ts';
@@ -15,16 +17,25 @@ import { explainNoPullRequest, NO_TOKEN, openGitHub } from './access.ts';
 import { Repo } from './settings.ts';
 import { createMarker, GITHUB, prependMarker } from './witness.ts';
 
-const Target = z.strictObject({ repo: Repo, head: NewBranch, base: PullRequest.shape.base });
+const Target = z.strictObject({ repo: Repo, fork: Repo.exactOptional(), head: Branch, base: PullRequest.shape.base });
 type Target = z.infer<typeof Target>;
 const Payload = PullRequest.pick({ title: true, body: true });
 type Payload = z.infer<typeof Payload>;
 type Context = EffectContext<Target, Payload>;
 
 const Push = z.object({ kind: z.literal('git_push'), target: PushTarget, payload: PushPayload });
-const Opened = z.object({ number: z.int(), html_url: z.unknown(), body: z.string().nullish() });
+const Opened = z.object({
+  number: z.int(),
+  html_url: z.unknown(),
+  state: z.string().optional(),
+  body: z.string().nullish(),
+});
+type Opened = z.infer<typeof Opened>;
 
-/** Opens the pull request that a completed push of the same run names, as a draft with a hidden marker for look-ups. */
+/**
+ * Opens the pull request that a completed push of the same run names, as a draft with a hidden marker for look-ups.
+ * A follow-up reuses the open pull request of its branch.
+ */
 export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
   undo: BUILT_IN_UNDO.github_pull_request,
   target: Target,
@@ -34,17 +45,25 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
   nonDelegable: (_target, { body }) => findRestrictedBotCommands(body),
   async check(context) {
     const push = await findPush(context);
-    if (push !== undefined) return explainNoPullRequest(push.remote, context.target.repo, context.settings.github);
+    if (push !== undefined) return explainNoPullRequest(push.remote, context.target, context.settings.github);
     return `No completed push of run ${context.draft.run} names exactly this pull request. Put it into "pullRequest" of a git_push.`;
   },
   async execute(context) {
     const { draft, target, payload, settings, signal } = context;
     const github = openGitHub(settings.github);
     if (github === undefined) return { failed: NO_TOKEN };
-    const { repo, head, base } = target;
+    const { repo, fork, base } = target;
+    if ((await findPush(context))?.isFollowUp) {
+      const pulls = await listPulls(context, github).catch(errorMessage);
+      if (typeof pulls === 'string') return { failed: pulls };
+      const open = pulls.find(isOpen);
+      if (open !== undefined) return { happened: { ...createReceipt(target, open, github), isReused: true } };
+    }
+    // GitHub needs `head_repo` if one organization owns both repositories.
+    const head = fork === undefined ? { head: target.head } : { head: nameHead(target), head_repo: fork };
     const what = `Pull request in ${repo}`;
     const post = (isDraft: boolean) => {
-      const body = { head, base, title: payload.title, body: prependMarker(payload.body, draft.id), draft: isDraft };
+      const body = { ...head, base, title: payload.title, body: prependMarker(payload.body, draft.id), draft: isDraft };
       return sendEffect(what, () =>
         github.request(`/repos/${repo}/pulls`, { method: 'POST', body, headers: GITHUB, signal }),
       );
@@ -64,7 +83,7 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
     if (opened.success) return { happened: createReceipt(target, opened.data, github) };
     // The status shows that it was opened. Its address was lost with the response.
     const found = await findOpened(context, github).catch(() => undefined);
-    return found !== undefined && 'happened' in found ? found : { happened: { ...target } };
+    return found !== undefined && 'happened' in found ? found : { happened: omitUndefined(target) };
   },
   async lookUp(context) {
     const github = openGitHub(context.settings.github);
@@ -72,8 +91,8 @@ export const githubPullRequest: BuiltInDefinition<Target, Payload> = {
   },
 };
 
-/** Returns the target of the completed push whose approval covers this action. */
-async function findPush({ draft, store }: Context): Promise<PushTarget | undefined> {
+/** Returns the completed push whose approval covers this action. */
+async function findPush({ draft, store }: Context): Promise<(PushTarget & PushPayload) | undefined> {
   const entries = await store.ledger.listEntries({ run: draft.run, type: 'proposal.accepted' });
   for (const { kind, draftId } of entries.map(({ body }) => body)) {
     if (kind !== 'git_push' || typeof draftId !== 'string') continue;
@@ -81,36 +100,43 @@ async function findPush({ draft, store }: Context): Promise<PushTarget | undefin
     if (state?.status !== 'completed') continue;
     const { target, payload } = Push.safeParse(currentAction(state)).data ?? {};
     if (target && payload?.pullRequest && digestOf(toPullRequestAction(target, payload.pullRequest)) === draft.digest)
-      return target;
+      return { ...target, ...payload };
   }
   return undefined;
 }
 
-/** Only the pull requests of Mandate's new branch are searched, so the marker needs no check of its author. */
-async function findOpened({ draft, target, signal }: Context, github: ProviderApi): Promise<LookUpResult> {
-  const { repo, head } = target;
-  const query = new URLSearchParams({
-    state: 'all',
-    head: `${repo.split('/')[0]}:${head}`,
-    per_page: '100',
-  }).toString();
+/** Only the pull requests of the pushed branch are searched, so the marker needs no check of its author. */
+async function findOpened(context: Context, github: ProviderApi): Promise<LookUpResult> {
+  const { draft, target } = context;
+  const [pulls, push] = await Promise.all([listPulls(context, github), findPush(context)]);
+  const ours = pulls.find(({ body }) => body?.startsWith(createMarker(draft.id)));
+  const found = ours ?? (push?.isFollowUp && pulls.find(isOpen));
+  if (found !== undefined) return { happened: createReceipt(target, found, github) };
+  return {
+    unknown: `No pull request of action ${draft.id} was found in ${target.repo}. Check on GitHub whether ${target.head} has one.`,
+  };
+}
+
+async function listPulls({ target, signal }: Context, github: ProviderApi): Promise<Opened[]> {
+  const { repo } = target;
+  const query = new URLSearchParams({ state: 'all', head: nameHead(target), per_page: '100' }).toString();
   const { status, data, said } = await github.request(`/repos/${repo}/pulls?${query}`, { headers: GITHUB, signal });
   const pulls = z.array(Opened).safeParse(data);
   if (status !== 200 || !pulls.success) {
     throw new Error(`The pull requests of ${repo} cannot be read. Check the token. GitHub answered: ${status} ${said}`);
   }
-  const ours = pulls.data.find(({ body }) => body?.startsWith(createMarker(draft.id)));
-  if (ours !== undefined) return { happened: createReceipt(target, ours, github) };
-  return {
-    unknown: `No pull request of action ${draft.id} was found in ${repo}. Check on GitHub whether ${head} has one.`,
-  };
+  return pulls.data;
 }
 
-function createReceipt(
-  target: Target,
-  { number, html_url }: z.infer<typeof Opened>,
-  { token }: ProviderApi,
-): JsonObject {
+function nameHead({ repo, fork = repo, head }: Target): string {
+  return `${fork.split('/')[0]}:${head}`;
+}
+
+function isOpen({ state }: Opened): boolean {
+  return state === 'open';
+}
+
+function createReceipt(target: Target, { number, html_url }: Opened, { token }: ProviderApi): JsonObject {
   const url = parseSafeUrl(html_url, token);
-  return { ...target, number, ...(url !== undefined && { url }) };
+  return omitUndefined({ ...target, number, url });
 }

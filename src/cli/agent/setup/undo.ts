@@ -14,8 +14,11 @@ import { readInstallation, saveInstallation } from './installation.ts';
 import type { WrittenFile } from './installation.ts';
 import { saveTeam } from './team.ts';
 
-/** Removes the hooks of a repository. Keeps what other repositories or other people use. */
-export function undoInstallation(folders: SetupFolders): void {
+/**
+ * Removes the hooks of a repository. Keeps what other repositories or other people use. With `isLeaving`, the other
+ * repositories follow, and the rules file stays.
+ */
+export function undoInstallation(folders: SetupFolders, { isLeaving = false } = {}): void {
   const { project, dataFolder } = folders;
   const installation = readInstallation(dataFolder);
   const files = { ...installation.files };
@@ -24,11 +27,11 @@ export function undoInstallation(folders: SetupFolders): void {
   const others = projects.filter((each) => existsSync(each));
   const hookFiles = CLIENT_IDS.flatMap((client) => listHookFiles(client, { ...folders, isShared: true }));
   const rules = { file: join(project, RULES_FILE), isUsers: false, removeHook: (text: string) => text };
-  for (const each of [...hookFiles, rules]) {
+  for (const each of isLeaving ? hookFiles : [...hookFiles, rules]) {
     const { file, isUsers } = each;
     try {
       if (isUsers && others.length > 0) {
-        if (file in files)
+        if (file in files && !isLeaving)
           report(file, `kept: it also serves ${others.join(', ')}. Run "mandate init --undo" there too.`);
         continue;
       }

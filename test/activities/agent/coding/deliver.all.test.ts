@@ -1,3 +1,4 @@
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { renameSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
@@ -121,4 +122,63 @@ describe('a delivery', () => {
     expect(result?.push.outcome).toBe('completed');
     expect(result?.note).toMatch(/not opened: .*Resource not accessible.*\/compare\/main\.\.\./);
   });
+});
+
+describe('a follow-up', () => {
+  const existing = 'fix/cart';
+  const earlier = { title: 'Round', body: 'By a person.', head: existing, base: 'release', draft: false };
+
+  it.each([
+    ['reuses the open pull request of its branch', earlier, 1],
+    ['opens a pull request if that of its branch is closed', { ...earlier, state: 'closed' as const }, 2],
+  ])('%s', async (_, pull, count) => {
+    const world = await startDeliveryWorld({ token: 'GH_TOKEN', existing });
+    world.github.pulls.push(pull);
+    const { change, deliver } = await world.work(FIX);
+
+    const result = await approved(world, deliver());
+
+    expect(JSON.stringify(await world.stateOf('push-1'))).toContain('Add a commit to fix/cart of octo/site');
+    expect(result?.note).toMatch(new RegExp(`^Added a commit to fix/cart.*/pull/${count}$`));
+    expect([world.tipOf(existing), world.github.pulls.length]).toEqual([change.commit, count]);
+  });
+
+  it("keeps a colleague's rewritten branch, and prints a command that adds only its own commit", async () => {
+    const world = await startDeliveryWorld({ token: 'GH_TOKEN', existing });
+    const { git, folder, remote, options } = world;
+    const work = await world.work(FIX);
+    const delivery = work.deliver();
+    await world.requestOf('push-1');
+    git(folder, 'mv', 'cart.js', 'total.js');
+    git(folder, 'commit', '--amend', '--message', 'Theirs');
+    git(folder, 'push', '--force', remote, `HEAD:${existing}`);
+    const theirs = world.tipOf(existing);
+
+    const result = await approved(world, delivery);
+
+    expect([world.tipOf(existing), world.github.requests]).toEqual([theirs, []]);
+    const command = /was moved.*To add the commit yourself: (.*)/.exec(result?.push.reason ?? '')?.[1];
+    const script = `mandate() { cat '${work.bundle.path}'; }; ${command}`;
+    execFileSync('sh', ['-c', script], { ...options, cwd: folder, stdio: 'pipe' });
+    expect(git(remote, 'log', '--format=%s', existing)).toBe('Round to cents\nTheirs');
+    expect(git(remote, 'ls-tree', '--name-only', existing)).toBe('total.js');
+  });
+});
+
+it("opens a fork's pull request in its upstream, with the task and the template", async () => {
+  const world = await startDeliveryWorld({ token: 'GH_TOKEN', isFork: true });
+  const { change, deliver } = await world.work(FIX);
+  world.github.mishap({ done: true, instead: 'cut' });
+
+  const result = await approved(world, deliver({ change: { ...change, template: '- [ ] Tested\n/lgtm' } }));
+
+  expect(result?.note).toMatch(/\/octo\/site\/pull\/1$/);
+  expect([world.tipOf(`ana:${world.branch}`), world.tipOf(world.branch)]).toEqual([change.commit, '']);
+  expect(world.github.pulls).toMatchObject([
+    {
+      head: `ana:${world.branch}`,
+      base: 'main',
+      body: expect.stringMatching(/> Round the total\.\n\nI created.*\n\n- \[ \] Tested$/),
+    },
+  ]);
 });

@@ -6,8 +6,13 @@ import { writeFiles } from '../../../support/git-world.ts';
 import { startChildWorker } from '../../../support/start-child-worker.ts';
 import { until } from '../../../support/until.ts';
 
-it('looks a push up if the executor is killed during it, and pushes once', async () => {
-  const world = await startDeliveryWorld({ token: 'GH_TOKEN', roles: ['worker'] });
+it.each([
+  ['a push', {}],
+  ['a follow-up', { existing: 'fix/cart' }],
+])('looks %s up if the executor is killed during it, and pushes once', async (_, options) => {
+  const world = await startDeliveryWorld({ token: 'GH_TOKEN', roles: ['worker'], ...options });
+  if ('existing' in options)
+    world.github.pulls.push({ title: 'Round', body: '', head: world.branch, base: 'main', draft: true });
   const { root, remote, mandate } = world;
   const [pushes, released] = [path.join(root, 'pushes'), path.join(root, 'released')];
   // The remote holds the push until the first look-up has found nothing, or the test is over.
@@ -28,5 +33,6 @@ it('looks a push up if the executor is killed during it, and pushes once', async
   expect(await delivery).toMatchObject({ push: { outcome: 'completed' }, note: expect.stringContaining('/pull/1') });
   expect(world.tipOf(world.branch)).toBe(change.commit);
   expect(readFileSync(pushes, 'utf8').trim().split('\n')).toHaveLength(1);
+  expect(world.github.pulls).toHaveLength(1);
   expect(await mandate.verifyLedger()).toMatchObject({ ok: true });
 });

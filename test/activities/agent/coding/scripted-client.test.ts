@@ -88,7 +88,7 @@ async function prepareStage(script: string, settings: object = {}): Promise<Stag
     deps,
     agent: prepared,
     takeTurn: (phase) => run(() => takeTurn(id, { phase }, deps, WORK)),
-    finish: () => run(() => finishStage(id, 'secret', deps, WORK)),
+    finish: () => run(() => finishStage(id, { secret: 'secret' }, deps, WORK)),
   };
 }
 

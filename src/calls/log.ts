@@ -1,0 +1,28 @@
+import { isHookCall } from '../contract/dispatch/subject.ts';
+import type { CallRecord, LoggedCall } from '../policy/call/logged-call.ts';
+import type { Call } from './call.ts';
+import type { Ruling } from './ruling.ts';
+
+export function toLoggedCall(id: string, call: Call, ruling: Ruling): LoggedCall {
+  const { agent, folder, given, action } = call;
+  const { session, tool, context } = given;
+  const { verdict, rule, line } = ruling.byLines ?? ruling;
+  const { serverTool, followsApplied, source } = ruling;
+  const judged = { verdict, rule, line, rulesVersion: source?.loaded.version, serverTool, followsApplied };
+  const time = new Date().toISOString();
+  return { id, time, agent, session, folder, tool, input: action.payload, context, ...judged, isWatched: false };
+}
+
+/** Returns what is stored beside a new action. Coding agents keep their own record of their calls. */
+export function listCreationRecords(requestId: string, call: Call, ruling: Ruling): CallRecord[] {
+  if (isHookCall(call.action)) return [];
+  const logged = { ...toLoggedCall(requestId, call, ruling), requestId };
+  return [{ call: logged }, ...listFactRecords(requestId, call, ruling)];
+}
+
+/** Returns the record of a call's facts, if it has any. */
+export function listFactRecords(requestId: string, { given: { context } }: Call, { facts = [] }: Ruling): CallRecord[] {
+  if (context === undefined) return [];
+  const read = facts.flatMap((path) => (path.length === 0 ? Object.keys(context) : [path.join('.')]));
+  return [{ facts: { requestId, time: new Date().toISOString(), context, read: [...new Set(read)] } }];
+}

@@ -1,0 +1,75 @@
+import type { Verified } from '../activities/order/handler.ts';
+import type { OrderAnswer } from '../contract/orders.ts';
+import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
+import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
+import { toInboxItem } from '../policy/approval/inbox-item.ts';
+import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import type { RequestState } from '../policy/approval/request-state.ts';
+import { isEnded } from '../policy/approval/state.ts';
+import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
+import type { Store } from '../store/open.ts';
+import { createCaller } from './change.ts';
+
+type Answer = OrderAnswer<'takeBack'>;
+
+/**
+ * Turns the approval of an unclaimed call into a rejection. A claim locks the same row and checks its version, so only
+ * one of the two succeeds. Safe to repeat.
+ */
+export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 'requests'>): Promise<Answer> {
+  const { requestId, orderId, by, reason } = order;
+  const caller = createCaller(requestId);
+  return requests.updateRequest<Answer>(caller, (current) => {
+    const { question, draft } = current?.state ?? {};
+    if (current === undefined || question === undefined || draft?.call === undefined) {
+      const message = `Request ${requestId} is no request about a tool call. Only their approvals can be taken back.`;
+      return { createCallerAnswer: () => ({ outcome: 'Invalid', message }) };
+    }
+    const message = `Took back the approval of ${question.subject.title}. The call does not run, and the agent reads a rejection.`;
+    const isRepeated = question.approval.rejections.some(({ decisionId }) => decisionId === orderId);
+    const answer: Answer | undefined = isRepeated
+      ? { outcome: 'accepted', message }
+      : refuseTakeBack(current.state, by);
+    if (answer !== undefined) return { createCallerAnswer: () => answer };
+
+    const changes = createEmptyChanges();
+    const asked = new ApprovalLifecycle(current.state, question, changes);
+    asked.takeBack({ by, decisionId: orderId, reason }, caller.nowMs);
+    const ending = new DraftLifecycle(draft, changes);
+    ending.applyRequestEnd(asked.approval);
+    const state = { ...current.state, question: asked.question, draft: ending.draft };
+    return { state, changes, createCallerAnswer: () => ({ outcome: 'accepted', message }) };
+  });
+}
+
+export function mayTakeBack(state: RequestState, person: string): boolean {
+  return refuseTakeBack(state, person) === undefined;
+}
+
+function refuseTakeBack(state: RequestState, by: string): Answer | undefined {
+  const { requestId, question, draft } = state;
+  if (question === undefined || draft?.call === undefined)
+    return { outcome: 'Invalid', message: `Request ${requestId} is no request about a tool call.` };
+  const { approval, approvedIn } = question;
+  if (!isEnded(approval)) {
+    const message = `Request ${requestId} is not approved yet. Show who still decides with: mandate inbox ${requestId}`;
+    return { outcome: 'Invalid', message };
+  }
+  if (draft.call.holder !== undefined) {
+    const message = `The agent has already claimed the call. Show its outcome with: mandate show ${requestId}`;
+    return { outcome: 'TooLate', message };
+  }
+  if (draft.status !== 'approved')
+    return { outcome: 'unchanged', message: `Request ${requestId} has ended, and its call does not run.` };
+  const approvers = approval.approvals.map((vote) => vote.by);
+  if (!approvers.includes(by)) {
+    const message = `Only ${approvers.join(' or ')} can take this approval back. Operators can stop the agent with: mandate pause --agent ${draft.request.agent}`;
+    return { outcome: 'NotAnApprover', message };
+  }
+  // The next call would inherit the same approval.
+  if (approvedIn !== undefined && readCodingAgentCall(toInboxItem(state, question))?.isForSession === true) {
+    const message = `Request ${approvedIn} allows this call for its session. An operator can revoke the session on its page.`;
+    return { outcome: 'TooLate', message };
+  }
+  return undefined;
+}

@@ -1,0 +1,112 @@
+import type { Command } from 'commander';
+import { readConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
+import { isSecureUrl } from '../../config/page.ts';
+import { EmailAddress, GroupName, INVITATION, KnownId } from '../../contract/approval/principal.ts';
+import type { Principal } from '../../contract/approval/principal.ts';
+import { readSharingState } from '../../dev/sharing.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { roleOf } from '../../policy/roles.ts';
+import type { Changer } from '../../store/approval/principals.ts';
+import type { Store } from '../../store/open.ts';
+import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
+import { withStore } from '../access/store.ts';
+import { CommandError, usageError } from '../errors.ts';
+import { printAnswer, printToStderr } from '../output.ts';
+import { createRepeatableOption } from '../repeatable-option.ts';
+import { findRunningPageServer } from '../setup/running-server.ts';
+import { TLS_ADVICE } from '../setup/share.ts';
+import { formatMoment } from '../times.ts';
+import {
+  createDeactivatedPersonError,
+  createEmailTakenError,
+  createNotAPersonError,
+  parseOptionValue,
+} from './people.ts';
+import { parseTokenLifetimeMs } from './tokens.ts';
+
+interface InviteOptions {
+  readonly group: readonly string[];
+  readonly email?: string;
+  readonly expires: string;
+  readonly as?: string;
+  readonly json?: boolean;
+}
+
+export function addInviteCommand(program: Command): void {
+  program.commands
+    .find((command) => command.name() === 'people')
+    ?.command('invite')
+    .description('print a link that makes a colleague an approver')
+    .argument('<id>', 'name of the person in rules and decisions')
+    .addOption(createRepeatableOption('--group <name>', 'add the person to this group'))
+    .option('--email <address>', 'use this address for requests and answers by mail (default: none)')
+    .option('--expires <time>', 'expire the unused link after this time', '3d')
+    .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
+    .option('--json', 'print one JSON document: {id, role, link, expiresAt}')
+    .addHelpText(
+      'after',
+      '\nThe link works once. Invite a person again to replace it, or a lost token.\n\nExample:\n  mandate dev --detach --listen\n  mandate people invite ada',
+    )
+    .action(invitePerson);
+}
+
+async function invitePerson(id: string, options: InviteOptions): Promise<void> {
+  const { group, email, json = false } = options;
+  const wanted = {
+    id: parseOptionValue(KnownId, 'ID', id),
+    groups: group.map((name) => parseOptionValue(GroupName, '--group', name)),
+    email: email === undefined ? null : parseOptionValue(EmailAddress, '--email', email),
+  };
+  const expiresAt = new Date(Date.now() + parseTokenLifetimeMs(options.expires)).toISOString();
+  const page = await requireOuterPage(readConfig(process.env));
+  const { createInvitation } = await import('../../server/sign-in/session.ts');
+  const { person, role, token } = await withStore(async (store) => {
+    const by = await requireLocalOperator(options.as, 'people invite', store);
+    const changer = { by, time: new Date().toISOString() };
+    const added = await ensurePerson(wanted, changer, store);
+    const access = await readEffectiveAccessSettings(store);
+    return { person: added, role: roleOf(added, access), token: await createInvitation(id, expiresAt, changer, store) };
+  });
+  const link = `${page}/sign-in#${token}`;
+  printAnswer(json, { id, role, link, expiresAt }, () => link);
+  if (json) return;
+  const notes = [
+    `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
+    role === 'person' ? undefined : `${id} is an ${role}, and stays one.`,
+    person.signedUpWith === INVITATION
+      ? `New requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${id}`
+      : undefined,
+    isSecureUrl(page) ? undefined : TLS_ADVICE,
+  ];
+  for (const note of notes) if (note !== undefined) printToStderr(escapeControls(note));
+}
+
+/** Returns the address at which a colleague reaches the page. */
+async function requireOuterPage({ page, dataFolder }: Config): Promise<string> {
+  if (page.url !== undefined) return page.url;
+  const running = await findRunningPageServer(dataFolder);
+  const url = running && readSharingState(dataFolder, running.pid)?.url;
+  if (url !== undefined) return url;
+  throw new CommandError('NoServer', 'Other machines cannot reach the page, so nobody was invited.', {
+    hint: 'On a server, set page.url. On your own machine, first run: mandate dev --detach --listen',
+  });
+}
+
+async function ensurePerson(
+  wanted: Pick<Principal, 'id' | 'groups' | 'email'>,
+  changer: Changer,
+  { principals }: Store,
+): Promise<Principal> {
+  const { id, groups, email } = wanted;
+  const added = await principals.add({ ...wanted, kind: 'person', signedUpWith: INVITATION }, changer);
+  if (added.outcome === 'email_taken') throw createEmailTakenError(added.holder);
+  const { principal } = added;
+  if (principal.kind !== 'person') throw createNotAPersonError(id, 'invitations');
+  if (principal.disabledAt !== null) throw createDeactivatedPersonError(id, 'an invitation');
+  const isSame = groups.every((name) => principal.groups.includes(name)) && [null, principal.email].includes(email);
+  if (isSame) return principal;
+  throw usageError(`${escapeControls(id)} exists with other groups or another address, so nobody was invited.`, {
+    hint: 'Leave out --group and --email, and change them with: mandate people change',
+  });
+}

@@ -1,0 +1,52 @@
+import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
+import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { escapeControls, formatTwoColumns, toEscapedJson } from '../../policy/plain-text.ts';
+import { shortenId } from '../ids.ts';
+import { colors } from '../output.ts';
+
+const OUTCOMES = 'happened|did-not-happen';
+
+/** Formats the unknown outcomes that block an agent. Returns an empty text without any. */
+export function formatBlocking(rows: readonly DispatchOutcome[]): string {
+  return rows
+    .filter(({ blockedAt }) => blockedAt !== undefined)
+    .map((row) =>
+      formatBlock(`Did it happen? ${describeAction(row)}`, [
+        ['agent', `${row.agent} wants to make this call again`],
+        ['error', row.error],
+        ['answer', `mandate reconcile ${shortenId(row.draftId)} ${OUTCOMES}`],
+      ]),
+    )
+    .join('\n\n');
+}
+
+/** Formats all unknown outcomes, those with the same agent, tool and error together. */
+export function formatUnknowns(rows: readonly DispatchOutcome[]): string {
+  const groups = groupUnknowns(rows).map((group) => formatGroup(group, rows));
+  return [formatBlocking(rows), ...groups].filter((text) => text !== '').join('\n\n') || 'No unknown outcomes.';
+}
+
+function formatGroup({ agent, tool, error, ids, advice }: UnknownGroup, rows: readonly DispatchOutcome[]): string {
+  const members = rows.filter(({ draftId }) => ids.includes(draftId));
+  const alike = ids.length > 1 ? ` --alike ${ids.length}` : '';
+  return formatBlock(`${tool} of ${agent}`, [
+    ['error', error || undefined],
+    ...members.map(
+      (row) => [row.draftId, `${describeAction(row)}${row.tool === undefined ? ` in ${row.run}` : ''}`] as const,
+    ),
+    ['settle', `mandate reconcile ${shortenId(ids[0] ?? '')} ${OUTCOMES}${alike}`],
+    ['avoid', advice],
+  ]);
+}
+
+function describeAction({ title, kind, target }: DispatchOutcome): string {
+  return title ?? (target === undefined ? kind : toEscapedJson(target));
+}
+
+function formatBlock(heading: string, rows: readonly (readonly [string, string | undefined])[]): string {
+  const lines = formatTwoColumns(
+    rows.map(([label, text]) => [`  ${escapeControls(label)}`, text && escapeControls(text)]),
+  );
+  return `${colors.bold(escapeControls(heading))}\n${lines}`;
+}

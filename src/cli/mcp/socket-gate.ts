@@ -1,0 +1,174 @@
+import type { Socket } from 'node:net';
+import { findProjectFolder, findRulesFile } from '../../judge/project.ts';
+import type {
+  AskedCall,
+  Greeting,
+  ReadLease,
+  RelayCaller,
+  RelayGate,
+  RelayStep,
+  PermitReport,
+} from '../../mcp/gate.ts';
+import { onEachLine, RPC_CODES } from '../../mcp/message.ts';
+import type { Rpc } from '../../mcp/message.ts';
+import { reachMandate } from './reach.ts';
+import type { ReachOptions } from './reach.ts';
+
+// A request that ends Mandate would otherwise do so for ever.
+const MAX_SENDS = 5;
+// A Mandate that hangs must not hold back the answers of a server.
+const PATIENCE_MS = 10_000;
+// Clients kill a pipe soon after they have left.
+const GOODBYE_MS = 1_500;
+const OLDER = 'The running Mandate is older than this command. Restart it with "mandate dev --stop" and "mandate dev".';
+
+interface Question {
+  readonly method: string;
+  readonly params: object;
+  sends: number;
+  readonly settle: (answer: Rpc) => void;
+}
+
+/** Asks the Mandate of the data folder. After a restart of Mandate, repeats the questions that have no answer. */
+export class SocketGate implements RelayGate {
+  private readonly greeting: Greeting;
+  private readonly options: ReachOptions;
+  private readonly questions = new Map<unknown, Question>();
+  /** Each ends a wait that only a connection can end otherwise. */
+  private readonly waits = new Set<() => void>();
+  private socket: Socket | undefined;
+  private lastId = 0;
+  private isConnecting = false;
+  private wasConnected = false;
+  private isLeaving = false;
+
+  constructor(greeting: Greeting, options: ReachOptions) {
+    this.greeting = greeting;
+    this.options = options;
+    void this.connect();
+  }
+
+  ask(call: AskedCall, { signal }: RelayCaller): Promise<RelayStep> {
+    if (signal.aborted) return Promise.reject(new Error('The client has left.'));
+    const id = this.lastId + 1;
+    signal.addEventListener('abort', () => {
+      // Mandate still answers, in case it has just given a permit.
+      if (this.socket !== undefined) this.write({ method: 'leave', params: { attempt: call.attempt } });
+      if (this.socket === undefined) this.fail(id, 'The client has left.');
+      else if (this.questions.has(id)) this.socket.once('close', () => this.fail(id, 'The client has left.'));
+    });
+    return this.request('ask', call);
+  }
+
+  admit(request: Parameters<RelayGate['admit']>[0]): Promise<ReadLease> {
+    return this.request('admit', request);
+  }
+
+  endRead(params: Parameters<RelayGate['endRead']>[0]): void {
+    this.write({ method: 'endRead', params });
+  }
+
+  /** Waits only for a Mandate that is connected. The next one receives the report otherwise. */
+  async report(report: PermitReport): Promise<void> {
+    await this.whileConnected(this.request('report', report));
+  }
+
+  async listDenied(tools: Parameters<RelayGate['listDenied']>[0]): Promise<readonly string[]> {
+    const denied = this.socket && (await this.whileConnected(this.request<string[]>('listDenied', tools)));
+    if (denied !== undefined) return denied;
+    // Clients do not wait for the start of Mandate. The judge is loaded only then, because it takes memory.
+    const project = findProjectFolder(this.greeting.folder);
+    if (findRulesFile(project) === undefined) return [];
+    const [{ loadCodingAgentRules }, { isToolDenied }] = await Promise.all([
+      import('../../rules/file.ts'),
+      import('../../judge/tool-rules.ts'),
+    ]);
+    const loaded = loadCodingAgentRules(project);
+    return tools.names.filter((name) => isToolDenied(`${this.greeting.target?.name}/${name}`, loaded));
+  }
+
+  /** Stops waiting for a Mandate that is absent or slow, because the client has left. */
+  stopWaiting(): void {
+    this.isLeaving = true;
+    const failAll = (): void => {
+      for (const [id, { method }] of this.questions) if (method !== 'report') this.fail(id, 'The client has left.');
+    };
+    setTimeout(failAll, this.socket === undefined ? 0 : GOODBYE_MS);
+  }
+
+  private request<Result>(method: string, params: object): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const settle = ({ result, error }: Rpc): void =>
+        error === undefined
+          ? resolve(result as Result)
+          : reject(new Error(error.code === RPC_CODES.method ? OLDER : error.message));
+      const question = { method, params, sends: 0, settle };
+      this.lastId += 1;
+      this.questions.set(this.lastId, question);
+      if (this.socket === undefined) void this.connect();
+      else this.send(this.lastId, question);
+    });
+  }
+
+  private whileConnected<Result>(answer: Promise<Result>): Promise<Result | undefined> {
+    return new Promise((resolve) => {
+      const end = (result?: Result): void => {
+        clearTimeout(timer);
+        this.waits.delete(end);
+        resolve(result);
+      };
+      const timer = setTimeout(end, this.socket === undefined ? 0 : this.isLeaving ? GOODBYE_MS : PATIENCE_MS);
+      this.waits.add(end);
+      answer.then(end, () => end());
+    });
+  }
+
+  private send(id: unknown, question: Question): void {
+    const { method, params } = question;
+    question.sends += 1;
+    if (question.sends > MAX_SENDS) this.fail(id, 'Mandate has ended several times during this request.');
+    else this.write({ id, method, params });
+  }
+
+  private write(message: object): void {
+    this.socket?.write(`${JSON.stringify({ jsonrpc: '2.0', ...message })}\n`);
+  }
+
+  private fail(id: unknown, message: string): void {
+    this.settle({ id, error: { code: RPC_CODES.internal, message } });
+  }
+
+  private settle(answer: Rpc): void {
+    this.questions.get(answer.id)?.settle(answer);
+    this.questions.delete(answer.id);
+  }
+
+  private async connect(): Promise<void> {
+    if (this.socket !== undefined || this.isConnecting || this.isLeaving) return;
+    this.isConnecting = true;
+    try {
+      this.resume(await reachMandate(this.options, this.wasConnected));
+      this.wasConnected = true;
+    } catch (error) {
+      this.wasConnected = false;
+      for (const [id, { method }] of this.questions) if (method !== 'report') this.fail(id, (error as Error).message);
+      if (this.questions.size > 0) setTimeout(() => void this.connect(), PATIENCE_MS).unref();
+    } finally {
+      this.isConnecting = false;
+    }
+  }
+
+  private resume(socket: Socket): void {
+    this.socket = socket;
+    onEachLine(socket, (line = '{}') => this.settle(JSON.parse(line) as Rpc));
+    socket.setMaxListeners(0).on('error', () => socket.destroy());
+    socket.on('close', () => {
+      this.socket = undefined;
+      for (const end of this.waits) end();
+      // Without a question, people may have stopped Mandate on purpose.
+      if (this.questions.size > 0) void this.connect();
+    });
+    socket.write(`${JSON.stringify(this.greeting)}\n`);
+    for (const [id, question] of this.questions) this.send(id, question);
+  }
+}

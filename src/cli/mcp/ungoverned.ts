@@ -1,0 +1,58 @@
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { getClientFolder } from '../../files/client-places.ts';
+import { readOptionalText } from '../../files/read-file.ts';
+import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
+import { print } from './report.ts';
+import { readEntries } from './settings-file.ts';
+import type { ServersPlace } from './settings-file.ts';
+
+/** Names the servers that clients still start themselves in a project. */
+export function printUngoverned(project: string): void {
+  const inProject = CLIENT_FORMATS.flatMap(({ files, field }) =>
+    files.map((name) => ({ file: join(project, name), field })),
+  );
+  const lines = [...inProject, ...listUserPlaces(project, process.env)].flatMap((place) => {
+    const names = listNames(place);
+    return names.length === 0 ? [] : [`  ${place.file}: ${names.join(', ')}`];
+  });
+  if (lines.length === 0) return;
+  print('These servers are not behind Mandate:');
+  for (const line of new Set(lines)) print(line);
+  print(
+    "To govern one, move it to the project's settings and wrap again, or start it with: mandate mcp --for 'COMMAND'",
+  );
+}
+
+function listNames(place: ServersPlace): string[] {
+  try {
+    return [...readEntries(place, readOptionalText(place.file))].flatMap(([name, entry]) =>
+      isUngoverned(entry) ? [name] : [],
+    );
+  } catch {
+    // A client cannot read this file either.
+    return [];
+  }
+}
+
+function listUserPlaces(project: string, env: NodeJS.ProcessEnv): ServersPlace[] {
+  const home = env['HOME'] ?? homedir();
+  const claude = join(env['CLAUDE_CONFIG_DIR'] || home, '.claude.json');
+  const applications =
+    process.platform === 'darwin'
+      ? join(home, 'Library', 'Application Support')
+      : env['APPDATA'] || env['XDG_CONFIG_HOME'] || join(home, '.config');
+  return [
+    { file: claude, field: 'mcpServers' },
+    { file: claude, field: 'mcpServers', parents: ['projects', project] },
+    { file: join(getClientFolder('codex', env), 'config.toml'), field: 'mcp_servers' },
+    { file: join(getClientFolder('gemini', env), 'settings.json'), field: 'mcpServers' },
+    ...['opencode.json', 'opencode.jsonc'].map((name) => ({
+      file: join(getClientFolder('opencode', env), name),
+      field: 'mcp',
+    })),
+    { file: join(getClientFolder('copilot', env), 'mcp-config.json'), field: 'mcpServers' },
+    { file: join(getClientFolder('cursor', env), 'mcp.json'), field: 'mcpServers' },
+    { file: join(applications, 'Code', 'User', 'mcp.json'), field: 'servers' },
+  ];
+}

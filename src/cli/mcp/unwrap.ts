@@ -1,0 +1,43 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { dirname, relative } from 'node:path';
+import type { McpEntry } from '../../adapters/shared/mcp.ts';
+import { removeWrappedFile } from '../../config/mcp/wrapped.ts';
+import type { WrappedFile } from '../../config/mcp/wrapped.ts';
+import { readRegularFile } from '../../files/read-file.ts';
+import { CLIENT_FORMATS, startsMandate } from './clients.ts';
+import { attempt, print } from './report.ts';
+import { readEntries, writeEntry } from './settings-file.ts';
+
+/** Restores settings files, and reports each one with its path below `project`, or else its whole path. */
+export function unwrapFiles(files: readonly WrappedFile[], dataFolder: string, project?: string): void {
+  for (const wrapped of files) {
+    const { file, before } = wrapped;
+    const name = project === undefined ? file : relative(project, file);
+    attempt(`${name} was not restored`, () => {
+      if (!existsSync(wrapped.project))
+        throw new Error('its project is gone. If you have moved it, run there: mandate mcp wrap --undo');
+      mkdirSync(dirname(file), { recursive: true });
+      // A deleted file comes back, because Mandate has the only copy of its credentials.
+      writeFileSync(file, existsSync(file) ? unwrap(wrapped, readRegularFile(file)) : Buffer.from(before, 'base64'));
+      removeWrappedFile(dataFolder, wrapped);
+      print(`${name} restored`);
+    });
+  }
+}
+
+/** Returns the original bytes. If the file was edited since, restores only the entries that still start Mandate. */
+export function unwrap({ file, client, entries, before, after }: WrappedFile, current: Buffer): Buffer {
+  if (current.toString('base64') === after) return Buffer.from(before, 'base64');
+  const place = { file, field: CLIENT_FORMATS.find((format) => format.client === client)?.field ?? '' };
+  const text = current.toString();
+  const own = [...readEntries(place, text)].filter(
+    ([name, entry]) => Object.hasOwn(entries, name) && startsMandate(entry),
+  );
+  if (own.length === 0) return current;
+  return Buffer.from(
+    own.reduce(
+      (rest, [name]) => writeEntry(place, rest, name, (entries[name] ?? undefined) as McpEntry | undefined),
+      text,
+    ),
+  );
+}

@@ -1,0 +1,95 @@
+import { APPROVAL_TOOL } from '../../calls/entrances/mcp.ts';
+import type { Config } from '../../config/config.ts';
+import type { PastToolCall, PastCallsPage, PastCallsQuery } from '../../contract/rules.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { escapeControls } from '../../policy/plain-text.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import { loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { createReplay } from './replay.ts';
+import type { Candidate, ReplayReport } from './replay.ts';
+import { readPastCalls } from '../../rules/view.ts';
+import { getApiAccessRequiringToken } from '../access/api.ts';
+import { withOptionalStore } from '../access/store.ts';
+
+interface ReplayOptions {
+  readonly days: number;
+  /** Default: all agents. */
+  readonly agent: string | undefined;
+  /** Returns undefined for a call that the rules do not reach. */
+  readonly choose: (call: PastToolCall) => Candidate | undefined;
+}
+
+export const MS_PER_DAY = 24 * 3600 * 1000;
+const PAGE = 200;
+
+/** Judges the recorded calls of governed tools and MCP servers again. Reads them over the API or from the database. */
+export async function replayPastCalls(config: Config, { days, agent, choose }: ReplayOptions): Promise<ReplayReport> {
+  const replay = createReplay();
+  const query = { since: new Date(Date.now() - days * MS_PER_DAY).toISOString(), limit: PAGE, ...(agent && { agent }) };
+  let pruned = 0;
+  const readAll = async (read: (query: PastCallsQuery) => Promise<PastCallsPage>): Promise<void> => {
+    let after: string | undefined;
+    do {
+      const { rows, texts, next, ...page } = await read({ ...query, ...(after && { after }) });
+      pruned += page.pruned;
+      for (const call of rows) {
+        // No line can allow it.
+        if (call.tool === APPROVAL_TOOL) continue;
+        const [candidate, text] = [choose(call), texts[call.rulesVersion ?? '']];
+        if (candidate !== undefined)
+          await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
+      }
+      after = next;
+    } while (after !== undefined);
+  };
+  const api = getApiAccessRequiringToken(config);
+  if (api === undefined) await withOptionalStore(config, (store) => readAll((each) => readPastCalls(store, each)));
+  else {
+    const call = (await import('../../client/api-client.ts')).createApiCaller(api);
+    await readAll((each) => call('pastCalls', {}, each));
+  }
+  return replay.report(pruned);
+}
+
+export function explainNoReplay(error: unknown): string {
+  return `the recorded calls of tools were not judged: ${errorMessage(error)}`;
+}
+
+export function replayText({ calls, changes, watched, lacking, pruned }: ReplayReport, days: number): string {
+  const changed = sumCounts(changes);
+  const result = changed === 0 ? 'no verdict would change' : `${countText(changed, 'verdict')} would change`;
+  const lines = [
+    `Of ${countText(calls, 'recorded call')} of tools in ${countText(days, 'day')}, ${result}.`,
+    ...changes.flatMap(({ count, before, verdict, rule, ruleBefore, example }) => {
+      const cause = rule === ruleBefore ? nameRule(rule) : `now ${nameRule(rule)}, before ${nameRule(ruleBefore)}`;
+      return formatGroup(count, `${before} → ${verdict}: ${cause}`, example);
+    }),
+    ...lacking.flatMap(({ count, fact }) => formatGroup(count, `not judged: recorded without ${fact}`)),
+    ...(pruned === 0 ? [] : formatGroup(pruned, 'more not judged: pruned')),
+  ];
+  if (watched.length > 0) {
+    const [allowed, denied, asked] = ['allow', 'deny', 'ask'].map((each) =>
+      sumCounts(watched.filter(({ verdict }) => verdict === each)),
+    );
+    lines.push(
+      '',
+      `Of ${countText(sumCounts(watched), 'watched call')}, the rules would allow ${allowed}, deny ${denied}, and ask about ${asked}.`,
+      ...watched.flatMap(({ count, verdict, rule, because, example }) =>
+        verdict === 'allow' ? [] : formatGroup(count, `${verdict}: ${rule && `rule ${rule}: `}${because}`, example),
+      ),
+    );
+  }
+  return lines.map(escapeControls).join('\n');
+}
+
+function formatGroup(count: number, text: string, example?: string): string[] {
+  return [`${String(count).padStart(5)} ${text}`, ...(example === undefined ? [] : [`      such as ${example}`])];
+}
+
+function nameRule(rule: string): string {
+  return rule === '' ? 'no line' : `rule ${rule}`;
+}
+
+function sumCounts(groups: readonly { readonly count: number }[]): number {
+  return groups.reduce((sum, { count }) => sum + count, 0);
+}

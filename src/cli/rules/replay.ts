@@ -1,0 +1,155 @@
+import { summarizeCall } from '../../activities/kinds/tool-call.ts';
+import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
+import type { Ruling } from '../../calls/ruling.ts';
+import type { PastToolCall } from '../../contract/rules.ts';
+import { toBudgetKey } from '../../judge/budget-name.ts';
+import { evaluateCondition } from '../../judge/conditions.ts';
+import { citeLine, citeWithNumber, findMissingFact, measureBudget, namesTool } from '../../judge/rule-line.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import type { Permission } from '../../judge/rules.ts';
+import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+
+/** The rules by which a recorded call is judged again. */
+export interface Candidate {
+  readonly loaded: LoadedRules;
+  /** The rules that add their restrictions to those of an MCP server's project. */
+  readonly applied?: LoadedRules | undefined;
+}
+
+/** Calls with the same result by the same line. */
+interface Group {
+  readonly count: number;
+  readonly verdict: Permission;
+  /** Empty if no line matches. */
+  readonly rule: string;
+  readonly example: string;
+}
+
+/** What other rules would have done with the recorded calls of governed tools and MCP servers. */
+export interface ReplayReport {
+  readonly calls: number;
+  readonly changes: readonly (Group & { readonly before: Permission; readonly ruleBefore: string })[];
+  /** The verdicts of watched calls, changed or not. */
+  readonly watched: readonly (Group & { readonly because: string })[];
+  /** The calls that cannot be judged without a fact which no line read at their time. */
+  readonly lacking: readonly { readonly count: number; readonly fact: string }[];
+  /** The further calls that retention has removed. */
+  readonly pruned: number;
+}
+
+/** Compares the verdicts of recorded calls with those of other rules. Give it the calls in the order of their time. */
+export interface Replay {
+  /** `recorded` are the rules that have judged the call, if they are known. */
+  add(call: PastToolCall, recorded: LoadedRules | undefined, candidate: Candidate): Promise<void>;
+  report(pruned: number): ReplayReport;
+}
+
+type Verdict = Pick<Ruling, 'verdict' | 'rule' | 'line' | 'because' | 'budget'>;
+
+export function createReplay(): Replay {
+  // Both sides spend budgets in the same way, so that only a change of a budget changes verdicts.
+  const [spendBefore, spendAfter] = [createBudgets(), createBudgets()];
+  const changes = new Counter<Omit<ReplayReport['changes'][number], 'count'>>();
+  const watched = new Counter<Omit<ReplayReport['watched'][number], 'count'>>();
+  const lacking = new Counter<{ readonly fact: string }>();
+  let calls = 0;
+  return {
+    async add(call, recorded, candidate) {
+      calls += 1;
+      const [was, is] = await judgeBoth(call, recorded, candidate);
+      const fact = findNewFact(call, is, recorded, candidate.loaded);
+      if (fact !== undefined) return lacking.add([fact], () => ({ fact }));
+      const [before, after] = [spendBefore(call, was), spendAfter(call, is)];
+      const [rule, ruleBefore] = [citeWithNumber(after), citeWithNumber(before)];
+      const describe = (): Omit<Group, 'count'> => ({
+        verdict: after.verdict,
+        rule,
+        example: summarizeCall(call.tool, call.input),
+      });
+      if (before.verdict !== after.verdict)
+        changes.add([before.verdict, ruleBefore, after.verdict, rule], () => ({
+          before: before.verdict,
+          ruleBefore,
+          ...describe(),
+        }));
+      if (call.isWatched) watched.add([after.verdict, rule], () => ({ ...describe(), because: after.because }));
+    },
+    report: (pruned) => ({ calls, changes: changes.list(), watched: watched.list(), lacking: lacking.list(), pruned }),
+  };
+}
+
+/** Returns the recorded verdict and that of the candidate. */
+async function judgeBoth(
+  call: PastToolCall,
+  recorded: LoadedRules | undefined,
+  { loaded, applied }: Candidate,
+): Promise<[Verdict, Verdict]> {
+  const { verdict, rule, line, serverTool, input } = call;
+  const was = { verdict, rule, line, because: '', budget: findRecordedBudget(call, recorded) };
+  if (serverTool === undefined) {
+    const judgement = judgeTool(call, loaded);
+    return [was, { ...judgement, verdict: judgement.verdict === 'unmatched' ? 'ask' : judgement.verdict }];
+  }
+  // Built-in rules also read the checkout, which has changed since.
+  if (applied === undefined && loaded.faults === undefined && loaded.version === call.rulesVersion) return [was, was];
+  const session = { folder: call.folder, loadRules: async () => loaded, loadAppliedRules: async () => applied };
+  return [was, await createServerToolEntrance(session, serverTool, input).judge(input)];
+}
+
+function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUse | undefined {
+  const line = recorded?.rules.lines.find((each) => each.line === call.line && citeLine(each).rule === call.rule);
+  const use = line?.budget && measureBudget(line, line.budget, call, evaluateCondition);
+  return typeof use === 'string' ? undefined : use;
+}
+
+/** Returns a fact that the call lacks, that its verdict depends on, and that its program had no reason to send. */
+function findNewFact(
+  call: PastToolCall,
+  decided: Verdict,
+  recorded: LoadedRules | undefined,
+  { rules }: LoadedRules,
+): string | undefined {
+  if (call.serverTool !== undefined) return undefined;
+  const known = (recorded ? listFacts(recorded.rules, call.tool) : []).map((path) => `context.${path.join('.')}.`);
+  const fails = (expression: string | undefined): boolean =>
+    expression !== undefined && !evaluateCondition(expression, call.input, call.context).ok;
+  for (const line of rules.lines) {
+    if (line.facts === undefined || (line.line ?? 0) > (decided.line ?? Infinity)) continue;
+    const fact = namesTool(line, call.tool) ? findMissingFact(line, call) : undefined;
+    if (fact === undefined || known.some((each) => each.startsWith(`${fact}.`))) continue;
+    if (fails(line.when) || (line.line === decided.line && fails(line.budget?.sum))) return fact;
+  }
+  return undefined;
+}
+
+/** Returns a function that makes an allowed call ask once the calls before it have spent its budget. */
+function createBudgets(): (call: PastToolCall, verdict: Verdict) => Verdict {
+  const budgets = new Map<string, { readonly timeMs: number; readonly amount: number }[]>();
+  return ({ agent, time }, judged) => {
+    const { verdict, budget } = judged;
+    if (verdict !== 'allow' || budget === undefined) return judged;
+    const [key, timeMs] = [`${agent} ${toBudgetKey(budget.name)}`, Date.parse(time)];
+    const uses = (budgets.get(key) ?? []).filter((use) => use.timeMs > timeMs - budget.seconds * 1_000);
+    if (uses.reduce((sum, { amount }) => sum + amount, budget.amount) > budget.max)
+      return { ...judged, verdict: 'ask', because: `the budget of ${budget.text} is spent` };
+    budgets.set(key, [...uses, { timeMs, amount: budget.amount }]);
+    return judged;
+  };
+}
+
+/** Counts by key, and keeps the first value of each. */
+class Counter<Value extends object> {
+  private readonly groups = new Map<string, Value & { count: number }>();
+
+  add(parts: readonly string[], createValue: () => Value): void {
+    const key = JSON.stringify(parts);
+    const group = this.groups.get(key) ?? { count: 0, ...createValue() };
+    group.count += 1;
+    this.groups.set(key, group);
+  }
+
+  list(): (Value & { count: number })[] {
+    return [...this.groups.values()].sort((a, b) => b.count - a.count);
+  }
+}

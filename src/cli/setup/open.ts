@@ -1,0 +1,54 @@
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { isNoServerConfigured, readConfig } from '../../config/config.ts';
+import type { Config } from '../../config/config.ts';
+import { withStore } from '../access/store.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { findTeamServer } from '../agent/team-server.ts';
+import { CommandError } from '../errors.ts';
+import { printAnswer, printToStderr } from '../output.ts';
+import { findRunningPageServer } from './running-server.ts';
+import { createPageLink } from './serve.ts';
+import type { RunningPage } from './serve.ts';
+import { startDetached } from './start-detached.ts';
+
+export function addOpenCommand(program: Command): void {
+  program
+    .command('open')
+    .description('open the page in your browser, signed in')
+    .option('--json', 'print one JSON document, and start no browser: {page, signIn}')
+    .addHelpText('after', '\nStarts Mandate in the background if it is not running.\n\nExample:\n  mandate open')
+    .action(openPage);
+}
+
+async function openPage({ json = false }: { json?: boolean }): Promise<void> {
+  const shown = await findPage(readConfig(process.env));
+  const link = shown.signIn?.replace('#', '?now#') ?? shown.page;
+  printAnswer(json, shown, () => link);
+  if (json) return;
+  const { default: open } = await import('open');
+  // The printed link serves a machine without a browser.
+  (await open(link).catch(() => undefined))?.on('error', () => undefined);
+  printToStderr(
+    shown.signIn === undefined
+      ? 'Sign in there with your personal token or your single sign-on.'
+      : 'If no browser opens, paste this link into one. It works once, for ten minutes.',
+  );
+}
+
+async function findPage(config: Config): Promise<RunningPage['shown']> {
+  const { dataFolder } = config;
+  if (config.url !== undefined) return { page: config.url };
+  const running = await findRunningPageServer(dataFolder);
+  if (running !== undefined) return withStore((store) => createPageLink(running.page, config, store));
+  const remote = isNoServerConfigured(process.env) ? findTeamServer(join(dataFolder, HOOK_FOLDER)) : config.page;
+  if (remote?.url !== undefined) return { page: remote.url };
+  if (!isNoServerConfigured(process.env)) {
+    throw new CommandError('NoServer', 'The address of the page is not known.', {
+      hint: 'Set MANDATE_URL to it, or start the page with: mandate serve',
+    });
+  }
+  printToStderr('Starting Mandate in the background. Stop it with: mandate dev --stop');
+  await startDetached(config, { ...process.env, MANDATE_STARTED_IN: process.cwd() });
+  return findPage(config);
+}

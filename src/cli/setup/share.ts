@@ -1,0 +1,88 @@
+import { randomUUID } from 'node:crypto';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { formatAddress, parseAddress } from '../../config/address.ts';
+import type { Config } from '../../config/config.ts';
+import { prepareDataFolder } from '../../config/data-folder.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { isProcessAlive } from '../../dev/is-alive.ts';
+import { findOuterHost, readSharing, readSharingState, saveSharing, saveSharingState } from '../../dev/sharing.ts';
+import type { Sharing } from '../../dev/sharing.ts';
+import { quoteInvalidValue } from '../../policy/plain-text.ts';
+import type { Listener, PageServer } from '../../server/server.ts';
+import { CommandError, usageError } from '../errors.ts';
+import { printToStderr } from '../output.ts';
+
+export const DEFAULT_LISTEN = '0.0.0.0:8320';
+
+export const TLS_ADVICE =
+  'This address has no encryption, so use it only in a network that you trust. Other networks need TLS: put a proxy or a tunnel in front, and set page.url.';
+
+const FOLLOW_EVERY_MS = 1_000;
+const POLL_MS = 50;
+const FOLLOWED_WITHIN_MS = 60_000;
+
+/** Stores the choice of `--listen` or `--no-listen` for the running server and all later ones. */
+export async function chooseSharing({ dataFolder }: Config, listen: string | boolean): Promise<void> {
+  if (listen === false) return saveSharing(dataFolder, undefined);
+  const address = parseAddress(listen === true ? DEFAULT_LISTEN : listen);
+  if (address === undefined) {
+    const message = `--listen ${quoteInvalidValue(String(listen))} is invalid: use HOST:PORT, such as ${DEFAULT_LISTEN}.`;
+    throw usageError(message, { field: 'listen' });
+  }
+  await prepareDataFolder(dataFolder, printToStderr);
+  saveSharing(dataFolder, { ...address, id: randomUUID() });
+}
+
+/** Waits until a server has followed the choice. If it cannot listen, takes the choice back and throws. */
+export async function requireSharing({ dataFolder }: Config, pid: number): Promise<void> {
+  for (const giveUpAt = Date.now() + FOLLOWED_WITHIN_MS; isProcessAlive(pid) && Date.now() < giveUpAt;) {
+    const state = readSharingState(dataFolder, pid);
+    if (state?.id === readSharing(dataFolder)?.id) {
+      if (state?.error === undefined) return;
+      saveSharing(dataFolder, undefined);
+      throw new CommandError('Failed', state.error, { hint: 'Choose another address: mandate dev --listen HOST:PORT' });
+    }
+    await sleep(POLL_MS);
+  }
+  throw new CommandError('Failed', `The running Mandate (process ${pid}) has not changed its address.`, {
+    hint: 'Restart it: mandate dev --stop && mandate dev --detach',
+  });
+}
+
+/** Serves other machines while people want it. Returns a function that ends this. */
+export async function followSharing(dataFolder: string, server: PageServer): Promise<() => Promise<void>> {
+  const { createHttpUrl } = await import('../../server/server.ts');
+  const { runInBackground } = await import('../../worker/role-worker.ts');
+  let current: { readonly id: string; readonly listener: Listener } | undefined;
+  const stop = async (): Promise<void> => {
+    await current?.listener.close();
+    current = undefined;
+  };
+  const open = async (wanted: Sharing): Promise<{ url: string } | { error: string }> => {
+    const { id, host, port } = wanted;
+    try {
+      if (current?.id !== id) await stop();
+      current ??= { id, listener: await server.share(host, port) };
+    } catch (error) {
+      const isTaken = (error as NodeJS.ErrnoException).code === 'EADDRINUSE';
+      const why = isTaken ? 'another process uses the port' : errorMessage(error);
+      return { error: `Mandate cannot listen on ${formatAddress(wanted)}: ${why}.` };
+    }
+    // Colleagues' bookmarks must outlast a restart.
+    if (port === 0) saveSharing(dataFolder, { ...wanted, port: current.listener.port });
+    return { url: createHttpUrl(findOuterHost(host), current.listener.port) };
+  };
+  const follow = async (): Promise<void> => {
+    const wanted = readSharing(dataFolder);
+    if (wanted === undefined) await stop();
+    const state = wanted && { id: wanted.id, pid: process.pid, ...(await open(wanted)) };
+    if (JSON.stringify(state) !== JSON.stringify(readSharingState(dataFolder, process.pid)))
+      saveSharingState(dataFolder, state);
+  };
+  await follow();
+  const following = runInBackground(follow, () => undefined, FOLLOW_EVERY_MS);
+  return async () => {
+    await following.stop();
+    await stop();
+  };
+}

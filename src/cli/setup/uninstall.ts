@@ -1,0 +1,111 @@
+import { existsSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import type { Command } from 'commander';
+import { getCacheFolder } from '../../config/cache-folder.ts';
+import { readConfig } from '../../config/config.ts';
+import { followWrappedFiles } from '../../config/mcp/moved.ts';
+import { CLIENT_IDS } from '../../contract/coding-clients.ts';
+import { saveSharing } from '../../dev/sharing.ts';
+import { containsMandateHook } from '../../judge/hook/folder.ts';
+import { findProjectFolder } from '../../judge/local-context.ts';
+import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
+import { RULES_FILE } from '../../rules/file.ts';
+import { HOOK_FOLDER } from '../agent/hook-server.ts';
+import { hasTeamHook, listHookFiles, readSettings } from '../agent/setup/client-settings.ts';
+import type { SetupFolders } from '../agent/setup/client-settings.ts';
+import { readInstallation } from '../agent/setup/installation.ts';
+import { undoInstallation } from '../agent/setup/undo.ts';
+import { findStartingServerPid } from '../agent/start-in-background.ts';
+import { confirmChanges } from '../confirm.ts';
+import { unwrapFiles } from '../mcp/unwrap.ts';
+import { findRunningPageServer, stopRunningServer } from './running-server.ts';
+
+export function addUninstallCommand(program: Command): void {
+  program
+    .command('uninstall')
+    .description('undo all hooks and wrapped settings, and stop Mandate')
+    .option('--yes', 'do it without asking')
+    .addHelpText(
+      'after',
+      '\nDeletes no data and no rules file, and names what remains.\n\nExample:\n  mandate uninstall',
+    )
+    .action(uninstall);
+}
+
+async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
+  const { dataFolder } = readConfig(process.env);
+  const recorded = readInstallation(dataFolder).projects;
+  // The record is gone if the data folder was deleted, and lacks a project that was renamed.
+  const projects = [...new Set([...recorded, findProjectFolder(process.cwd())])].map((project): SetupFolders => ({
+    project,
+    home: homedir(),
+    dataFolder,
+    isShared: hasTeamHook(project),
+  }));
+  const hooks = listFilesWithHooks(projects);
+  const wrapped = followWrappedFiles(
+    dataFolder,
+    projects.map(({ project }) => project),
+  );
+  const isRunning =
+    (await findRunningPageServer(dataFolder)) !== undefined ||
+    findStartingServerPid(join(dataFolder, HOOK_FOLDER)) !== undefined;
+  const steps = [
+    ...hooks.map((file) => ['remove the hook', file] as const),
+    ...wrapped.map(({ file }) => ['unwrap MCP servers', file] as const),
+    ...(isRunning ? [['stop Mandate', 'working tasks are interrupted'] as const] : []),
+  ];
+  if (steps.length === 0) print('Nothing to undo: Mandate is not running, and has no hooks or wrapped settings here.');
+  else {
+    printRows(steps);
+    if (!yes && !(await confirmChanges('Uninstall?'))) return;
+    // Settings come first, because a hook or a wrapped server would start Mandate again.
+    for (const folders of projects) undoInstallation(folders, { isLeaving: true });
+    unwrapFiles(wrapped, dataFolder);
+    if (await stopRunningServer(dataFolder)) print('Mandate is stopped.');
+  }
+  saveSharing(dataFolder, undefined);
+  const lost = recorded.filter((project) => !existsSync(project));
+  printRemains(dataFolder, projects, lost);
+}
+
+function listFilesWithHooks(projects: readonly SetupFolders[]): string[] {
+  const files = projects.flatMap((folders) => CLIENT_IDS.flatMap((client) => listHookFiles(client, folders)));
+  return [...new Set(files.map(({ file }) => file))].filter(hasHook);
+}
+
+function hasHook(file: string): boolean {
+  try {
+    return containsMandateHook(readSettings(file) ?? '');
+  } catch {
+    // Undoing reports a file that cannot be read.
+    return false;
+  }
+}
+
+function printRemains(dataFolder: string, projects: readonly SetupFolders[], lost: readonly string[]): void {
+  const places = [
+    ['data: ledger, requests, tasks', dataFolder] as const,
+    ['cache: Temporal, tools of tasks', getCacheFolder(process.env)] as const,
+    ...projects.map(({ project }) => ['rules', join(project, RULES_FILE)] as const),
+  ];
+  const hooks = listFilesWithHooks(projects);
+  print('\nThis remains:');
+  printRows([
+    ...hooks.map((file) => ['hook', file] as const),
+    ...places.filter(([, place]) => existsSync(place)),
+    ['the program', 'remove it with: npm uninstall --global mandate'],
+  ]);
+  if (hooks.length > 0) print('Without the data folder, these hooks deny every call. Edit their files first.');
+  for (const project of lost) print(`${project} was not found. If it has moved, run there: mandate uninstall`);
+}
+
+function printRows(rows: readonly (readonly [string, string])[]): void {
+  const lines = formatTwoColumns(rows.map(([label, text]) => [`  ${label}`, escapeControls(text)]));
+  process.stdout.write(`${lines}\n`);
+}
+
+function print(text: string): void {
+  process.stdout.write(`${text.split('\n').map(escapeControls).join('\n')}\n`);
+}

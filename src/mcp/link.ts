@@ -1,0 +1,33 @@
+import type { Packet } from './message.ts';
+
+/** Why a request has no answer. */
+export interface NoAnswer {
+  /** Completes the sentence "The MCP server NAME …". */
+  readonly why: string;
+  /** False only if the server has certainly not executed the request. */
+  readonly isSent: boolean;
+  /** Set if another attempt would not help. */
+  readonly isFinal?: true;
+  /** Set if a remote server no longer knows the session. */
+  readonly isExpired?: true;
+}
+
+/** One process of a local server, or one session with a remote one. */
+export interface ServerLink {
+  /** `schema` is the input schema of the tool that the message calls. */
+  send(packet: Packet, schema?: unknown): void;
+  close(): Promise<void>;
+}
+
+export interface LinkEvents {
+  /** `about` is the id of the request on whose stream the message has arrived. */
+  onPacket(packet: Packet, about?: unknown): void;
+  /** Without an id, all open requests have failed. */
+  onFailure(failure: NoAnswer, id?: unknown): void;
+  /** The link takes no more messages. */
+  onEnd(failure: NoAnswer): void;
+  /** Receives what the server prints beside its messages. */
+  onOutput(text: string): void;
+}
+
+export const TOO_LARGE: NoAnswer = { why: 'has sent a message larger than 64 MB', isSent: true, isFinal: true };

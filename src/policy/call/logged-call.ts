@@ -1,0 +1,36 @@
+import type { JsonObject } from '../../contract/json.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
+
+/** A call of a framework or an MCP client, with the first verdict of the lines. Budgets and approval rules follow it. */
+export interface LoggedCall {
+  readonly id: string;
+  readonly time: string;
+  readonly agent: string;
+  /** Missing for denied and watched calls. */
+  readonly requestId?: string | undefined;
+  readonly session: string;
+  readonly tool: string;
+  readonly input: JsonObject;
+  readonly context?: JsonObject | undefined;
+  /** Empty unless a project's rules have judged the call. */
+  readonly folder: string;
+  readonly serverTool?: ServerTool | undefined;
+  readonly followsApplied?: true | undefined;
+  readonly verdict: 'allow' | 'ask' | 'deny';
+  readonly rule: string;
+  readonly line?: number | undefined;
+  readonly rulesVersion?: string | undefined;
+  readonly isWatched: boolean;
+}
+
+/** The facts by which an action was judged. They stay out of its state, of which Temporal gets a copy. */
+export interface ActionFacts {
+  readonly requestId: string;
+  readonly time: string;
+  readonly context: JsonObject;
+  /** The paths that the lines of the tool read, such as `order.status`. */
+  readonly read: readonly string[];
+}
+
+/** What is stored beside the state of an action. */
+export type CallRecord = { readonly call: LoggedCall } | { readonly facts: ActionFacts };

@@ -1,0 +1,52 @@
+import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+
+/** Unknown outcomes with the same agent, tool and error, which a person can settle together. */
+export interface UnknownGroup {
+  readonly agent: string;
+  /** The tool, or the kind of another action. */
+  readonly tool: string;
+  /** `…` stands for ids, dates and amounts that differ. */
+  readonly error: string;
+  readonly ids: readonly string[];
+  /** The first start, if it is known. */
+  readonly since?: string | undefined;
+  readonly advice?: string | undefined;
+}
+
+const OVERDUE = 'The agent did not report the outcome within';
+
+export function describeOverdue(timeoutSeconds: number): string {
+  return `${OVERDUE} ${timeoutSeconds} seconds.`;
+}
+
+/** Returns the option that would have avoided the unknown outcome of a call. */
+export function adviseOnUnknown(error: string, isFromMcp: boolean): string | undefined {
+  if (error.startsWith('The database was restored')) return undefined;
+  const reversible = 'If the tool can be undone, add "irreversible: false" to its line.';
+  if (isFromMcp) return error.startsWith(OVERDUE) ? undefined : reversible;
+  return error.startsWith(OVERDUE)
+    ? 'If the tool needs longer, raise the option timeoutSeconds of govern. The option lookUp finds lost results.'
+    : `If this error proves that nothing happened, accept it in the option nothingHappened of govern. ${reversible}`;
+}
+
+/** Groups the unknown outcomes that block no agent, the largest group first. */
+export function groupUnknowns(rows: readonly DispatchOutcome[]): UnknownGroup[] {
+  const groups = new Map<string, UnknownGroup & { ids: string[] }>();
+  for (const { draftId, agent, kind, tool = kind, error = '', startedAt, advice, blockedAt } of rows) {
+    if (blockedAt !== undefined) continue;
+    const pattern = maskValues(error);
+    const key = JSON.stringify([agent, tool, pattern]);
+    const group = groups.get(key) ?? { agent, tool, error, ids: [], advice };
+    group.ids.push(draftId);
+    const [since] = [group.since, startedAt].filter((time) => time !== undefined).sort();
+    groups.set(key, { ...group, since, error: group.error === error ? error : pattern });
+  }
+  return [...groups.values()].sort((one, other) => other.ids.length - one.ids.length);
+}
+
+/** Keeps what may be the status of an HTTP answer, because 400 and 504 need different settlements. */
+function maskValues(error: string): string {
+  return error.replaceAll(/[\w#]+(?:[-.:/]\w+)*/g, (word) =>
+    /\d/.test(word) && !/^[45]\d\d$/.test(word) ? '…' : word,
+  );
+}

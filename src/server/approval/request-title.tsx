@@ -1,0 +1,55 @@
+import type { InboxItem } from '../../contract/approval/request.ts';
+import type { Json, JsonObject } from '../../contract/json.ts';
+import { truncate } from '../../contract/text.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { redactSecretsIn } from '../../policy/secrets.ts';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { summarizeRequest } from './request-summary.ts';
+
+/** Shows what is at stake: a title, a command, or a tool with its arguments on one line. `title` is for other actions. */
+export function RequestTitle({ item, title }: { item: InboxItem; title?: string }): Html {
+  const call = readCodingAgentCall(item);
+  const sentence = call === undefined && title !== undefined ? title : summarizeRequest(item).sentence;
+  const { tool, input = {}, command, isFromHook } = call ?? {};
+  if (tool !== undefined && (sentence === tool || sentence.startsWith(`${tool}(`)))
+    return <CallLine tool={tool} input={input} />;
+  if (isFromHook !== true || item.context['isTitled'] === true)
+    return <span class="title-text">{escapeMisleadingCharacters(sentence)}</span>;
+  const Title = command === undefined ? 'span' : 'code';
+  return <Title class="title-text">{escapeNonAscii(sentence)}</Title>;
+}
+
+const MAX_ARGUMENTS = 6;
+const MAX_VALUE = 60;
+
+export function CallLine({ tool, input }: { tool: string; input: JsonObject }): Html {
+  const values = Object.entries(redactSecretsIn(input)).toSorted(([, a], [, b]) => rankValue(a) - rankValue(b));
+  return (
+    <span class="title-call">
+      <b>{escapeNonAscii(tool.replace(/^mcp__(.+?)__/, '$1/'))}</b>{' '}
+      <span class="arguments">
+        {values.slice(0, MAX_ARGUMENTS).map(([name, value]) => (
+          <>
+            <span>
+              {escapeMisleadingCharacters(shortenValue(name))} <b>{escapeMisleadingCharacters(shortenValue(value))}</b>
+            </span>{' '}
+          </>
+        ))}
+        {values.length > MAX_ARGUMENTS && '…'}
+      </span>
+    </span>
+  );
+}
+
+/** A narrow screen cuts the line off, so amounts come first and long texts last. */
+function rankValue(value: Json): number {
+  if (typeof value === 'number') return 0;
+  return JSON.stringify(value).length <= MAX_VALUE / 2 ? 1 : 2;
+}
+
+function shortenValue(value: Json): string {
+  const text =
+    typeof value === 'string' && value.trim() !== '' ? value.replaceAll(/\r?\n/g, ' ↵ ') : JSON.stringify(value);
+  return text.length > MAX_VALUE ? `${truncate(text, MAX_VALUE - 1)}…` : text;
+}

@@ -1,0 +1,88 @@
+import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import type { InboxItem } from '../../contract/approval/request.ts';
+import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
+import type { Clock } from '../frame/clock.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import { Icon } from '../frame/icon.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { ResultBadge, ResultIcon } from '../frame/result.tsx';
+import { Deadline, isDueSoon } from './deadline.tsx';
+import { countMissingApprovals, getRequestIcon, isIrreversible, requestPath } from './request-summary.ts';
+import { RequestTitle } from './request-title.tsx';
+
+const ON_TIMEOUT: Readonly<Record<string, string>> = {
+  approve: 'Approves on timeout',
+  suspend: 'Stays open',
+  cancelRun: 'Timeout ends run',
+};
+
+interface RowProps {
+  readonly row: InboxRow;
+  readonly item: InboxItem;
+  readonly pipeline: string | undefined;
+  readonly clock: Clock;
+}
+
+/** Shows an open request in a list. */
+export function RequestRow({ row, item, pipeline, clock }: RowProps): Html {
+  const { requestId, priority, warning, createdAt, deadline, waitsUntil } = row;
+  const onTimeout = ON_TIMEOUT[row.onTimeout === 'cancelRun' && row.runId === undefined ? 'reject' : row.onTimeout];
+  return (
+    <li class="row request-row">
+      <Icon name={getRequestIcon(item)} />
+      <p class="row-title">
+        <a href={requestPath(requestId)}>
+          <RequestTitle item={item} title={row.summary ?? row.title} />
+        </a>
+      </p>
+      <p class="row-notes small">
+        <Origin row={row} pipeline={pipeline} /> {priority === 'P0' && <span class="badge badge-final">Critical</span>}{' '}
+        {warning !== undefined && <ResultBadge kind="unknown">Warning</ResultBadge>}{' '}
+        {isIrreversible(row) && <span class="badge">Cannot be undone</span>}{' '}
+        {onTimeout !== undefined && <span class="badge">{onTimeout}</span>} <ApprovalProgress row={row} />{' '}
+        {isDueSoon(waitsUntil ?? deadline, clock) && <Deadline deadline={waitsUntil ?? deadline} clock={clock} />}
+      </p>
+      <Age since={createdAt} clock={clock} />
+    </li>
+  );
+}
+
+type Source = Pick<InboxRow, 'project' | 'repository' | 'agent'> & { readonly requester?: string };
+
+/** Shows the project and the agent. A pipeline and a requester stand in for them. */
+export function Origin({ row, pipeline }: { row: Source; pipeline?: string | undefined }): Html {
+  const { repository, project = repository ?? pipeline, agent, requester = '' } = row;
+  const who = agent === undefined ? requester : displayNameOfAgent(agent);
+  return (
+    <span class="origin">
+      {project !== undefined && project !== who && (
+        <>
+          <b>{escapeMisleadingCharacters(project)}</b> ·{' '}
+        </>
+      )}
+      {escapeMisleadingCharacters(who)}
+    </span>
+  );
+}
+
+export function Age({ since, clock }: { since: string; clock: Clock }): Html {
+  return (
+    <time class="age" datetime={since} title={clock.formatDateTime(since)}>
+      {clock.formatAge(since)}
+    </time>
+  );
+}
+
+function ApprovalProgress({ row: { votes, needs } }: { row: InboxRow }): Html {
+  const approvals = votes.filter(({ verdict }) => verdict === 'approve').length;
+  const total = approvals + countMissingApprovals(needs);
+  if (total < 2) return <></>;
+  return (
+    <span class="votes">
+      {Array.from({ length: Math.min(total, 5) }, (_, index) =>
+        index < approvals ? <ResultIcon kind="done" /> : <Icon name="open" />,
+      )}{' '}
+      {approvals} of {total}
+    </span>
+  );
+}

@@ -1,0 +1,101 @@
+// Diffs: the filter of their files, and comments on lines, which "Request changes" sends to the agent.
+
+for (const filter of document.querySelectorAll('[data-file-filter]')) {
+  filter.hidden = false;
+  filter.addEventListener('input', () => {
+    const wanted = filter.value.trim().toLowerCase();
+    for (const each of filter.closest('.changes').querySelectorAll('li[data-path]'))
+      each.hidden = !each.dataset.path.toLowerCase().includes(wanted);
+  });
+}
+
+for (const link of document.querySelectorAll('.file-list a[href^="#"]'))
+  link.addEventListener('click', () => document.querySelector(`${link.hash} > details`)?.setAttribute('open', ''));
+
+for (const button of document.querySelectorAll('[data-copy]')) {
+  button.hidden = !navigator.clipboard;
+  button.addEventListener('click', async () => {
+    await navigator.clipboard.writeText(button.dataset.copy);
+    button.textContent = 'Copied';
+  });
+}
+
+// The request and the pages of its long files share their comments, which also outlast a reload.
+const reviewed = document.querySelector('[data-comments]');
+const commentsKey = `comments ${reviewed?.dataset.comments}`;
+const lineComments = new Map(reviewed ? JSON.parse(sessionStorage.getItem(commentsKey) ?? '[]') : []);
+
+/** Returns the place of a line as the agent reads it, such as `src/cart.js:14`. */
+function placeOf(row) {
+  const { path } = row.closest('[data-path]').dataset;
+  return `${path}:${row.dataset.line}${row.matches('del') ? ' (removed line)' : ''}`;
+}
+
+function openComment(row) {
+  if (row.nextElementSibling?.matches('.line-comment')) return row.nextElementSibling.firstChild;
+  const place = placeOf(row);
+  const [box, field] = [document.createElement('span'), document.createElement('textarea')];
+  box.className = 'line-comment';
+  Object.assign(field, { rows: 2, maxLength: 2_000, placeholder: 'Comment for “Request changes”' });
+  field.ariaLabel = `Comment on ${place}`;
+  field.value = lineComments.get(place) ?? '';
+  field.addEventListener('input', () => {
+    if (field.value.trim() === '') lineComments.delete(place);
+    else lineComments.set(place, field.value.trim());
+    sessionStorage.setItem(commentsKey, JSON.stringify([...lineComments]));
+    showComments();
+  });
+  // On a phone, the fixed buttons may cover it.
+  field.addEventListener('focus', () => box.scrollIntoView({ block: 'nearest' }));
+  field.addEventListener('keydown', ({ key }) => key === 'Escape' && focusRow(row));
+  // Later, so that the lines do not move under the press that took the focus.
+  field.addEventListener('blur', () =>
+    setTimeout(() => field.value.trim() === '' && document.activeElement !== field && box.remove(), 300),
+  );
+  box.append(field);
+  row.after(box);
+  return field;
+}
+
+function focusRow(row) {
+  row.tabIndex = -1;
+  row.focus();
+}
+
+function showComments() {
+  const sheet = document.querySelector('#changes');
+  if (!sheet) return;
+  const texts = [...lineComments].map(([place, text]) => `${place}: ${text}`);
+  sheet.elements.comments.value = texts.join('\n\n');
+  sheet.elements.changes.required = texts.length === 0;
+  const items = texts.map((textContent) => Object.assign(document.createElement('li'), { textContent }));
+  sheet.querySelector('.comment-list').replaceChildren(...items);
+  document.querySelector('[data-comment-count]').textContent = texts.length === 0 ? '' : ` (${texts.length})`;
+  document.querySelector('.unsent-comments').hidden = texts.length === 0;
+}
+
+for (const diff of reviewed?.querySelectorAll('[data-path] .diff:has([data-line])') ?? []) {
+  const rows = [...diff.querySelectorAll('[data-line]')];
+  diff.classList.add('takes-comments');
+  diff.tabIndex = 0;
+  for (const row of lineComments.size === 0 ? [] : rows) if (lineComments.has(placeOf(row))) openComment(row);
+  diff.addEventListener('click', ({ target }) => {
+    const row = target.closest('[data-line]');
+    // Selecting text also ends with a click.
+    if (row && getSelection().isCollapsed) openComment(row).focus();
+  });
+  diff.addEventListener('keydown', (event) => {
+    const { target, key } = event;
+    if (target.matches('textarea')) return;
+    const next = rows[rows.indexOf(target) + { ArrowDown: 1, ArrowUp: -1 }[key]];
+    if (next) focusRow(next);
+    else if (key === 'Enter') openComment(target === diff ? rows[0] : target).focus();
+    else return;
+    event.preventDefault();
+  });
+}
+
+if (reviewed) {
+  for (const hint of document.querySelectorAll('.comment-hint')) hint.hidden = false;
+  showComments();
+}

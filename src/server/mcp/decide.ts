@@ -1,0 +1,72 @@
+import { summarizeIssues } from '../../contract/issues.ts';
+import { JsonObject } from '../../contract/json.ts';
+import { CHECK_REQUEST, identifyClient, REQUEST_APPROVAL } from '../../contract/mcp.ts';
+import { errorMessage } from '../../contract/text.ts';
+import { isToolDenied } from '../../judge/tool-rules.ts';
+import type { AskedCall, RelayGate, RelayStep } from '../../mcp/gate.ts';
+import { NOT_SENT, refuse } from '../../mcp/results.ts';
+import { nameCheckTool, recordRun } from './governed.ts';
+import { checkRequest, requestApproval } from './own-tools.ts';
+import { admitReading, NotRead, passBreaker, recordReading } from './reading.ts';
+import { decideServerTool } from './server-tools.ts';
+import type { Exchange, McpSession } from './session.ts';
+
+/** Returns Mandate's side of a session, for its relay. */
+export function createRelayGate(session: McpSession): RelayGate {
+  const { shared, target } = session;
+  const findAgent = (client: string | undefined): string => session.agent ?? identifyClient(client).agent;
+  return {
+    async ask(call, { signal, checkKey }) {
+      const { client, attempt, name } = call;
+      const { patienceSeconds } = identifyClient(client);
+      try {
+        return await decide(call, { session, agent: findAgent(client), attempt, patienceSeconds, signal, checkKey });
+      } catch (error) {
+        if (error instanceof NotRead) return { do: 'answer', result: refuse(error.message) };
+        shared.log({ level: 'ERROR', message: 'an MCP call failed', tool: name, error: errorMessage(error) });
+        return {
+          do: 'answer',
+          result: refuse(`Mandate cannot check this call: ${errorMessage(error).replace(/[.]$/, '')}. ${NOT_SENT}`),
+        };
+      }
+    },
+
+    async admit({ client, method }) {
+      await admitReading(session, findAgent(client));
+      return passBreaker(session, method);
+    },
+
+    endRead: ({ lease, outcome }) => recordReading(session, lease, outcome),
+
+    // The model needs the result even if it cannot be recorded. The outcome then becomes unknown for operators.
+    report: (report) =>
+      recordRun(report, shared).catch((error: unknown) =>
+        shared.log({
+          level: 'ERROR',
+          message: 'the outcome of an MCP call was not recorded',
+          id: report.permit.id,
+          error: errorMessage(error),
+        }),
+      ),
+
+    async listDenied({ names }) {
+      // Calls report an unavailable database.
+      const all = [await session.loadRules(), await session.loadAppliedRules?.().catch(() => undefined)];
+      return names.filter((name) => all.some((loaded) => loaded && isToolDenied(`${target?.name}/${name}`, loaded)));
+    },
+  };
+}
+
+async function decide(call: AskedCall, exchange: Exchange): Promise<RelayStep> {
+  const { target } = exchange.session;
+  const { data: input, error } = JsonObject.safeParse(call.input);
+  if (input === undefined)
+    return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, call.input)}`) };
+  if (call.name === nameCheckTool(exchange)) return checkRequest(input, exchange);
+  if (target !== undefined) return decideServerTool({ ...call, input }, target, exchange);
+  if (call.name === REQUEST_APPROVAL.name) return requestApproval(input, exchange);
+  return {
+    do: 'answer',
+    result: refuse(`This tool does not exist. Use ${REQUEST_APPROVAL.name} or ${CHECK_REQUEST.name}.`),
+  };
+}

@@ -1,0 +1,58 @@
+import type { Socket } from 'node:net';
+import { findProjectFolder } from '../../judge/project.ts';
+import type { Greeting } from '../../mcp/gate.ts';
+import { loadCodingAgentRules } from '../../rules/file.ts';
+import { createAllowedCallCounter } from '../agent-calls/allowed-calls.ts';
+import { createRelayGate } from './decide.ts';
+import { createHttpSessions } from './http.ts';
+import type { HttpSessions } from './http.ts';
+import { OpenCalls } from './open-calls.ts';
+import { servePipe } from './pipes.ts';
+import type { McpOptions, McpShared } from './session.ts';
+
+/** The MCP sessions of this process. */
+export interface McpSessions extends Pick<HttpSessions, 'answer'> {
+  /** Serves a pipe until its socket closes. */
+  serve(socket: Socket, greeting: Greeting): void;
+  /** Ends the sessions over HTTP, after their running calls. Those of pipes go on. */
+  close(): Promise<void>;
+}
+
+export function createMcpSessions(options: McpOptions): McpSessions {
+  const shared: McpShared = {
+    ...options,
+    openCalls: new OpenCalls(options.dataFolder),
+    running: new Set(),
+    breakers: new Map(),
+    allowedCalls: createAllowedCallCounter(options.store),
+  };
+  const http = createHttpSessions(shared);
+  const pipes = new Map<Socket, Promise<void>>();
+  let isEnding = false;
+
+  return {
+    answer: http.answer,
+
+    serve(socket, { session: id, folder, target }) {
+      const project = findProjectFolder(folder);
+      const gate = createRelayGate({
+        shared,
+        id,
+        folder,
+        target,
+        loadRules: async () => loadCodingAgentRules(project),
+      });
+      pipes.set(
+        socket,
+        servePipe(socket, gate, () => isEnding).finally(() => pipes.delete(socket)),
+      );
+    },
+
+    async close() {
+      isEnding = true;
+      for (const socket of pipes.keys()) socket.end().setTimeout(1_000, () => socket.destroy());
+      await Promise.all([...pipes.values(), http.close()]);
+      await shared.allowedCalls.save();
+    },
+  };
+}

@@ -1,0 +1,113 @@
+import type { LedgerEntry } from '../../contract/ledger.ts';
+import { LedgerEntryType } from '../../contract/ledger.ts';
+import { CALL_RESULTS } from '../../store/ledger-search.ts';
+import type { LedgerSearchQuery } from '../../store/ledger-search.ts';
+import type { Store } from '../../store/open.ts';
+import { describeEntry, findTitles } from './entry-sentence.tsx';
+import type { EntryNames } from './entry-sentence.tsx';
+import type { ShownPeriod } from './period.tsx';
+
+/** The search fields of the page. Empty ones match everything. With `technical`, it shows every entry. */
+export type LedgerSearch = Readonly<Record<'q' | 'person' | 'run' | 'agent' | 'type' | 'calls' | 'technical', string>>;
+
+export type EntryQuery = Omit<LedgerSearchQuery, 'limit' | 'after'>;
+
+export const LEDGER_CSV_HEAD = ['position', 'time', 'event', 'type', 'person', 'agent', 'run', 'fields', 'hash'];
+
+const MAX_SEARCH = 500;
+const ROWS_AT_ONCE = 500;
+
+// Internal steps of runs, which most readers of the ledger do not need.
+const TECHNICAL: readonly LedgerEntryType[] = [
+  'stage.started',
+  'stage.ended',
+  'phase.entered',
+  'preflight.checked',
+  'plan.acknowledged',
+  'output.recorded',
+  'check.ran',
+  'package.made',
+  'agent.event',
+  'agent.recovering',
+  'agent.waits',
+  'proposal.judged',
+  'proposal.accepted',
+  'draft.created',
+  'draft.deferred',
+  'effect.claimed',
+  'item.opened',
+  'item.closed',
+  'notification.sent',
+  // Each sign-in adds several.
+  'token.issued',
+  'token.revoked',
+];
+
+export function parseLedgerSearch(query: Readonly<Partial<Record<string, string>>>): LedgerSearch {
+  // PostgreSQL refuses NUL.
+  const read = (name: string): string => (query[name] ?? '').replaceAll('\0', '').trim().slice(0, MAX_SEARCH);
+  return {
+    q: read('q'),
+    person: read('person'),
+    run: (query['run'] ?? '').replaceAll('\0', '').trim(),
+    agent: read('agent'),
+    type: LedgerEntryType.safeParse(query['type']).data ?? '',
+    calls: CALL_RESULTS.find((each) => each === query['calls']) ?? '',
+    technical: read('technical'),
+  };
+}
+
+export function showsEveryEntry({ technical, type, calls }: LedgerSearch): boolean {
+  return technical !== '' || type !== '' || calls !== '';
+}
+
+export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): EntryQuery {
+  const isBrief = !showsEveryEntry(search);
+  return {
+    text: search.q || undefined,
+    person: search.person || undefined,
+    run: search.run || undefined,
+    agent: search.agent || undefined,
+    type: LedgerEntryType.safeParse(search.type).data,
+    calls: CALL_RESULTS.find((each) => each === search.calls),
+    except: isBrief ? TECHNICAL : [],
+    omitsEchoes: isBrief,
+    from,
+    to,
+  };
+}
+
+/** Looks up the pipelines and titles to which entries refer. */
+export async function loadEntryNames(entries: readonly LedgerEntry[], store: Store): Promise<EntryNames> {
+  const titles = new Map(findTitles(entries));
+  const ids = new Set(entries.map(({ body }) => body['requestId'] ?? body['draftId']));
+  for (const id of ids) {
+    if (typeof id !== 'string' || titles.has(id)) continue;
+    const { question, draft } = (await store.requests.get(id))?.state ?? {};
+    const title = question?.subject.title ?? draft?.call?.question.title;
+    if (title !== undefined) titles.set(id, title);
+  }
+  return { titles, pipelines: await store.runs.mapRunsToPipelineNames([...new Set(entries.map(({ run }) => run))]) };
+}
+
+/** Yields all entries that a search finds, the latest first, in parts. */
+export async function* streamFound(query: EntryQuery, store: Store): AsyncGenerator<readonly LedgerEntry[], void> {
+  for (let after: number | undefined; ;) {
+    const entries = await store.searchLedger({ ...query, after, limit: ROWS_AT_ONCE });
+    yield entries;
+    if (entries.length < ROWS_AT_ONCE) return;
+    after = entries.at(-1)?.position;
+  }
+}
+
+export async function* listLedgerCsvRows(query: EntryQuery, store: Store): AsyncGenerator<(string | number)[], void> {
+  for await (const entries of streamFound(query, store)) {
+    const names = await loadEntryNames(entries, store);
+    for (const entry of entries) {
+      const { position, time, type, run, body, hash } = entry;
+      const { text, agent } = describeEntry(entry, names);
+      const person = typeof body['by'] === 'string' ? body['by'] : '';
+      yield [position, time, text, type, person, agent, run, JSON.stringify(body), hash];
+    }
+  }
+}

@@ -1,0 +1,125 @@
+import { describeBudget } from '../../judge/rule-line.ts';
+import type { Budget, RuleLine } from '../../judge/rule-line.ts';
+import { RULES } from '../../judge/rules.ts';
+import type { Permission, RuleName } from '../../judge/rules.ts';
+import { approversText } from '../../policy/approval/approval-rules.ts';
+import { countText } from '../../policy/review/phrases.ts';
+import type { Spending } from '../../store/overview/rule-figures.ts';
+import { formatRoughDuration } from '../frame/clock.ts';
+import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
+import type { Html } from '../frame/icon.tsx';
+import type { LineRecord, RulesRecord } from './rule-record.ts';
+import type { ShownRules } from './rule-sets.ts';
+
+const BADGES = { allow: ['is-done', 'Allow'], ask: ['is-open', 'Ask'], deny: ['is-rejected', 'Deny'] } as const;
+const AMOUNT = new Intl.NumberFormat('en', { maximumFractionDigits: 6 });
+
+export function VerdictBadge({ verdict }: { verdict: Permission }): Html {
+  const [tone, label] = BADGES[verdict];
+  return <span class={`badge ${tone}`}>{label}</span>;
+}
+
+/** Shows the lines in the order in which they decide. Below a file, its built-in rules are folded. */
+export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: RulesRecord }): Html {
+  const isFolded = ({ line }: LineRecord): boolean => sort === 'project' && line.line === undefined;
+  const folded = record.lines.filter(isFolded);
+  return (
+    <ul class="rows">
+      {record.lines
+        .filter((each) => !isFolded(each))
+        .map((each) => (
+          <LineRow {...each} />
+        ))}
+      {folded.length > 0 && (
+        <li>
+          <details class="rule-fold">
+            <summary>
+              {countText(folded.length, 'built-in rule')}{' '}
+              <CallCount count={folded.reduce((sum, { count }) => sum + count, 0)} />
+            </summary>
+            <ul>
+              {folded.map((each) => (
+                <LineRow {...each} />
+              ))}
+            </ul>
+          </details>
+        </li>
+      )}
+      <li class="rule-line">
+        <VerdictBadge verdict="ask" />
+        <p>{sort === 'agent' ? 'All other calls' : 'Other MCP tools that may change something'}</p>
+        <CallCount count={record.unmatched} />
+      </li>
+      {sort !== 'agent' && (
+        <li class="rule-line">
+          <VerdictBadge verdict="allow" />
+          <p>All other calls</p>
+        </li>
+      )}
+    </ul>
+  );
+}
+
+function LineRow({ line, count, spending = [] }: LineRecord): Html {
+  const { verdict, kind, text, when, budget } = line;
+  const isCounted = count > 0 || verdict !== 'allow' || kind === 'tool' || budget !== undefined;
+  return (
+    <li class="rule-line">
+      <VerdictBadge verdict={verdict} />
+      <div>
+        <p>
+          {kind === 'write' && 'write '}
+          <code>
+            <b>{escapeMisleadingCharacters(text)}</b>
+          </code>
+          {when !== undefined && (
+            <>
+              {' '}
+              when <code>{escapeMisleadingCharacters(when)}</code>
+            </>
+          )}
+        </p>
+        <small>{escapeMisleadingCharacters(listDetails(line).join(' · '))}</small>
+        {budget !== undefined && <BudgetLeft budget={budget} spending={spending} />}
+      </div>
+      {isCounted && <CallCount count={count} />}
+    </li>
+  );
+}
+
+function CallCount({ count }: { count: number }): Html {
+  return <span class={count === 0 ? 'deadline' : 'deadline rule-count'}>{countText(count, 'call')}</span>;
+}
+
+function listDetails({ verdict, kind, text, line, because, terms = {}, isIrreversible }: RuleLine): string[] {
+  const { approvers, quorum, timeoutSeconds } = terms;
+  return [
+    line !== undefined && `Line ${line}`,
+    because ?? (kind === 'rule' && verdict !== 'allow' && RULES[text as RuleName].because),
+    approvers && `${quorum === undefined ? 'asks' : `needs ${quorum} of`} ${approversText(approvers)}`,
+    approvers === undefined && quorum !== undefined && `needs ${quorum} approvals`,
+    timeoutSeconds !== undefined && `within ${formatRoughDuration(timeoutSeconds * 1_000)}`,
+    isIrreversible !== undefined && (isIrreversible ? 'irreversible' : 'reversible'),
+  ].filter((detail) => typeof detail === 'string');
+}
+
+/** Each agent has the whole budget for itself. */
+function BudgetLeft({ budget, spending }: { budget: Budget; spending: readonly Spending[] }): Html {
+  const users = spending.length === 0 ? [{ agent: '', spent: 0 }] : spending;
+  return (
+    <>
+      {users.map(({ agent, spent }) => {
+        const left = Math.max(budget.max - spent / 1e6, 0);
+        return (
+          <label class="rule-budget">
+            <meter min={0} max={budget.max} low={budget.max / 5} optimum={budget.max} value={left} />
+            <small>
+              <b>{AMOUNT.format(left)} left</b> {users.length > 1 && <>for {escapeMisleadingCharacters(agent)} </>}of{' '}
+              {escapeMisleadingCharacters(describeBudget(budget))}
+            </small>
+          </label>
+        );
+      })}
+    </>
+  );
+}

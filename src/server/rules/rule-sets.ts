@@ -1,0 +1,83 @@
+import { basename, dirname } from 'node:path';
+import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import type { LoadedRules } from '../../judge/rule-set.ts';
+import { chooseSource, describeSource, shortenVersion } from '../../policy/rule-source.ts';
+import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
+import { createSource, readSourceFile } from '../../rules/source-file.ts';
+import { readRulesView } from '../../rules/view.ts';
+import type { SourceChange } from '../../store/agent/rules.ts';
+import type { Store } from '../../store/open.ts';
+import type { ServerOptions } from '../routes.ts';
+
+/** The rules in force for one agent with a key, for one project, or for coding agents without a rules file. */
+export interface ShownRules {
+  readonly sort: 'agent' | 'project' | 'built-in';
+  /** The agent, or the rules file of the project. */
+  readonly id: string;
+  readonly name: string;
+  readonly origin: string;
+  readonly source: SourceChange | undefined;
+  /** While the file has mistakes, its last good version. */
+  readonly loaded: LoadedRules;
+}
+
+const RECENT_SESSIONS = 200;
+
+const BUILT_IN: ShownRules = {
+  sort: 'built-in',
+  id: '',
+  name: 'Built-in rules',
+  origin: 'for coding agents in folders without a rules file',
+  source: undefined,
+  loaded: { rules: DEFAULT_RULES },
+};
+
+export async function listShownRules(options: Pick<ServerOptions, 'store' | 'agentCalls'>): Promise<ShownRules[]> {
+  const { store } = options;
+  const { agents, sources, texts } = await readRulesView(store);
+  const ofAgents = agents.map((agent): ShownRules => {
+    const source = chooseSource(sources, agent);
+    const loaded = load(texts[source?.version ?? '']);
+    return { sort: 'agent', id: agent, name: agent, origin: describeSource(source), source, loaded };
+  });
+  const projects = await listProjects(options);
+  return [...ofAgents, ...(await Promise.all(projects.map((each) => showProject(each, store)))), BUILT_IN];
+}
+
+export function rulesPath({ sort, id }: Pick<ShownRules, 'sort' | 'id'>): string {
+  return `/rules/${sort}${id === '' ? '' : `?id=${encodeURIComponent(id)}`}`;
+}
+
+export async function loadVersion(version: string, { rules }: Pick<Store, 'rules'>): Promise<LoadedRules> {
+  // The ledger may name a version that was never stored, such as that of a hook on another machine.
+  return load(await rules.getText(version).catch(() => undefined));
+}
+
+function load(text: string | undefined): LoadedRules {
+  return text === undefined ? { rules: DEFAULT_RULES, isMissing: true } : loadRulesText(RULES_FILE, text);
+}
+
+/** A project's file is stored when a call first asks, so the sessions of this machine's user name further ones. */
+async function listProjects({
+  store,
+  agentCalls,
+}: Pick<ServerOptions, 'store' | 'agentCalls'>): Promise<SourceChange[]> {
+  const stored = await store.overview.listProjectSources();
+  const sessions = agentCalls?.user === undefined ? [] : await store.agentSessions.list({ limit: RECENT_SESSIONS });
+  const folders = new Set(sessions.flatMap(({ folder }) => (folder === '' ? [] : folder)));
+  const further = new Set([...folders].flatMap((folder) => findRulesFile(folder) ?? []));
+  for (const { owner } of stored) further.delete(owner);
+  return [...stored, ...[...further].map((file) => createSource(file, 'project', file))].sort((one, other) =>
+    one.owner.localeCompare(other.owner),
+  );
+}
+
+async function showProject(stored: SourceChange, store: Store): Promise<ShownRules> {
+  const read = readSourceFile(stored);
+  const source = read ?? stored;
+  const { owner: file, version, text } = source;
+  const loaded = text === undefined && version !== null ? await loadVersion(version, store) : load(text);
+  const state = read === undefined ? '; the file is not here, so this is its last stored version' : '';
+  const origin = `${file}${version === null ? '' : `, version ${shortenVersion(version)}`}${state}`;
+  return { sort: 'project', id: file, name: basename(dirname(file)), origin, source, loaded };
+}

@@ -1,0 +1,41 @@
+import type { Context } from 'hono';
+import { MessagePage } from '../frame/message.tsx';
+import { parsePeriodQuery } from '../record/period.tsx';
+import type { Page, PageEnv, ServerOptions } from '../routes.ts';
+import { readRulesRecord } from './rule-record.ts';
+import { listShownRules } from './rule-sets.ts';
+import { RuleSetPage, RulesPage } from './rules.tsx';
+import { tryCall } from './try-call.ts';
+import type { TrialCall } from './try-call.ts';
+
+/** Adds the list of the rules in force, and a page for each set, where people can try a call. */
+export function addRulesRoutes(app: Page, options: ServerOptions): void {
+  app.get('/rules', async (context) =>
+    context.html(<RulesPage viewer={context.get('viewer')} all={await listShownRules(options)} />),
+  );
+
+  app.get('/rules/:sort', (context) => showRules(context));
+
+  // A form with GET would put arguments and facts into logs.
+  app.post('/rules/:sort', async (context) => {
+    const form = await context.req.parseBody();
+    const read = (name: string): string => (typeof form[name] === 'string' ? form[name] : '');
+    return showRules(context, { tool: read('tool'), input: read('input'), facts: read('facts') });
+  });
+
+  async function showRules(context: Context<PageEnv>, trial?: TrialCall): Promise<Response> {
+    const viewer = context.get('viewer');
+    const { id: wanted = '', period: length } = context.req.query();
+    const all = await listShownRules(options);
+    const shown = all.find(({ sort, id }) => sort === context.req.param('sort') && id === wanted);
+    if (shown === undefined) {
+      const text =
+        'These rules are not in force. Only agents with a key, and projects with a rules file, have their own.';
+      return context.html(<MessagePage title="Not found" text={text} />, 404);
+    }
+    const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');
+    const record = await readRulesRecord(shown, period.from ?? '', options.store);
+    const tried = trial && { trial, result: tryCall(shown, trial, viewer.isOperator) };
+    return context.html(<RuleSetPage {...{ viewer, shown, period, record, tried }} />);
+  }
+}

@@ -1,0 +1,68 @@
+import { dirname } from 'node:path';
+import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
+import { JsonObject } from '../../contract/json.ts';
+import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import type { Context } from '../../judge/context.ts';
+import { createLocalContext } from '../../judge/local-context.ts';
+import { judgeCall } from '../../judge/rule-set.ts';
+import type { Permission } from '../../judge/rules.ts';
+import { judgeServerCall } from '../../judge/server-call.ts';
+import { judgeTool } from '../../judge/tool-rules.ts';
+import type { ToolJudgement } from '../../judge/tool-rules.ts';
+import type { ShownRules } from './rule-sets.ts';
+
+/** The fields of the form, as typed. */
+export type TrialCall = Readonly<Record<'tool' | 'input' | 'facts', string>>;
+
+export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'because'> {
+  readonly verdict: Permission;
+  /** Set if the call runs unasked while this budget lasts. */
+  readonly budget: string | undefined;
+}
+
+export type TrialResult = TrialVerdict | { readonly problem: string };
+
+const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
+
+/** Judges a call, and executes nothing. Only with `mayReadFiles` does the judge read the scripts that a command names. */
+export function tryCall(shown: ShownRules, trial: TrialCall, mayReadFiles: boolean): TrialResult {
+  const tool = trial.tool.trim();
+  const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
+  if (tool === '') return { problem: 'Enter the call that you want to try.' };
+  if (typeof input === 'string') return { problem: input };
+  if (typeof context === 'string') return { problem: context };
+  const { sort, id, source, loaded } = shown;
+  if (sort === 'agent')
+    return toVerdict(
+      judgeTool({ tool, input: input ?? {}, context }, { ...loaded, faults: source?.faults ?? undefined }),
+    );
+  const folder = sort === 'project' ? dirname(id) : '/project';
+  const local = createLocalContext(folder, true);
+  const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
+  if (input === undefined) return toVerdict(judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules));
+  const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
+  if (server === undefined || name === undefined) return toVerdict(judgeCall({ tool, input }, place, loaded.rules));
+  return toVerdict(
+    judgeServerCall({ server, name, isReading: false, folder }, { given: input, input }, loaded, () => place),
+  );
+}
+
+/** Returns undefined for an empty field, and a text for a mistake. */
+function parseField(text: string, name: string): JsonObject | string | undefined {
+  if (text.trim() === '') return undefined;
+  if (text.length > MAX_CALL_BYTES) return `The ${name} are too long. Enter at most ${MAX_CALL_BYTES} characters.`;
+  try {
+    return (
+      JsonObject.safeParse(parseStrictJsonInput(text)).data ?? `The ${name} must be an object, such as {"amount": 50}.`
+    );
+  } catch (error) {
+    if (!(error instanceof InvalidJson)) throw error;
+    return `The ${name} are not valid JSON: ${error.message}`;
+  }
+}
+
+function toVerdict({ verdict, rule, line, because, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
+  const decided = { rule, ...(line !== undefined && { line }), budget: budget?.text };
+  if (budget !== undefined) return { ...decided, verdict: 'allow', because: '' };
+  return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, because };
+}

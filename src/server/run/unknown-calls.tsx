@@ -1,0 +1,162 @@
+import type { Context } from 'hono';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getTool, isCall } from '../../policy/call/call-request.ts';
+import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import type { Store } from '../../store/open.ts';
+import { CallLine } from '../approval/request-title.tsx';
+import { Age, Origin } from '../approval/row.tsx';
+import { Values } from '../approval/values.tsx';
+import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
+import type { Viewer } from '../frame/frame.tsx';
+import { Icon } from '../frame/icon.tsx';
+import type { Html } from '../frame/icon.tsx';
+import { Notice } from '../frame/message.tsx';
+import { ResultIcon } from '../frame/result.tsx';
+import { actionTitle } from '../record/action-title.ts';
+import { getRequestOutcome, outcomeText } from '../record/outcome.ts';
+import type { PageEnv } from '../routes.ts';
+
+/** The most unknown outcomes on a page, and in a form. */
+export const MAX_UNKNOWNS = 200;
+
+/** Loads the calls whose unknown outcome keeps an equal call from running. */
+export async function loadBlockingCalls({ unknownCalls, requests }: Store): Promise<CallRequest[]> {
+  const ids = (await unknownCalls.listBlocking()).map(({ id }) => id);
+  return (await requests.listStates({ ids, limit: MAX_UNKNOWNS })).filter(isCall);
+}
+
+interface BlockingProps {
+  readonly calls: readonly CallRequest[];
+  readonly viewer: Viewer;
+  /** The page that follows an answer. */
+  readonly back: 'inbox' | 'unknown';
+}
+
+/** Asks about each unknown outcome that blocks an agent. */
+export function BlockingCalls({ calls, viewer, back }: BlockingProps): Html {
+  if (calls.length === 0) return <></>;
+  return (
+    <section class="group">
+      <h2>
+        Did it happen? <span class="count">{calls.length}</span>
+      </h2>
+      <ul class="rows">
+        {calls.map(({ requestId, createdAtMs, draft }) => (
+          <li data-row={requestId}>
+            <details class="batch" open={back === 'unknown'}>
+              <summary class="row request-row">
+                <ResultIcon kind="unknown" />
+                <span class="row-title">
+                  <CallLine tool={getTool(draft)} input={currentAction(draft).payload} />
+                </span>
+                <span class="row-notes small">
+                  <Origin row={{ agent: draft.request.agent }} />{' '}
+                  <span class="badge is-running">
+                    Blocks the agent <Icon name="right" tone="arrow" />
+                  </span>
+                </span>
+                <Age since={new Date(draft.begunAtMs ?? createdAtMs).toISOString()} clock={viewer.clock} />
+              </summary>
+              <form class="settle" method="post" action={`/unknown?back=${back}`}>
+                <input type="hidden" name="id" value={requestId} />
+                <Values value={currentAction(draft).payload} />
+                <ErrorText error={draft.error ?? ''} />
+                <p class="small">
+                  The agent has made this call again. Check the service first: “No” lets the call run.
+                </p>
+                <SettleFields viewer={viewer} no="No, let it run" yes="Yes, it happened" />
+              </form>
+            </details>
+          </li>
+        ))}
+      </ul>
+    </section>
+  );
+}
+
+interface GroupProps {
+  readonly group: UnknownGroup;
+  readonly actions: readonly RequestState[];
+  readonly viewer: Viewer;
+}
+
+/** Shows outcomes with the same agent, tool and error, and settles the selected ones together. */
+export function UnknownGroupForm({ group: { agent, tool, error, advice }, actions, viewer }: GroupProps): Html {
+  return (
+    <form class="settle" method="post" action="/unknown">
+      <h2>
+        {escapeNonAscii(tool)}{' '}
+        <small>
+          {actions.length} unknown outcomes of {escapeNonAscii(agent)}
+        </small>
+      </h2>
+      <ErrorText error={error} />
+      {advice !== undefined && <p class="small">{advice}</p>}
+      <div class="settle-list" role="group" aria-label={`Outcomes of ${tool}`} tabindex={0}>
+        {actions.map((state) => (
+          <label class="check">
+            <input type="checkbox" name="id" value={state.requestId} checked disabled={!viewer.isOperator} />
+            {isCall(state) ? (
+              <CallLine tool={tool} input={currentAction(state.draft).payload} />
+            ) : (
+              <span>{escapeMisleadingCharacters(actionTitle(state))}</span>
+            )}
+            <Age since={new Date(state.draft?.begunAtMs ?? state.createdAtMs).toISOString()} clock={viewer.clock} />
+          </label>
+        ))}
+      </div>
+      <SettleFields viewer={viewer} no="They did not happen" yes="They happened" />
+    </form>
+  );
+}
+
+function ErrorText({ error }: { error: string }): Html {
+  return (
+    <pre class="excerpt">
+      <small>Error</small>
+      <code>{escapeMisleadingCharacters(error)}</code>
+    </pre>
+  );
+}
+
+function SettleFields({ viewer, no, yes }: { viewer: Viewer; no: string; yes: string }): Html {
+  if (!viewer.isOperator) return <p class="small">Only an operator can record the outcome.</p>;
+  return (
+    <>
+      <input type="hidden" name="form" value={viewer.formToken} />
+      <label class="field">
+        {/* In an input, Enter would press the first button. */}
+        How you know (optional) <textarea name="reason" rows={1} maxlength={200}></textarea>
+      </label>
+      <p class="buttons">
+        <button class="button" name="outcome" value="did_not_happen">
+          {no}
+        </button>
+        <button class="button" name="outcome" value="happened">
+          {yes}
+        </button>
+      </p>
+    </>
+  );
+}
+
+/** Shows the outcomes that the viewer has just recorded. Reads them from the database, because anyone can write a URL. */
+export async function createSettledNotice(context: Context<PageEnv>, { requests }: Store): Promise<Html | undefined> {
+  const ids = (context.req.queries('settled') ?? []).slice(0, MAX_UNKNOWNS);
+  const [first, ...others] = await requests.listStates({ ids, hasEnded: true, limit: MAX_UNKNOWNS });
+  if (first === undefined) return undefined;
+  return (
+    <Notice>
+      {others.length > 0 ? (
+        `Recorded ${others.length + 1} outcomes.`
+      ) : (
+        <>
+          Recorded for “{escapeMisleadingCharacters(actionTitle(first))}”:{' '}
+          {escapeMisleadingCharacters(outcomeText(getRequestOutcome(first)).replace(/\.$/, ''))}.
+        </>
+      )}
+    </Notice>
+  );
+}

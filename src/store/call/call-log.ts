@@ -1,0 +1,99 @@
+import type { Transaction } from 'kysely';
+import { digestOf } from '../../contract/canonical.ts';
+import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
+import type { Database } from '../database/database.ts';
+import { send } from '../database/pipeline.ts';
+import type { Tables } from '../database/tables.ts';
+
+export interface CallLogQuery {
+  readonly from: string;
+  readonly to?: string | undefined;
+  readonly agent?: string | undefined;
+  /** The last row of the previous page. */
+  readonly after?: Pick<LoggedCall, 'time' | 'id'> | undefined;
+  readonly newestFirst?: boolean | undefined;
+  readonly limit: number;
+}
+
+/** The calls that rules have judged, with their arguments and facts. Retention empties the rows. */
+export function createCallLog(database: Database) {
+  return {
+    add: (record: CallRecord): Promise<void> => database.write((tx) => saveCallRecord(tx, record)),
+
+    async list({ from, to, agent, after, newestFirst = false, limit }: CallLogQuery): Promise<LoggedCall[]> {
+      const order = newestFirst ? 'desc' : 'asc';
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('call_log')
+          .select(['id', 'time', 'agent', 'content'])
+          .where('time', '>=', from)
+          .where('content', '!=', '')
+          .$if(to !== undefined, (query) => query.where('time', '<', to ?? ''))
+          .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
+          .$if(after !== undefined, (query) =>
+            query.where((eb) =>
+              eb(eb.refTuple('time', 'id'), newestFirst ? '<' : '>', eb.tuple(after?.time ?? '', after?.id ?? '')),
+            ),
+          )
+          .orderBy('time', order)
+          .orderBy('id', order)
+          .limit(limit)
+          .execute(),
+      );
+      return rows.map(({ content, ...row }) => ({ ...(JSON.parse(content) as LoggedCall), ...row }));
+    },
+
+    /** Counts the calls that `list` no longer returns. */
+    async countPruned({ from, agent }: Pick<CallLogQuery, 'from' | 'agent'>): Promise<number> {
+      const { count } = await database.read((db) =>
+        db
+          .selectFrom('call_log')
+          .select((eb) => eb.fn.countAll().as('count'))
+          .where('time', '>=', from)
+          .where('content', '=', '')
+          .$if(agent !== undefined, (query) => query.where('agent', '=', agent ?? ''))
+          .executeTakeFirstOrThrow(),
+      );
+      return Number(count);
+    },
+
+    /** Returns the latest facts of an action. After its claim, they are those on which the claim rests. */
+    async getFacts(requestId: string): Promise<Omit<ActionFacts, 'requestId'> | undefined> {
+      const row = await database.read((db) =>
+        db
+          .selectFrom('call_facts')
+          .select(['time', 'content'])
+          .where('requestId', '=', requestId)
+          .orderBy('time', 'desc')
+          .limit(1)
+          .executeTakeFirst(),
+      );
+      return row && { ...(JSON.parse(row.content) as Pick<ActionFacts, 'context' | 'read'>), time: row.time };
+    },
+  };
+}
+
+export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord): Promise<void> {
+  if ('facts' in record) return saveFacts(tx, record.facts);
+  const { id, time, agent, ...content } = record.call;
+  const row = { id, time, agent, requestId: content.requestId ?? null, content: JSON.stringify(content) };
+  await send(
+    tx,
+    tx
+      .insertInto('call_log')
+      .values(row)
+      .onConflict((conflict) => conflict.doNothing()),
+  );
+}
+
+/** Earlier facts stay, because approvers have decided on them. */
+async function saveFacts(tx: Transaction<Tables>, { requestId, time, context, read }: ActionFacts): Promise<void> {
+  const latest = { time, content: JSON.stringify({ context, read }) };
+  await send(
+    tx,
+    tx
+      .insertInto('call_facts')
+      .values({ requestId, digest: digestOf(context), ...latest })
+      .onConflict((conflict) => conflict.columns(['requestId', 'digest']).doUpdateSet(latest)),
+  );
+}

@@ -1,0 +1,83 @@
+import { sql } from 'kysely';
+import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
+import type { RequestState } from '../../policy/approval/request-state.ts';
+import { getTool } from '../../policy/call/call-request.ts';
+import { adviseOnUnknown, groupUnknowns } from '../../policy/call/unknown-groups.ts';
+import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { toDispatchOutcome } from '../../policy/dispatch/draft-state.ts';
+import { HAS_UNKNOWN_OUTCOME } from '../approval/request-lists.ts';
+import type { Database } from '../database/database.ts';
+
+/** An unknown outcome that has kept an equal call from running. */
+export interface BlockingCall {
+  readonly id: string;
+  readonly agent: string;
+  readonly tool: string;
+  readonly title: string;
+  readonly error: string;
+  readonly since: string;
+  readonly blockedAt: string;
+}
+
+// The answer of an activity must stay below 2 MB.
+const MAX_UNKNOWNS = 200;
+
+/** The actions whose outcome is unknown. */
+export function createUnknownCalls(database: Database) {
+  /** Lists those that block an agent, then the newest. */
+  async function list(): Promise<DispatchOutcome[]> {
+    const rows = await database.read((db) =>
+      db
+        .selectFrom('requests')
+        .leftJoin('tool_calls', 'tool_calls.id', 'requests.id')
+        .select(['state', 'blockedAt'])
+        .where(sql<boolean>`requests.ended = 0`)
+        .where(HAS_UNKNOWN_OUTCOME)
+        .orderBy((eb) => eb('blockedAt', 'is', null))
+        .orderBy('createdAt', 'desc')
+        .orderBy('requests.id', 'desc')
+        .limit(MAX_UNKNOWNS)
+        .execute(),
+    );
+    return rows.flatMap(({ state, blockedAt }) => toUnknown(JSON.parse(state) as RequestState, blockedAt) ?? []);
+  }
+
+  return {
+    list,
+
+    async listBlocking(): Promise<BlockingCall[]> {
+      return (await list()).flatMap(
+        ({ draftId: id, agent, tool = '', title = '', error = '', startedAt, blockedAt }) =>
+          blockedAt === undefined ? [] : [{ id, agent, tool, title, error, since: startedAt ?? blockedAt, blockedAt }],
+      );
+    },
+
+    listGroups: async (): Promise<UnknownGroup[]> => groupUnknowns(await list()),
+
+    /** Saves that an equal call could not run. The first time stays. */
+    async markBlocking(id: string): Promise<void> {
+      const blockedAt = new Date().toISOString();
+      await database.write((tx) =>
+        tx.updateTable('tool_calls').set({ blockedAt }).where('id', '=', id).where('blockedAt', 'is', null).execute(),
+      );
+    },
+  };
+}
+
+function toUnknown({ draft, question }: RequestState, blockedAt: string | null): DispatchOutcome | undefined {
+  if (draft === undefined) return undefined;
+  const outcome = toDispatchOutcome(draft, question !== undefined);
+  const { call, begunAtMs, error = '' } = draft;
+  if (call === undefined) return outcome;
+  return {
+    ...outcome,
+    tool: getTool(draft),
+    title: call.question.title,
+    ...omitUndefined({
+      startedAt: begunAtMs === undefined ? undefined : new Date(begunAtMs).toISOString(),
+      blockedAt: blockedAt ?? undefined,
+      advice: begunAtMs === undefined ? undefined : adviseOnUnknown(error, call.folder !== ''),
+    }),
+  };
+}

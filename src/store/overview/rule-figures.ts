@@ -1,0 +1,69 @@
+import { sql } from 'kysely';
+import type { AgentTrust } from '../../contract/agent/trust.ts';
+import type { RuleSource } from '../../contract/rules.ts';
+import { toBudgetKey } from '../../judge/budget-name.ts';
+import type { BudgetUse } from '../../judge/rule-line.ts';
+import { toAgentTrust } from '../agent/trust.ts';
+import { sumSpent } from '../call/budgets.ts';
+import type { Database } from '../database/database.ts';
+import { CALL_RESULTS, sqlIsCall, sqlIsInSessionOf } from '../ledger-search.ts';
+import { splitLedger } from '../ledger-windows.ts';
+
+/** How often one line of one version has decided in one folder. Calls of stages and governed tools have no folder. */
+export interface LineCount {
+  readonly rule: string;
+  readonly line?: number | undefined;
+  readonly rulesVersion?: string | undefined;
+  readonly folder?: string | undefined;
+  count: number;
+}
+
+export interface Spending {
+  readonly agent: string;
+  /** In millionths. */
+  readonly spent: number;
+}
+
+/** Reads what the rules have done. */
+export function createRuleFigures(database: Database) {
+  return {
+    listProjectSources: (): Promise<RuleSource[]> =>
+      database.read((db) => db.selectFrom('rule_sources').selectAll().where('kind', '=', 'project').execute()),
+
+    /** Counts the recorded calls since a time, of one agent or of all. */
+    async countByLine(from: string, agent: string | undefined): Promise<LineCount[]> {
+      const counts = new Map<string, LineCount>();
+      const conditions = sql`(${sql.join(CALL_RESULTS.map(sqlIsCall), sql` or `)}) and time || '' >= ${from}
+        ${agent === undefined ? sql`` : sql`and ${sqlIsInSessionOf(agent)}`}`;
+      for await (const window of splitLedger(database, { from })) {
+        const query = sql<{ body: string }>`select body from ledger where ${window} and ${conditions}`;
+        for (const { body } of (await database.read((db) => query.execute(db))).rows) {
+          const { rule = '', line, rulesVersion, folder } = JSON.parse(body) as Partial<LineCount>;
+          const key = JSON.stringify([rule, line, rulesVersion, folder]);
+          const counted = counts.get(key) ?? { rule, line, rulesVersion, folder, count: 0 };
+          counted.count += 1;
+          counts.set(key, counted);
+        }
+      }
+      return [...counts.values()];
+    },
+
+    /** Returns what each agent has used of a budget in the period that ends at a time. */
+    listSpending: (use: BudgetUse, time: string): Promise<Spending[]> =>
+      database.read(async (db) => {
+        const budget = toBudgetKey(use.name);
+        const users = await db.selectFrom('budget_totals').select('agent').where('budget', '=', budget).execute();
+        const all: Spending[] = [];
+        for (const { agent } of users) all.push({ agent, spent: await sumSpent(db, { agent, time }, use) });
+        return all;
+      }),
+
+    /** Returns the agents and sessions that were revoked since a time and still are, the latest first. */
+    async listRevoked(since: string): Promise<AgentTrust[]> {
+      const rows = await database.read((db) =>
+        db.selectFrom('trust').selectAll().where('revokedAt', '>=', since).orderBy('revokedAt', 'desc').execute(),
+      );
+      return rows.map((row) => toAgentTrust(row.agent, row));
+    },
+  };
+}

@@ -1,0 +1,35 @@
+import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
+import { CancellationScope, executeChild, setCurrentDetails, workflowInfo } from '@temporalio/workflow';
+import { actionWorkflowId } from '../../contract/ids.ts';
+import type { action } from '../action.ts';
+import { endOfChild } from '../shared/activities.ts';
+import { MandateAgent, MandateRun } from '../shared/search-attributes.ts';
+
+/**
+ * Runs the push or the pull request of a coding agent, and waits for its end without occupying a worker. However it
+ * ends, the next activity reads the outcome from the database.
+ */
+export async function awaitAction(draftId: string): Promise<void> {
+  const workflowId = actionWorkflowId(draftId);
+  const own = workflowInfo().typedSearchAttributes;
+  setCurrentDetails('VERIFY, waiting for the review and the delivery');
+  try {
+    await executeChild<typeof action>('action', {
+      workflowId,
+      // The action reads the agent's proposal from the database.
+      args: [null],
+      workflowIdReusePolicy: 'REJECT_DUPLICATE',
+      // An ending agent withdraws its proposals itself, and an unknown outcome must outlive it.
+      parentClosePolicy: 'ABANDON',
+      cancellationType: 'ABANDON',
+      typedSearchAttributes: [MandateRun, MandateAgent].flatMap((key) => {
+        const value = own.get(key);
+        return value === undefined ? [] : [{ key, value }];
+      }),
+    });
+  } catch (error) {
+    // The action was started before a reset of this workflow.
+    if (error instanceof WorkflowExecutionAlreadyStartedError) await endOfChild({ workflowId });
+    else if (CancellationScope.current().consideredCancelled || !(error instanceof ChildWorkflowFailure)) throw error;
+  }
+}

@@ -1,0 +1,100 @@
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { built, temporalSettings } from '../support/built.ts';
+import { runHosted } from '../support/hosts.ts';
+
+const rules = (limit: number, fact = 'status'): string => `deny:
+  - { tool: refund, when: input.amount > ${limit} }
+  - { tool: refund, when: 'context.order.${fact} == "shipped"' }
+allow:
+  - { tool: refund, budget: { max: 100, per: 1d } }
+`;
+
+let root: string;
+let team: Record<string, string>;
+
+function mandate(args: readonly string[], settings: Record<string, string> = temporalSettings()) {
+  const env = { PATH: process.env['PATH'], HOME: root, MANDATE_DATA: join(root, 'data'), NO_COLOR: '1' };
+  return runHosted(args, { ...env, ...settings }, join(root, 'shop'));
+}
+
+async function json(args: readonly string[], settings?: Record<string, string>) {
+  const { stdout, stderr } = await mandate([...args, '--json'], settings);
+  if (stdout === '') throw new Error(stderr);
+  return JSON.parse(stdout);
+}
+
+const write = (text: string, name = 'mandate.rules.yaml'): void => writeFileSync(join(root, 'shop', name), text);
+
+beforeAll(async () => {
+  await built();
+  root = realpathSync(mkdtempSync(join(tmpdir(), 'mandate-past-')));
+  mkdirSync(join(root, 'shop'));
+  write(rules(50));
+  const { page } = await json(['dev', '--detach']);
+  const { key } = await json(['keys', 'create', 'support']);
+  const send = async (path: string, amount: number, more = {}): Promise<void> => {
+    const call = { session: randomUUID(), tool: 'refund', input: { amount }, context: { order: { status: 'new' } } };
+    const response = await fetch(`${page}/api${path}`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${key}` },
+      body: JSON.stringify({ ...call, ...more, attempt: randomUUID() }),
+    });
+    if (!response.ok) throw new Error(await response.text());
+  };
+  for (const amount of [10, 60, 70]) await send('/calls', amount);
+  await send('/calls/watched', 900, { outcome: 'happened' });
+  await json(['people', 'add', 'ana']);
+  const { token } = await json(['tokens', 'create', 'ana']);
+  team = { MANDATE_URL: page, MANDATE_TOKEN: token, MANDATE_DATA: join(root, 'empty') };
+});
+afterAll(async () => {
+  await mandate(['dev', '--stop']);
+  rmSync(root, { recursive: true });
+});
+
+it('judges a call with facts, and names the facts that it lacks', async () => {
+  const call = ['judge', '--tool', 'refund', '{"amount": 5}'];
+
+  expect(await json([...call, '--context', '{"order": {"status": "new"}}'])).toMatchObject({ verdict: 'allow' });
+  expect((await mandate(call)).stdout).toMatch(/denied.*context\.order\.status\. Give them with: --context/s);
+  expect(await mandate([...call, '--context', '[]'])).toMatchObject({ exitCode: 2, stdout: '' });
+});
+
+it('lists no change for unchanged rules, and what they do with watched calls', async () => {
+  const { stdout } = await mandate(['judge', '--past', '14d']);
+
+  expect(stdout).toContain('Of 4 recorded calls of tools in 14 days, no verdict would change.');
+  expect(stdout).toContain('Of 1 watched call, the rules would allow 0, deny 1');
+});
+
+it('lists what another file would change, also over the API and before apply', async () => {
+  write(rules(100), 'generous.yaml');
+  const past = ['judge', '--past', '14d', '--rules', 'generous.yaml', '--agent', 'support'];
+  const { recorded } = await json(past);
+
+  expect(recorded.changes).toMatchObject([
+    { count: 2, before: 'deny', verdict: 'allow', example: 'refund(amount: 60)' },
+  ]);
+  expect((await json(past, team)).recorded).toEqual(recorded);
+  expect((await mandate(['apply', 'generous.yaml', '--dry-run'], team)).stdout).toContain('2 deny → allow');
+});
+
+it('counts calls without a fact apart, and warns of its spelling', async () => {
+  write(rules(50, 'stauts'), 'misspelt.yaml');
+
+  expect(await json(['apply', 'misspelt.yaml', '--dry-run'])).toMatchObject({
+    recorded: { changes: [], lacking: [{ count: 1, fact: 'context.order.stauts' }] },
+    warnings: [expect.stringContaining('did you mean context.order.status?')],
+  });
+});
+
+it('tries the edited file of a team whose earlier version is applied', async () => {
+  await json(['apply', 'mandate.rules.yaml'], team);
+  write(rules(5));
+
+  expect((await mandate(['judge', '--past', '1d'], team)).stdout).toContain('1 allow → deny');
+});

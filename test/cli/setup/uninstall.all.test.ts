@@ -1,0 +1,47 @@
+import { existsSync, rmSync } from 'node:fs';
+import { expect, it } from 'vitest';
+import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
+import { BANK } from '../../mcp/support/mcp-world.ts';
+import { HookHome } from '../agent/hook-home.ts';
+
+const PERSONAL = 'shop/.claude/settings.local.json';
+
+it('undoes the hooks and wrapped settings of all projects, stops Mandate, and keeps the data', async () => {
+  const home = new HookHome('.claude', '.copilot');
+  const own = '{ "model": "opus" }\n';
+  const servers = JSON.stringify({ mcpServers: { bank: { command: process.execPath, args: [BANK] } } });
+  home.git('init', '--quiet', home.path('blog'));
+  home.write(PERSONAL, own);
+  home.write('blog/.mcp.json', servers);
+  await home.init();
+  await home.init([], { cwd: 'blog' });
+  await home.mandate(['mcp', 'wrap', '--yes'], { cwd: 'blog' });
+  await home.mandate(['dev', '--detach']);
+
+  const listed = await home.mandate(['uninstall'], { cwd: 'home', all: true });
+  for (const text of [PERSONAL, 'blog/.mcp.json', 'stop Mandate', '--yes']) expect(listed).toContain(text);
+  expect(home.read(PERSONAL)).not.toBe(own);
+  const done = await home.mandate(['uninstall', '--yes'], { cwd: 'home' });
+
+  expect([home.read(PERSONAL), home.read('blog/.mcp.json')]).toEqual([own, servers]);
+  for (const file of ['blog/.claude/settings.local.json', 'home/.copilot/hooks/mandate.json'])
+    expect(home.read(file)).toBeUndefined();
+  expect(findRunningHookServer(home.path('data/judge'))).toBeUndefined();
+  for (const kept of ['data', 'shop/mandate.rules.yaml'])
+    expect(done.split('This remains')[1]).toContain(home.path(kept));
+  expect(existsSync(home.path('data/temporal.db'))).toBe(true);
+  expect(await home.mandate(['uninstall'], { cwd: 'home' })).toContain('Nothing to undo');
+});
+
+it('removes the hooks after the data folder was deleted, as their denial advises', async () => {
+  const home = new HookHome('.claude', '.copilot', '.codex', '.gemini');
+  await home.init();
+  rmSync(home.path('data'), { recursive: true });
+  expect(await home.call('ls')).toContain('mandate uninstall');
+
+  await home.mandate(['uninstall', '--yes']);
+
+  expect(await home.mandate(['uninstall'])).toContain('Nothing to undo');
+  expect(home.read(PERSONAL) ?? '').not.toContain('hook.sh');
+  expect(existsSync(home.path('data'))).toBe(false);
+});

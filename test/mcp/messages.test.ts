@@ -1,0 +1,114 @@
+import { assert, bigInt, json, property } from 'fast-check';
+import { describe, expect, it } from 'vitest';
+import { createRedactor, LONG_SECRET } from '../../src/mcp/credentials.ts';
+import { findHeaderMismatch, mirrorHeaders } from '../../src/mcp/headers.ts';
+import { findDuplicateKey, parseExactly, rewriteJson } from '../../src/mcp/json.ts';
+import { admitPacket, createPacket } from '../../src/mcp/message.ts';
+import type { Rpc } from '../../src/mcp/message.ts';
+import { readOutcome } from '../../src/mcp/outcome.ts';
+
+describe('JSON', () => {
+  it('keeps any value and the spelling of any number', () => {
+    assert(
+      property(json(), bigInt(), (value, integer) => {
+        const text = `{"value":${value},"numbers":[${integer},1.0,1E3,-0]}`;
+        expect(rewriteJson(text, (same: unknown) => same)).toBe(text);
+        expect(findDuplicateKey(text)).toBeUndefined();
+      }),
+    );
+  });
+
+  it('gives rules only the integers as texts that would be rounded', () => {
+    expect(
+      parseExactly('[9007199254740991,-9007199254740993,"\\\\","12345678901234567890",0.12345678901234568]'),
+    ).toEqual([9_007_199_254_740_991, '-9007199254740993', '\\', '12345678901234567890', 0.123_456_789_012_345_68]);
+  });
+});
+
+describe("a client's message", () => {
+  it.each([
+    ['[{"id":1,"method":"tools/call","params":{"name":"pay"}}]', 'is not one JSON object'],
+    ['{"id":1,"method":"ping"}{"id":2,"method":"tools/call"}', 'is not one JSON object'],
+    ['{"id":1,"method":"tools/call","m\\u0065thod":"ping"}', 'ambiguous key'],
+    ['{"id":1,"method":"ping","Method":"tools/call"}', 'ambiguous key'],
+    ['{"id":1,"method":"tools/call","params":{"name":"get","NAME":"pay"}}', 'ambiguous key'],
+    ['{"id":1,"method":"tools/call","params":{"name":"pay","arguments":{"a":[{"n":900,"n":1}]}}}', 'ambiguous key'],
+    ['{"id":1,"Result":{"roots":[]}}', 'ambiguous key'],
+    ['{"id":1,"method":["tools/call"]}', 'not a text'],
+    ['{"method":"tools/call","params":{"name":"pay"}}', 'without an id'],
+    ['{"id":1,"method":"tools/call","params":["pay"]}', 'without a name'],
+    [undefined, 'larger than 64 MB'],
+  ])('is refused if it is %s', (text, why) => {
+    expect(admitPacket(text)).toMatchObject({ refusal: { rpc: { error: { message: expect.stringContaining(why) } } } });
+  });
+
+  it('stays one line', () => {
+    expect(admitPacket('{"a":\r{"id":1}\n}')).toMatchObject({ text: '{"a": {"id":1} }' });
+  });
+
+  it('is repeated in headers, with the arguments that its tool names', () => {
+    const _meta = { 'io.modelcontextprotocol/protocolVersion': '2026-07-28' };
+    const packet = createPacket({
+      id: 1,
+      method: 'tools/call',
+      params: { name: 'sql', arguments: { a: { b: 'Zürich' }, c: null }, _meta },
+    });
+    const schema = {
+      properties: { a: { properties: { b: { 'x-mcp-header': 'Region' } } }, c: { 'x-mcp-header': 'C' } },
+    };
+    const headers = mirrorHeaders(packet, schema);
+
+    expect(headers).toEqual({
+      'mcp-protocol-version': '2026-07-28',
+      'mcp-method': 'tools/call',
+      'mcp-name': 'sql',
+      'mcp-param-region': '=?base64?WsO8cmljaA==?=',
+    });
+    expect(findHeaderMismatch(packet, new Headers(headers), schema)).toBeUndefined();
+    expect(findHeaderMismatch(packet, new Headers({ ...headers, 'mcp-name': 'get' }))).toBe('mcp-name');
+  });
+});
+
+describe('the answer of a server', () => {
+  const erring = (text: string): Rpc => ({ result: { isError: true, content: [{ type: 'text', text }] } });
+  const click = 'TimeoutError: Timeout 5000ms exceeded.\n - waiting for element to be visible, enabled and stable';
+
+  it.each([
+    [erring('Insufficient funds'), 'happened', 'happened'],
+    [{ error: { code: -32_002, message: 'Not found' } }, 'happened', 'happened'],
+    [erring(click), 'happened', 'happened'],
+    [erring(`${click}\n - performing click action`), 'unknown', 'failed'],
+    [erring('Server disconnected'), 'unknown', 'failed'],
+    [{ error: { code: -32_602, message: 'Output validation error' } }, 'unknown', 'failed'],
+    [{ error: { code: -32_602, message: 'timeout must be a number' } }, 'failed', 'failed'],
+    [erring('Unknown tool: pay'), 'failed', 'failed'],
+  ])('%j means %s, and for a reversible tool %s', (rpc, plain, reversible) => {
+    expect([false, true].map((each) => readOutcome(createPacket(rpc), each).outcome)).toEqual([plain, reversible]);
+  });
+
+  it.each([
+    [403, 'failed'],
+    [424, 'unknown'],
+    [500, 'happened'],
+    [502, 'unknown'],
+  ])('with an error and HTTP status %i means %s', (status, outcome) => {
+    const packet = createPacket({ error: { code: -32_000, message: 'No' } });
+
+    expect(readOutcome({ ...packet, status }, false).outcome).toBe(outcome);
+  });
+
+  it("keeps the addresses in the client's other variables", () => {
+    const url = 'postgres://shop_user_2026:password-of-the-shop@db/shop';
+
+    expect(createRedactor({ command: 'x', args: [], env: {} }, { DATABASE_URL: url }, LONG_SECRET)(url)).toBe(url);
+  });
+
+  it('loses only long secrets, and only in text', () => {
+    const env = { DB_PASSWORD: 'postgres', AWS_PROFILE: 'staging-eu-west-1', API_KEY: 'AAAAAAAAAAAAAAAA' };
+    const redact = createRedactor({ command: 'x', args: [], env }, {}, LONG_SECRET);
+    const kept = [{ text: 'postgres:16 staging-eu-west-1' }, { mimeType: 'image/png', data: 'A'.repeat(40) }];
+
+    expect(redact(kept)).toBe(kept);
+    expect(redact([...kept, { data: `key ${env.API_KEY}` }])).toEqual([...kept, { data: 'key [redacted API_KEY]' }]);
+  });
+});
