@@ -15,11 +15,6 @@ export interface LostTime extends Gap {
 
 /** The time that neither the database nor Temporal knows about after a restore. */
 export function createGaps(database: Database) {
-  const record = (tx: Transaction<Tables>, type: 'gap.opened' | 'gap.closed', body: JsonObject): Promise<void> => {
-    const [entryId, time] = [`gap/${randomUUID()}`, new Date().toISOString()];
-    return appendFacts(database, tx, [{ entryId, run: 'everything', agent: null, type, time, body }]);
-  };
-
   return {
     get: (): Promise<Gap | undefined> => database.read(readGap),
 
@@ -33,10 +28,7 @@ export function createGaps(database: Database) {
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const removed = await tx.deleteFrom('gaps').where('id', '=', id).returning('id').execute();
-        if (removed.length === 0 || gap === undefined) return;
-        const row = { id: randomUUID(), since: gap.from, until: gap.until, status: 'open' } as const;
-        await tx.insertInto('gaps').values(row).execute();
-        await record(tx, 'gap.opened', { ...gap });
+        if (removed.length > 0 && gap !== undefined) await openGap(database, tx, gap);
       }),
 
     /** Closes the gap and returns it. A loss that was not yet compared with Temporal stays. */
@@ -44,7 +36,7 @@ export function createGaps(database: Database) {
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const gap = span(await tx.deleteFrom('gaps').where('status', '=', 'open').returningAll().execute());
-        if (gap !== undefined) await record(tx, 'gap.closed', { ...gap, by, reason });
+        if (gap !== undefined) await record(database, tx, 'gap.closed', { ...gap, by, reason });
         return gap;
       }),
   };
@@ -57,10 +49,14 @@ export async function readGap(db: Kysely<Tables>): Promise<Gap | undefined> {
 
 /** Records that the database lacks the time from a backup until now. The backup may contain an earlier loss. */
 export async function saveRestoredLoss(
+  database: Database,
   tx: Transaction<Tables>,
   backupAt: string,
   hasTemporalSurvived: boolean,
 ): Promise<void> {
+  // Temporal knows a database by its first ledger entry, so it cannot say what a backup without one lacks.
+  if ((await readLastEntry(tx)) === undefined)
+    return openGap(database, tx, { from: backupAt, until: new Date().toISOString() });
   const earlier = await tx.deleteFrom('gaps').where('status', '<>', 'open').returningAll().execute();
   const hasSurvived = hasTemporalSurvived && earlier.every(({ status }) => status === 'survived');
   await insertLoss(tx, span(earlier)?.from ?? backupAt, hasSurvived ? 'survived' : 'lost');
@@ -70,8 +66,26 @@ export async function saveRestoredLoss(
 export async function saveDetectedLoss(database: Database, tx: Transaction<Tables>): Promise<void> {
   await database.lockLedger(tx);
   if ((await readLoss(tx)) !== undefined) return;
-  const last = await tx.selectFrom('ledger').select('time').orderBy('position', 'desc').limit(1).executeTakeFirst();
-  await insertLoss(tx, last?.time ?? new Date(0).toISOString(), 'lost');
+  await insertLoss(tx, (await readLastEntry(tx))?.time ?? new Date(0).toISOString(), 'lost');
+}
+
+async function openGap(database: Database, tx: Transaction<Tables>, gap: Gap): Promise<void> {
+  await tx.insertInto('gaps').values({ id: randomUUID(), since: gap.from, until: gap.until, status: 'open' }).execute();
+  await record(database, tx, 'gap.opened', { ...gap });
+}
+
+function record(
+  database: Database,
+  tx: Transaction<Tables>,
+  type: 'gap.opened' | 'gap.closed',
+  body: JsonObject,
+): Promise<void> {
+  const [entryId, time] = [`gap/${randomUUID()}`, new Date().toISOString()];
+  return appendFacts(database, tx, [{ entryId, run: 'everything', agent: null, type, time, body }]);
+}
+
+function readLastEntry(db: Kysely<Tables>): Promise<{ time: string } | undefined> {
+  return db.selectFrom('ledger').select('time').orderBy('position', 'desc').limit(1).executeTakeFirst();
 }
 
 async function insertLoss(tx: Transaction<Tables>, since: string, status: 'survived' | 'lost'): Promise<void> {

@@ -65,6 +65,16 @@ afterEach(async () => {
   await rm(root, { recursive: true });
 });
 
+it('opens a gap after a backup with an empty ledger, although Temporal is current', async () => {
+  await mkdir(join(root, 'new'), { mode: 0o700 });
+  await withStore('new', (store) => store.migrate());
+  const { createdAt } = await createBackup(configOf('new'), join(root, 'empty'));
+  await withStore('new', (store) => tokenFor(store, 'ana'));
+  await compare('new');
+
+  expect(await compare(await restore('empty'))).toMatchObject({ from: createdAt });
+});
+
 it('finds no gap if Temporal has run since Mandate last used it, also after an earlier restart', async () => {
   await stopTemporal();
   await startTemporal('temporal');

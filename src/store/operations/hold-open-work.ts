@@ -22,7 +22,7 @@ export async function holdOpenWork(
 ): Promise<{ runs: number; actions: number }> {
   const held = await database.write(async (tx) => {
     await tx.deleteFrom('executors').execute();
-    await saveRestoredLoss(tx, backupAt, hasTemporalSurvived);
+    await saveRestoredLoss(database, tx, backupAt, hasTemporalSurvived);
     const runs = await tx
       .updateTable('runs')
       .set({ restoredFrom: sql`coalesce(restored_from, ${backupAt})` })
