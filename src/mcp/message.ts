@@ -79,6 +79,16 @@ function findVariant(object: object, names: readonly string[]): string | undefin
   return Object.keys(object).find((key) => !names.includes(key) && folded.includes(key.toUpperCase()));
 }
 
+/** Returns an argument that a server could take for a declared one, while rules do not. */
+export function findMisspelledArgument(value: unknown, schema: unknown): string | undefined {
+  if (!isRpcObject(schema)) return undefined;
+  const { properties, items } = schema;
+  if (Array.isArray(value)) return value.map((each) => findMisspelledArgument(each, items)).find(Boolean);
+  if (!isRpcObject(value) || !isRpcObject(properties)) return undefined;
+  const nested = Object.entries(properties).map(([name, each]) => findMisspelledArgument(value[name], each));
+  return findVariant(value, Object.keys(properties)) ?? nested.find(Boolean);
+}
+
 export function isRpcObject(value: unknown): value is RpcFields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }

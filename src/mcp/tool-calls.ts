@@ -9,7 +9,7 @@ import { findHeaderMismatch } from './headers.ts';
 import { parseExactly, parseMarked, rewriteJson } from './json.ts';
 import { isReadingTool } from './judgement.ts';
 import type { NoAnswer } from './link.ts';
-import { answerWith, changePacket, failWith } from './message.ts';
+import { answerWith, changePacket, failWith, findMisspelledArgument } from './message.ts';
 import type { Packet, Rpc, RpcFields } from './message.ts';
 import { readOutcome } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, NOT_SENT, refuse, say } from './results.ts';
@@ -69,6 +69,11 @@ export class ToolCaller {
     const mismatch = headers && findHeaderMismatch(packet, headers, definition?.inputSchema);
     if (mismatch !== undefined) return refuseHeader(packet, mismatch);
     const call = { client, attempt: randomUUID(), name, ...readInput(packet), definition, continues };
+    const misspelled = findMisspelledArgument(call.input, definition?.inputSchema);
+    if (misspelled !== undefined) {
+      const why = `the argument ${JSON.stringify(misspelled)} differs from a declared one only in case`;
+      return answerCall(packet, refuse(`Not executed: ${why}. Spell it as in the tool's schema.`));
+    }
     const placeholder = served?.upstream.redact.findPlaceholder(JSON.stringify(call.input));
     if (placeholder !== undefined) {
       const why = `${placeholder} stands for a secret that Mandate hides, and would be stored in its place`;

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../src/mcp/credentials.ts';
 import { findHeaderMismatch, mirrorHeaders } from '../../src/mcp/headers.ts';
 import { findDuplicateKey, parseExactly, rewriteJson } from '../../src/mcp/json.ts';
-import { admitPacket, createPacket } from '../../src/mcp/message.ts';
+import { admitPacket, createPacket, findMisspelledArgument } from '../../src/mcp/message.ts';
 import type { Rpc } from '../../src/mcp/message.ts';
 import { readOutcome } from '../../src/mcp/outcome.ts';
 
@@ -40,6 +40,16 @@ describe("a client's message", () => {
     [undefined, 'larger than 64 MB'],
   ])('is refused if it is %s', (text, why) => {
     expect(admitPacket(text)).toMatchObject({ refusal: { rpc: { error: { message: expect.stringContaining(why) } } } });
+  });
+
+  it.each([
+    [{ lines: [{ amount: 1 }, { amount: 1, Amount: 900 }] }, 'Amount'],
+    [{ Lines: [] }, 'Lines'],
+    [{ lines: [{ amount: 1 }], env: { PATH: '', Path: '' }, other: 1 }, undefined],
+  ])('with the arguments %j has the misspelled one %s', (input, misspelled) => {
+    const schema = { properties: { lines: { items: { properties: { amount: {} } } }, env: { type: 'object' } } };
+
+    expect(findMisspelledArgument(input, schema)).toBe(misspelled);
   });
 
   it('stays one line', () => {

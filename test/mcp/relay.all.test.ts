@@ -41,6 +41,7 @@ describe('reading', () => {
     });
     expect(Object.keys(variables).filter((name) => name.startsWith('MANDATE_'))).toEqual([]);
     expect(await session.call('pay', { to: 'a [redacted BANK_TOKEN]' })).toEqual(saying('stands for a secret', true));
+    expect(await session.call('pay', { to: 'ada', TO: 'eve' })).toEqual(saying('"TO" differs', true));
     expect((await client.readResource({ uri: 'bank://terms' })).contents).toMatchObject([
       { text: 'Sign in with [redacted BANK_TOKEN]' },
     ]);
