@@ -2,11 +2,10 @@ import { mkdtemp, realpath } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 
-// The path of a socket may have about 100 bytes, and programs add folders of their own.
-const MAX_BYTES = 24;
-
-/** Creates a private temporary folder whose path is short enough for Unix sockets. */
+/**
+ * Creates a private temporary folder for Unix sockets. It prefers /tmp, because the path of a socket may have only
+ * about 100 bytes, and because each sandbox has a /tmp of its own, which keeps it from the sockets of other tasks.
+ */
 export async function createSocketFolder(prefix: string): Promise<string> {
-  const parent = Buffer.byteLength(tmpdir()) > MAX_BYTES ? '/tmp' : tmpdir();
-  return realpath(await mkdtemp(path.join(parent, prefix)));
+  return realpath(await mkdtemp(path.join('/tmp', prefix)).catch(() => mkdtemp(path.join(tmpdir(), prefix))));
 }
