@@ -10,6 +10,7 @@ import type { Env } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { listDeclaredHosts, LOCAL_NAMES, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import type { StartOptions } from './command/process.ts';
@@ -108,11 +109,13 @@ export async function withSandbox<T>(
     const [tmp, start] = [inScratch('tmp'), inScratch('start')];
     await Promise.all([tmp, start, cache].map((each) => mkdir(each, { recursive: true })));
     const home = await ensureHome(cache, realHome, homeFiles);
-    const { TMPDIR: _replaced, ...env } = launch.env;
+    // The runtime is a Node program too, and runs outside the sandbox.
+    const { TMPDIR: _replaced, NODE_OPTIONS, ...env } = launch.env;
     const inside = {
       // Version managers link to their programs from /run, which is hidden.
       PATH: resolveExisting((env['PATH'] ?? '').split(path.delimiter)).join(path.delimiter),
       HOME: home,
+      ...omitUndefined({ NODE_OPTIONS }),
       TMPDIR: tmp,
       TMPPREFIX: path.join(tmp, 'zsh'),
       CLAUDE_CODE_TMPDIR: tmp,
@@ -121,7 +124,14 @@ export async function withSandbox<T>(
       ...(process.platform === 'darwin' && omitNames({ SSL_CERT_FILE: MACOS_CERTIFICATES }, env)),
       ...(hosts.some(needsProxy) && { NO_PROXY: '', no_proxy: '' }),
     };
-    const used = [...launch.command, launch.cwd, ...Object.values(env), runtime, fileURLToPath(CODE_FOLDER)];
+    const used = [
+      ...launch.command,
+      launch.cwd,
+      ...Object.values(env),
+      NODE_OPTIONS ?? '',
+      runtime,
+      fileURLToPath(CODE_FOLDER),
+    ];
     const allowed = {
       ...confinement,
       hosts: hosts.flatMap(spell),

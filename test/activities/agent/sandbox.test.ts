@@ -49,6 +49,7 @@ it("refuses Mandate's own ports under each name, and a port on which nothing lis
 describe.runIf((await findSandboxFault(process.env)) === undefined)('a program in the sandbox', () => {
   interface Options {
     readonly home?: string;
+    readonly env?: Record<string, string>;
     readonly hosts?: string[];
     readonly ownHosts?: string[];
     readonly homeFiles?: Map<string, Buffer>;
@@ -58,14 +59,14 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
   /** Runs a script in a data folder that is a link and has a space in its name. */
   function run(
     script: string,
-    { home = createFolder(), hosts = [], ownHosts = [], homeFiles, meanwhile }: Options = {},
+    { home = createFolder(), env, hosts = [], ownHosts = [], homeFiles, meanwhile }: Options = {},
   ) {
     const dataFolder = path.join(home, 'link');
     mkdirSync(path.join(home, 'my data', 'work'), { recursive: true });
     mkdirSync(path.join(home, 'my data', 'keys'));
     symlinkSync(path.join(home, 'my data'), dataFolder);
     const cwd = path.join(dataFolder, 'work');
-    const launch = { command: ['sh', '-c', script], cwd, env: { PATH: process.env['PATH'] ?? '', HOME: home } };
+    const launch = { command: ['sh', '-c', script], cwd, env: { PATH: process.env['PATH'] ?? '', HOME: home, ...env } };
     const confinement = {
       ...confineTo(cwd, [], { dataFolder, hostEnv: {}, ownHosts }),
       ...(homeFiles && { homeFiles }),
@@ -126,6 +127,15 @@ describe.runIf((await findSandboxFault(process.env)) === undefined)('a program i
 
     expect(lines).toEqual(['named', 'closed', 'closed', 'named', 'closed', 'closed']);
     expect(refused).toEqual([other, own].map(({ port }) => expect.stringContaining(`:${port}`)));
+  });
+
+  it('gets NODE_OPTIONS, which do not apply outside', async () => {
+    const script = `echo 'console.log("loaded")' > first.cjs; '${process.execPath}' --eval 0`;
+
+    expect(await run(script, { env: { NODE_OPTIONS: '--require ./first.cjs' } })).toMatchObject({
+      code: 0,
+      lines: ['loaded'],
+    });
   });
 
   it('has not succeeded if SIGTERM ends it', async () => {
