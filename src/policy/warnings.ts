@@ -67,7 +67,8 @@ export function warnOfBudget(
   if (isNear(spentBefore, max) || !isNear(spent, max)) return [];
   const key = `budget/${sha256Hex(JSON.stringify([agent, name]))}`;
   const entryId = `${WARNINGS_RUN}/${key}/${Math.floor(Date.parse(time) / 1_000 / seconds)}`;
-  const message = `Agent ${agent} has used ${Math.floor((spent / max) * 100)} % of its budget of ${text}. Beyond it, approvers are asked.`;
+  // The exact share would reveal an amount that is a fact.
+  const message = `Agent ${agent} has used at least 80 % of its budget of ${text}. Beyond it, approvers are asked.`;
   return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body: { key, message } }];
 }
 
