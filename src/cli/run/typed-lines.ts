@@ -5,6 +5,9 @@ import { toEscapedJson } from '../../policy/plain-text.ts';
 
 const PROMPT = '> ';
 
+// The input may be endless, as with `yes approve`.
+const MAX_WAITING = 10_000;
+
 /**
  * Lines from standard input. Piped lines wait until they are needed. Lines that are typed before a question is shown
  * are discarded, because they cannot be its answer.
@@ -33,7 +36,7 @@ export class InputLines {
       if (this.isTypedAtTerminal)
         this.entered += 1 + Math.floor((PROMPT.length + line.length) / (process.stderr.columns || 80));
       if (this.isTypedAtTerminal && !this.asking) return this.onStray(line);
-      this.waiting.push(line);
+      if (this.waiting.push(line) >= MAX_WAITING) this.reader.pause();
       this.announceArrival();
     });
     process.stdin.once('end', () => {
@@ -72,6 +75,7 @@ export class InputLines {
   /** Returns the next line that `isWanted` accepts (default: any), if there is one. */
   takeLine(isWanted: (line: string) => boolean = () => true): string | undefined {
     const index = this.waiting.findIndex(isWanted);
+    if (index !== -1 && this.waiting.length === MAX_WAITING) this.reader.resume();
     return index === -1 ? undefined : this.waiting.splice(index, 1)[0];
   }
 

@@ -207,6 +207,13 @@ describe('mandate run with a running server', () => {
     expect((await run.ended()).stderr).toContain('The run has ended. Not used: "deploy[7]: approve"');
   });
 
+  it('reads only the start of an endless input', async () => {
+    const run = cli.start(['run', cli.file('regions.yaml'), '--as', 'gus']);
+    run.closeInput('deploy[0]: approve\ndeploy[1]: approve\n'.repeat(100_000));
+
+    expect(await run.ended()).toMatchObject({ exitCode: 0, stderr: expect.stringMatching(/Not used: .* \d{5} more/) });
+  });
+
   it('refuses a piped line without a stage if several requests can be open', async () => {
     const run = cli.host(['run', cli.file('two-gates.yaml'), '--as', 'gus']);
     run.type('approve');
