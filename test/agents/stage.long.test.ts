@@ -190,7 +190,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
     const endless = {
       name: 'endless',
       command: ['bash', '-c', 'set -m; sleep 600 & echo $! > ../pid; wait'],
-      timeoutSeconds: 1,
+      timeoutSeconds: 5,
     };
     await task.start(DONE, { agent: { budget: { maxRounds: 1 } }, verify: [endless] });
     const asked = await task.request('budget');
@@ -202,7 +202,7 @@ require('net').connect(${port}, '${host}').on('connect', () => end(true)).on('er
       newLimit: 2,
       artifacts: [(await task.record())?.lastChange?.diff],
     });
-    expect((await task.record())?.feedback?.message).toContain('did not finish within 1 s');
+    expect((await task.record())?.feedback?.message).toContain('did not finish within 5 s');
     expect(isGone(Number(readFileSync(path.join(task.tree(), '..', 'pid'), 'utf8')))).toBe(true);
   });
 
