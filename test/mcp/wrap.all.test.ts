@@ -83,6 +83,11 @@ describe('mandate mcp wrap', () => {
     );
     expect(judge()).toEqual(['deny', 'deny', 'deny', 'deny']);
     expect((await project.run(['mcp', 'wrap', '--yes'])).stdout).toContain('Nothing to change');
+    const judgeTool = async (tool: string, input = '{}'): Promise<unknown> =>
+      JSON.parse((await project.run(['judge', '--tool', tool, input, '--json'])).stdout).rule;
+    expect(await judgeTool('bank/balance')).toBe('reading-tool');
+    expect(await judgeTool('mcp__bank__pay')).toBe('changing-tool');
+    expect(await judgeTool('bank/note', '{"path": "mandate.rules.yaml"}')).toBe('change-guardrails');
     // Mandate is not running, and the tools are known from the wrapping.
     const { client } = await project.connect(['--for', 'bank', '--client', 'codex']);
     expect((await client.listTools()).tools).toHaveLength(5);

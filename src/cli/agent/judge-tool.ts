@@ -1,19 +1,21 @@
 import { RULES_FILE } from '../../rules/file.ts';
 import { readConfig } from '../../config/config.ts';
-import { findClosestName } from '../../contract/closest-name.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { findProjectFolder } from '../../judge/project.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
+import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
+import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer } from '../output.ts';
-import { findSourceOfNewKey, readRulesInForce } from '../rules/agent-rules.ts';
-import type { LoadedSource, RulesInForce } from '../rules/agent-rules.ts';
+import { findSourceOfNewKey, readRulesInForce, requireAgent } from '../rules/agent-rules.ts';
+import type { LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
 
 const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;
@@ -33,11 +35,15 @@ interface ToolOptions {
 export async function printToolJudgement(inputText: string, options: ToolOptions): Promise<void> {
   const { tool, agent, context, tried, json } = options;
   const call = { tool, input: parseObject(inputText, 'input'), context: parseObject(context ?? '{}', 'context') };
-  const inForce = tried === undefined ? await readRulesInForce(readConfig(process.env)) : { sources: [], agents: [] };
+  const config = readConfig(process.env);
+  const inForce = tried === undefined ? await readRulesInForce(config) : { sources: [], agents: [] };
   const source = tried ?? (agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
   const loaded = source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true };
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
-  const judgement = judgeTool(call, loaded);
+  const { input } = call;
+  const project = findProjectFolder(process.cwd());
+  const wrapped = agent === undefined ? findWrappedTool(tool, project, config.dataFolder) : undefined;
+  const judgement = wrapped ? judgeServerCall(wrapped, { given: input, input }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
   const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
@@ -69,15 +75,6 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     formatTwoColumns(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;
-}
-
-function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | undefined {
-  const found = agents.find(({ agent }) => agent === name);
-  if (found !== undefined) return found.source;
-  const allowed = agents.map(({ agent }) => agent);
-  const meant = findClosestName(name, allowed);
-  const hint = meant === undefined ? 'List agents with: mandate keys' : `Did you mean ${meant}?`;
-  throw invalidInput(`No agent with a key is named ${name}.`, { field: 'agent', given: name, allowed, hint });
 }
 
 function parseObject(text: string, field: 'input' | 'context'): JsonObject {

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
 import { isNoServerConfigured } from '../../config/config.ts';
 import type { Config } from '../../config/config.ts';
+import { findClosestName } from '../../contract/closest-name.ts';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { RulesView } from '../../contract/rules.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
@@ -13,6 +14,7 @@ import { readRulesView } from '../../rules/view.ts';
 import type { SourceChange } from '../../store/agent/rules.ts';
 import { getApiAccessRequiringToken } from '../access/api.ts';
 import { withOptionalStore } from '../access/store.ts';
+import { invalidInput } from '../errors.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 
 /** A source with its rules. */
@@ -42,6 +44,16 @@ export async function readRulesInForce(config: Config): Promise<RulesInForce> {
   const stored = view.sources.map((source) => loadSource({ ...source, text: texts[source.version ?? ''] }));
   const sources = (await isServerStopped(config)) ? withOwnSettings(stored, config) : stored;
   return { sources, agents: agents.map((agent) => ({ agent, source: chooseSource(sources, agent) })) };
+}
+
+/** Returns the source of an agent, and throws if it has no key. */
+export function requireAgent({ agents }: RulesInForce, name: string): LoadedSource | undefined {
+  const found = agents.find(({ agent }) => agent === name);
+  if (found !== undefined) return found.source;
+  const allowed = agents.map(({ agent }) => agent);
+  const meant = findClosestName(name, allowed);
+  const hint = meant === undefined ? 'List agents with: mandate keys' : `Did you mean ${meant}?`;
+  throw invalidInput(`No agent with a key is named ${name}.`, { field: 'agent', given: name, allowed, hint });
 }
 
 /** Returns the source that a new agent gets from a key which is created in this folder. */

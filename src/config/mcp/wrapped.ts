@@ -81,7 +81,7 @@ export function listReferences(launch: Launch): string[] {
 
 /** Returns a server with the values of the variables that it refers to. Other references stay, for a shell to read. */
 export function resolveServer(wrapped: WrappedServer, project: string, env: NodeJS.ProcessEnv): McpServer {
-  const { name, launch, origin = project } = wrapped;
+  const { name, launch } = wrapped;
   const expand = (text: string): string =>
     text
       .replaceAll(PROJECT_PATH, () => project)
@@ -93,11 +93,17 @@ export function resolveServer(wrapped: WrappedServer, project: string, env: Node
   const expanded = addEnvFile(mapTexts(launch, expand), project);
   const base = Object.entries(env).filter(([variable]) => BASE_VARIABLE.test(variable));
   return {
-    id: hash(JSON.stringify([origin, name, 'url' in launch ? launch.url : [launch.command, ...launch.args]])),
+    id: identifyServer(wrapped, project),
     name,
     launch: 'cwd' in expanded ? { ...expanded, cwd: resolve(project, expanded.cwd) } : expanded,
     baseEnv: Object.fromEntries(base) as McpServer['baseEnv'],
   };
+}
+
+export function identifyServer({ name, launch, origin }: WrappedServer, project: string): string {
+  return hash(
+    JSON.stringify([origin ?? project, name, 'url' in launch ? launch.url : [launch.command, ...launch.args]]),
+  );
 }
 
 function addEnvFile(launch: Launch, project: string): Launch {
