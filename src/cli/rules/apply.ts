@@ -23,7 +23,7 @@ import { invalidInput, usageError } from '../errors.ts';
 import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
 import type { OrderOptions } from '../order.ts';
 import { abbreviateNameList, colors, printAnswer, printToStderr } from '../output.ts';
-import { readRulesInForce } from './agent-rules.ts';
+import { readRulesInForce, requireAgent } from './agent-rules.ts';
 import type { RulesInForce } from './agent-rules.ts';
 import { prepareFindings } from './findings.ts';
 
@@ -70,6 +70,8 @@ async function applyFile(given: string, options: ApplyOptions): Promise<void> {
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: 'file', hint: 'Nothing was applied.' });
   const config = readConfig(process.env);
   const inForce = await readRulesInForce(config);
+  // Otherwise the server refuses an unknown agent.
+  if (options.dryRun && agent !== undefined) requireAgent(inForce, agent);
   const listFindings = await prepareFindings(config);
   const warnings = [
     ...listFindings(file, loaded),
