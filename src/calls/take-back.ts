@@ -20,8 +20,12 @@ export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 
   const { requestId, orderId, by, reason } = order;
   const caller = createCaller(requestId);
   return requests.updateRequest<Answer>(caller, (current) => {
-    const { question, draft } = current?.state ?? {};
-    if (current === undefined || question === undefined || draft?.call === undefined) {
+    if (current === undefined) {
+      const message = `Request ${requestId} was not found. The page lists approved requests under "Decided": mandate open`;
+      return { createCallerAnswer: () => ({ outcome: 'Invalid', message }) };
+    }
+    const { question, draft } = current.state;
+    if (question === undefined || draft?.call === undefined) {
       const message = `Request ${requestId} is no request about a tool call. Only their approvals can be taken back.`;
       return { createCallerAnswer: () => ({ outcome: 'Invalid', message }) };
     }
@@ -37,8 +41,10 @@ export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 
     asked.takeBack({ by, decisionId: orderId, reason }, caller.nowMs);
     const ending = new DraftLifecycle(draft, changes);
     ending.applyRequestEnd(asked.approval);
+    // The approver wants this end, so operators need no alarm.
+    const notices = changes.notices.filter((each) => each.class !== 'effect_refused');
     const state = { ...current.state, question: asked.question, draft: ending.draft };
-    return { state, changes, createCallerAnswer: () => ({ outcome: 'accepted', message }) };
+    return { state, changes: { ...changes, notices }, createCallerAnswer: () => ({ outcome: 'accepted', message }) };
   });
 }
 

@@ -28,7 +28,7 @@ const ANSWERS: { [Method in keyof Asking]: [args: Parameters<Asking[Method]>, an
   inbox: [[], []],
   request: [['gone'], 'UnknownRequest'],
   decide: [['gone', DECISION], 'UnknownRequest'],
-  takeBack: [[{ requestId: 'gone', by: 'ada' }], { outcome: 'Invalid' }],
+  takeBack: [[{ requestId: 'gone', by: 'ada' }], { outcome: 'Invalid', message: expect.stringContaining('not found') }],
   askAgain: [
     ['gone', { by: 'ada' }],
     { outcome: 'Invalid', message: expect.stringContaining('Request "gone" not found') },

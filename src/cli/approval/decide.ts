@@ -130,7 +130,11 @@ async function runDecision(
         : []),
       // The embedded server ends with this command.
       ...(isAlone && isDecisionStored(decided)
-        ? ['Continue the run with "mandate dev", or with: mandate run --resume']
+        ? [
+            shown?.kind === TOOL_CALL
+              ? 'Mandate is not running. Start it with: mandate dev --detach'
+              : 'Continue the run with "mandate dev", or with: mandate run --resume',
+          ]
         : []),
     ].join('\n');
   });

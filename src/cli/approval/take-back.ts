@@ -6,7 +6,7 @@ import type { OrderOptions } from '../order.ts';
 
 export function addTakeBackCommand(program: Command): void {
   addOrderOptions(program.command('take-back'))
-    .description('take back your approval of a tool call that has not started')
+    .description('take back your unused approval of a tool call')
     .argument('<request>', 'id of the approved request')
     .option('--json', 'print one JSON document')
     .addHelpText(

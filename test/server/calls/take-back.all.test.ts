@@ -42,6 +42,10 @@ describeOnSharedDatabases('taking an approval back', (useDatabase) => {
     expect(await world.mandate.store.ledger.listEntries({ run, type: 'approval.taken_back' })).toMatchObject([
       { body: { requestId, by: 'ana', reason: 'wrong customer' } },
     ]);
+    expect(await world.mandate.store.notifications.listAbout(requestId)).not.toContainEqual(
+      expect.objectContaining({ class: 'effect_refused' }),
+    );
+    expect((await world.client.takeBack({ requestId: 'nope', by: 'ana' })).message).toContain('not found');
     await world.client.askAgain(requestId, { by: 'ana' });
     expect(await world.call(call)).toMatchObject({ status: 'waiting' });
   });
