@@ -9,6 +9,8 @@ import { replaceFile } from '../files/replace-file.ts';
 export interface Sharing extends Address {
   /** Tells a repeated order from the last one. */
   readonly id: string;
+  /** The choice that returns if the server cannot listen here. */
+  readonly former?: Sharing | undefined;
 }
 
 /** What a running server has made of a {@link Sharing}. It has either `url` or `error`. */

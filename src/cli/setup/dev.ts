@@ -187,6 +187,7 @@ async function printAddresses(
   const shown = { address, ...omitUndefined({ uiAddress }), dataFolder, page, ...omitUndefined({ signIn, shared }) };
   printAnswer(json, shown, () => formatTwoColumns(detach ? rows : [...rows, ...details]));
   if (error !== undefined) printToStderr(error);
+  if (listen === false) printToStderr('Other machines cannot reach the page.');
   if (shared === undefined) return;
   if (!isSecureUrl(shared)) printToStderr(TLS_ADVICE);
   printToStderr(

@@ -30,17 +30,22 @@ export async function chooseSharing({ dataFolder }: Config, listen: string | boo
     throw usageError(message, { field: 'listen' });
   }
   await prepareDataFolder(dataFolder, printToStderr);
-  saveSharing(dataFolder, { ...address, id: randomUUID() });
+  const current = readSharing(dataFolder);
+  saveSharing(dataFolder, { ...address, id: randomUUID(), former: current && { ...current, former: undefined } });
 }
 
-/** Waits until a server has followed the choice. If it cannot listen, takes the choice back and throws. */
+/** Waits until a server has followed the choice. If it cannot listen, restores the former choice and throws. */
 export async function requireSharing({ dataFolder }: Config, pid: number): Promise<void> {
   for (const giveUpAt = Date.now() + FOLLOWED_WITHIN_MS; isProcessAlive(pid) && Date.now() < giveUpAt;) {
     const state = readSharingState(dataFolder, pid);
-    if (state?.id === readSharing(dataFolder)?.id) {
+    const { id, former } = readSharing(dataFolder) ?? {};
+    if (state?.id === id) {
       if (state?.error === undefined) return;
-      saveSharing(dataFolder, undefined);
-      throw new CommandError('Failed', state.error, { hint: 'Choose another address: mandate dev --listen HOST:PORT' });
+      saveSharing(dataFolder, former);
+      const kept = former === undefined ? '' : ` It keeps ${formatAddress(former)}.`;
+      throw new CommandError('Failed', state.error + kept, {
+        hint: 'Choose another address: mandate dev --listen HOST:PORT',
+      });
     }
     await sleep(POLL_MS);
   }
