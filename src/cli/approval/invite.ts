@@ -5,7 +5,7 @@ import { isSecureUrl } from '../../config/page.ts';
 import { EmailAddress, GroupName, INVITATION, KnownId } from '../../contract/approval/principal.ts';
 import type { Principal } from '../../contract/approval/principal.ts';
 import { readSharingState } from '../../dev/sharing.ts';
-import { escapeControls } from '../../policy/plain-text.ts';
+import { escapeControls, quoteForShell } from '../../policy/plain-text.ts';
 import { roleOf } from '../../policy/roles.ts';
 import type { Changer } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
@@ -75,7 +75,7 @@ async function invitePerson(id: string, options: InviteOptions): Promise<void> {
     `Send this link only to ${id}. It works once, until ${formatMoment(expiresAt)}.`,
     role === 'person' ? undefined : `${id} is an ${role}, and stays one.`,
     person.signedUpWith === INVITATION
-      ? `New requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${id}`
+      ? `New requests of tools ask ${id} too, unless their rules name approvers. For a task, add: --approver ${quoteForShell(id)}`
       : undefined,
     isSecureUrl(page) ? undefined : TLS_ADVICE,
   ];
@@ -88,7 +88,8 @@ async function requireOuterPage({ page, dataFolder }: Config): Promise<string> {
   const running = await findRunningPageServer(dataFolder);
   const url = running && readSharingState(dataFolder, running.pid)?.url;
   if (url !== undefined) return url;
-  throw new CommandError('NoServer', 'Other machines cannot reach the page, so nobody was invited.', {
+  const cause = running === undefined ? 'Mandate is not running' : 'Other machines cannot reach the page';
+  throw new CommandError('NoServer', `${cause}, so nobody was invited.`, {
     hint: 'On a server, set page.url. On your own machine, first run: mandate dev --detach --listen',
   });
 }
@@ -99,6 +100,13 @@ async function ensurePerson(
   { principals }: Store,
 ): Promise<Principal> {
   const { id, groups, email } = wanted;
+  const all = await principals.list();
+  const alike = all.find((each) => each.id.toLowerCase() === id.toLowerCase());
+  if (alike !== undefined && !all.some((each) => each.id === id)) {
+    throw usageError(escapeControls(`${alike.id} exists already, so ${id} was not invited.`), {
+      hint: 'To replace the link or token of that person, use the same spelling. Give another person another name.',
+    });
+  }
   const added = await principals.add({ ...wanted, kind: 'person', signedUpWith: INVITATION }, changer);
   if (added.outcome === 'email_taken') throw createEmailTakenError(added.holder);
   const { principal } = added;

@@ -3,12 +3,13 @@ import type { z } from 'zod';
 import { EmailAddress, GroupName, KnownId } from '../../contract/approval/principal.ts';
 import type { Principal } from '../../contract/approval/principal.ts';
 import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
+import { roleOf } from '../../policy/roles.ts';
 import type { Changer, PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import { requireLocalOperator } from '../access/operator.ts';
+import { readEffectiveAccessSettings, requireLocalOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { addLinkAccountCommand } from './link-account.ts';
 import { formatLocalTime } from '../times.ts';
@@ -52,7 +53,9 @@ export function addPeopleCommands(program: Command): void {
 }
 
 async function printPrincipals({ group, json = false }: { group?: string; json?: boolean }): Promise<void> {
-  const all = await withStore(({ principals }) => principals.list());
+  const [all, access] = await withStore(
+    async (store) => [await store.principals.list(), await readEffectiveAccessSettings(store)] as const,
+  );
   const people = group === undefined ? all : all.filter(({ groups }) => groups.includes(group));
   const groups = [...new Set(all.flatMap((each) => each.groups))].sort();
   const none =
@@ -61,10 +64,10 @@ async function printPrincipals({ group, json = false }: { group?: string; json?:
       : `The group "${group}" has no members. Existing groups: ${groups.join(', ') || 'none'}. Add a member with: mandate people change ID --group NAME`;
   printAnswer(json, people, () =>
     formatTable(
-      ['id', 'kind', 'groups', 'e-mail', 'state'],
-      people.map(({ id, kind, groups, email, disabledAt }) => [
+      ['id', 'role', 'groups', 'e-mail', 'state'],
+      people.map(({ id, kind, groups, email, disabledAt, signedUpWith }) => [
         id,
-        kind,
+        kind === 'person' ? roleOf({ id, groups, signedUpWith }, access) : kind,
         groups.join(', '),
         email ?? '',
         disabledAt === null ? 'active' : `disabled since ${formatLocalTime(disabledAt)}`,

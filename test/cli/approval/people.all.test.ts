@@ -98,7 +98,7 @@ describe('mandate people', () => {
 
     expect(listed.map(({ id }) => id)).toEqual(['Zoe Ü', 'robot']);
     expect(stdout).toMatch(/^robot +agent +listed +active$/m);
-    expect(stdout).toMatch(/^Zoe Ü +person +listed +disabled since \w+ \d+, 20/m);
+    expect(stdout).toMatch(/^Zoe Ü +operator +listed +disabled since \w+ \d+, 20/m);
     expect(empty).toMatchObject({
       exitCode: 0,
       stdout: expect.stringMatching(/^The group "absent" has no members\. Existing groups: .*listed/),
