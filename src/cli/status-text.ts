@@ -28,6 +28,8 @@ export interface Activity {
 export interface ShownStatus extends Activity {
   readonly server: 'running' | 'starting' | 'unreachable' | 'stopped';
   readonly page?: string;
+  /** The address at which other machines reach the page. */
+  readonly shared?: string;
   readonly outages: readonly Outage[];
   /** Set if the hooks of this machine ask a team's server. */
   readonly team?: TeamStatus;
@@ -65,6 +67,7 @@ export function statusText(status: ShownStatus): string {
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
     ['page', page],
+    ['for colleagues', status.shared],
     ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
   ];
   const rows: readonly Row[] = [

@@ -10,6 +10,7 @@ import type { Gap, GlobalStop } from '../contract/global-stop.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
+import { readSharingState } from '../dev/sharing.ts';
 import { containsMandateHook } from '../judge/hook/folder.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
@@ -27,8 +28,10 @@ import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
 import { EXIT } from './errors.ts';
 import { listOutages } from './operations/outages.ts';
+import type { Outage } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
 import { readRulesInForce } from './rules/agent-rules.ts';
+import type { RulesInForce } from './rules/agent-rules.ts';
 import { findRunningPageServer } from './setup/running-server.ts';
 import type { RunningServer } from './setup/running-server.ts';
 import { statusText } from './status-text.ts';
@@ -52,12 +55,14 @@ export function addStatusCommand(program: Command): void {
       const { globalStop, gap, ...activity } = await readActivity(config);
       const running = await findRunningPageServer(config.dataFolder, { wakes: false });
       const team = await readTeamStatus(config.dataFolder);
+      // If the rules cannot be read, `error` names the cause.
+      const { agents = [] } = (await readRulesInForce(config).catch(() => undefined)) ?? {};
       const status = {
         ...(await readServer(config, activity, running)),
-        outages: await listOutages(config, { page: running?.page, globalStop, gap }),
+        outages: [...(await listOutages(config, { page: running?.page, globalStop, gap })), ...listLostRules(agents)],
         ...activity,
         ...readRules(config),
-        agents: await listAgentRules(config),
+        agents: agents.map(({ agent, source }) => ({ agent, rules: describeSource(source) })),
         ...omitUndefined({ team }),
       };
       printAnswer(json, status, () => statusText(status));
@@ -71,8 +76,9 @@ async function readServer(
   config: Config,
   { error }: Activity,
   running: RunningServer | undefined,
-): Promise<Pick<ShownStatus, 'server' | 'page'>> {
-  const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page });
+): Promise<Pick<ShownStatus, 'server' | 'page' | 'shared'>> {
+  const shared = running && readSharingState(config.dataFolder, running.pid)?.url;
+  const page = omitUndefined({ page: config.page?.url ?? config.url ?? running?.page, shared });
   if (!isNoServerConfigured(process.env)) return { server: error === undefined ? 'running' : 'unreachable', ...page };
   if (running !== undefined) return { server: 'running', ...page };
   const hookFolder = join(config.dataFolder, HOOK_FOLDER);
@@ -115,10 +121,16 @@ function isWorking({ endedAt, lastCallAt }: AgentSession): boolean {
   return endedAt === undefined && Date.now() - Date.parse(lastCallAt) < longestMs;
 }
 
-/** Returns none if the rules cannot be read, because `error` then names the cause. */
-async function listAgentRules(config: Config): Promise<ShownStatus['agents']> {
-  const inForce = await readRulesInForce(config).catch(() => undefined);
-  return inForce?.agents.map(({ agent, source }) => ({ agent, rules: describeSource(source) })) ?? [];
+/** A team's server need not have an agent's file. On one machine, it has moved, and its edits no longer apply. */
+function listLostRules(agents: RulesInForce['agents']): Outage[] {
+  if (!isNoServerConfigured(process.env)) return [];
+  return agents
+    .filter(({ source }) => source?.kind === 'file' && source.isGone && source.file !== null)
+    .map(({ agent }) => ({
+      check: 'rules',
+      detail: `the rules file of ${agent} is gone, so changes to it do not apply`,
+      todo: `revoke the agent's keys, or name the new place with: mandate keys create ${agent} --rules FILE`,
+    }));
 }
 
 function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients'> {

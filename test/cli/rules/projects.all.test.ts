@@ -1,5 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { mkdirSync, mkdtempSync, realpathSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
@@ -94,6 +94,14 @@ it('names the source of each agent in every diagnosis, from any folder', async (
   expect(await json('generous', ...judged, '--agent', 'strict')).toMatchObject({ verdict: 'deny', line: 3 });
 });
 
+it("reports a problem while an agent's project has another name", async () => {
+  renameSync(join(root, 'strict'), join(root, 'renamed'));
+  const status = await mandate('renamed', ['status']);
+  renameSync(join(root, 'renamed'), join(root, 'strict'));
+
+  expect(status).toMatchObject({ exitCode: 1, stdout: expect.stringContaining('keys create strict --rules FILE') });
+});
+
 it('keeps the rules of an agent for a further key, and says that this folder’s do not apply', async () => {
   const further = await mandate('strict', ['keys', 'create', 'generous']);
   expect(further.stderr).toMatch(/Warning: .*strict.* does not apply to generous/);
@@ -109,7 +117,9 @@ it('keeps the rules of an agent for a further key, and says that this folder’s
 });
 
 it('applies a file for all agents until that is undone, and shows the difference', async () => {
-  const tried = await mandate('strict', ['apply', 'mandate.rules.yaml', '--dry-run']);
+  const dryRun = ['apply', 'mandate.rules.yaml', '--dry-run'];
+  expect((await mandate('strict', [...dryRun, '--agent', 'stirct'])).stderr).toContain('Did you mean strict?');
+  const tried = await mandate('strict', dryRun);
   expect(tried.stdout).toContain('-  - { tool: refund, when: input.amount <= 100 }');
   expect(await refund('generous')).toBe('run');
 

@@ -43,6 +43,8 @@ it('lets an invited colleague approve at the shared address, also after a restar
   const { shared } = await json(home, 'dev', '--detach', '--listen', ANY_PORT);
   const replaced = await json(home, 'people', 'invite', 'ada');
   const { link, role } = await json(home, 'people', 'invite', 'ada');
+  expect(await home.mandate(['people', 'invite', 'Ada'], { all: true })).toContain('ada exists already');
+  expect(await home.mandate(['people'])).toMatch(/^ada +person/m);
   const env = { MANDATE_URL: shared, MANDATE_TOKEN: link.split('#')[1] };
 
   expect({ role, link }).toEqual({ role: 'person', link: expect.stringContaining(`${shared}/sign-in#`) });
@@ -86,9 +88,12 @@ it('lets an invited colleague approve at the shared address, also after a restar
   const other = createServer().listen(0, '127.0.0.1');
   onTestFinished(() => void other.close());
   await once(other, 'listening');
+  const taken = `127.0.0.1:${(other.address() as AddressInfo).port}`;
+  expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('It keeps');
+  await until('the former address', async () => (await json(home, 'status')).shared === shared);
+  expect(await isListening(shared)).toBe(true);
   await home.mandate(['dev', '--no-listen']);
   expect([await isListening(shared), await isListening(page)]).toEqual([false, true]);
-  const taken = `127.0.0.1:${(other.address() as AddressInfo).port}`;
   expect(await home.mandate(['dev', '--listen', taken], { all: true })).toContain('another process uses the port');
   expect(await json(home, 'dev')).not.toHaveProperty('shared');
 });
