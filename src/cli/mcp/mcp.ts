@@ -55,7 +55,7 @@ export function addMcpCommands(program: Command): void {
     .command('login')
     .description('sign in to a remote MCP server')
     .argument('<name>', 'the name of the server')
-    .option('--url <url>', 'the address of a server that is not wrapped')
+    .option('--url <url>', 'sign in to this address (default: that of the wrapped server)')
     .addHelpText(
       'after',
       '\nPrints a link, which also works in a browser on another machine.\n\nExample:\n  mandate mcp login linear',

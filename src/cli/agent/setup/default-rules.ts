@@ -1,7 +1,8 @@
 /** Returns the rules file that `mandate init` creates, which starts from the built-in rules. */
 export function createDefaultRulesText(isShadow: boolean): string {
   return `# Rules for coding agents in this repository. Your lines come before the built-in rules, and the first matching line
-# decides. Calls that match nothing are allowed. Test one with: mandate judge 'COMMAND'
+# decides. Without a match, commands run, and wrapped MCP tools that change something ask.
+# Test a call with: mandate judge 'COMMAND'
 extends: built-in
 ${`mode: ${isShadow ? 'shadow' : 'enforce'}`.padEnd(30)} # shadow: record only
 
