@@ -18,6 +18,9 @@ import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 const SENT = 'notification.sent';
 
+// When Mandate has last stopped, by address and namespace.
+const STOPPED = new Map<string, Date>();
+
 export interface Mandate {
   readonly client: Client;
   readonly store: Store;
@@ -78,6 +81,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
   const connection = await Connection.connect({ address });
   const client = new Client({ connection, namespace });
   const nativeConnection = await NativeConnection.connect({ address });
+  const place = `${address}/${namespace}`;
   const atWork = new Map<WorkerRole, () => Promise<void>>();
 
   const mandate: Mandate = {
@@ -123,6 +127,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
       await terminateOpen(client);
       await mandate.rest();
       // Includes workflows that the workers started in the meantime, and those that were listed late.
+      STOPPED.set(place, new Date());
       await terminateOpen(client);
       await nativeConnection.close();
       await connection.close();
@@ -130,13 +135,16 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
       await rm(folder, { recursive: true, force: true });
     },
   };
+  // A busy server may list a workflow only after that stop.
+  if (STOPPED.has(place)) await terminateOpen(client, STOPPED.get(place));
   await mandate.work(options.roles);
   return mandate;
 }
 
 /** Terminates open workflows, so that the workers of the next file do not continue them. */
-async function terminateOpen(client: Client): Promise<void> {
+async function terminateOpen(client: Client, startedBy?: Date): Promise<void> {
   for await (const open of client.workflow.list({ query: 'ExecutionStatus = "Running"' })) {
+    if (startedBy !== undefined && open.startTime > startedBy) continue;
     await client.workflow
       .getHandle(open.workflowId, open.runId)
       .terminate('the test is over')

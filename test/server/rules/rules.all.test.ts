@@ -62,7 +62,7 @@ describeOnSharedDatabases('after a day of calls', (useDatabase) => {
     await apply(`approvers: [ana]\n# moved\n${LINES}`, 'a comment');
     await refund('A-3', 60.5);
     const id = await refund('=50%_ü', 900);
-    await until('the request', async () => (await world.client.inbox()).length === 1);
+    await until('the request', async () => (await world.client.inbox()).some(({ requestId }) => requestId === id));
     await world.client.decide(id, { verdict: 'reject', by: 'ana', reason: 'too much' });
     await until('the end', async () => (await rowsOf('type=draft.ended')).length === 1);
   });
