@@ -9,7 +9,7 @@ const HEIGHT = 24;
 const ALIASES = /^(?:grant|mandates|withdraw) /;
 
 const VERBS =
-  /^(add|allow|apply|approve|cancel|change|check|create|deactivate|decrypt|delete|find|follow|govern|link|list|manage|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|test|update|validate|verify)\b/;
+  /^(add|allow|apply|approve|cancel|change|check|create|deactivate|decrypt|delete|find|follow|govern|link|list|manage|open|pause|print|promote|reactivate|record|reinstate|reject|request|reset|restore|resume|revoke|run|show|sign|start|stop|take|test|undo|update|validate|verify)\b/;
 
 const texts = await listStoredOutputs();
 const commands = Object.keys(texts).filter((words) => words.endsWith(' --help') && !ALIASES.test(words));

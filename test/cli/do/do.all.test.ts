@@ -148,8 +148,8 @@ describe('a task', () => {
 
     expect(ended).toMatchObject({ exitCode: 0 });
     expect(readFileSync(join(root, 'prompt'), 'utf8')).toContain(text);
-    // The set-up runs before the agent and before the check.
-    expect(readFileSync(log, 'utf8')).toBe(`${text}\n`.repeat(3));
+    // The set-up and the check run on the base, and again on the change.
+    expect(readFileSync(log, 'utf8')).toBe(`${text}\n`.repeat(4));
   });
 
   it('uses the first installed client, with a budget that it can count', async () => {

@@ -19,7 +19,7 @@ describeOnEachDatabase('the navigation', (fresh) => {
   it('leaves out entries without content, except the current one', async () => {
     const world = new PageWorld(await openFresh(fresh));
     const read = await openAsAna(world);
-    const always = ['overview', 'inbox', 'agents', 'ledger', 'status'];
+    const always = ['overview', 'inbox', 'agents', 'rules', 'ledger', 'status'];
     const listOthers = async (path: string): Promise<string[]> =>
       listPlaces(await read(path)).filter((place) => !always.includes(place));
 
