@@ -18,10 +18,16 @@ const leftMs = Date.parse(deadline) - Date.now();
 // Browsers end timeouts of more than 24 days immediately. The page is loaded again long before.
 if (leftMs > 0 && leftMs < 86_400_000) setTimeout(() => void update(), leftMs + 500);
 
+let [startedUpdates, shownUpdate] = [0, 0];
+
 async function update() {
+  const number = (startedUpdates += 1);
   const answer = await fetch(location.href, { headers: { 'X-Live-Update': '1' } });
   if (!answer.ok || answer.redirected) return;
   const fresh = new DOMParser().parseFromString(await answer.text(), 'text/html');
+  // A slow answer must not replace a newer one.
+  if (number < shownUpdate) return;
+  shownUpdate = number;
   document.title = fresh.title;
   for (const part of document.querySelectorAll('[data-live]')) {
     const other = fresh.querySelector(`[data-live="${part.dataset.live}"]`);
