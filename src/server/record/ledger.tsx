@@ -51,7 +51,7 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
       }
     >
       <PeriodTabs action="/ledger" shown={shown} others={{ ...search }} hasAll />
-      <Filters search={search} shown={shown} people={people} />
+      <Filters search={search} shown={shown} people={people} filters={filters} />
       {calls === 'allowed' && <Notice>Most calls that a hook allows, and reading MCP calls, are only counted.</Notice>}
       {rows.length === 0 ? (
         <Empty icon="ledger" title="No entries found">
@@ -60,15 +60,11 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
       ) : (
         <LedgerRows rows={rows} names={names} clock={viewer.clock} />
       )}
-      <div class="hint buttons">
-        <ShowMoreButton next={next} />
-        <a class="button" href={`/ledger/found.csv?${filters}`} download="ledger.csv">
-          Download CSV
-        </a>
-        <a class="button" href={`/ledger/found.jsonl?${filters}`} download="ledger-found.jsonl">
-          Download JSON Lines
-        </a>
-      </div>
+      {next !== undefined && (
+        <div class="hint buttons">
+          <ShowMoreButton next={next} />
+        </div>
+      )}
       <p class="small hint">
         Each entry holds the hash of the previous one, so that later changes show. To verify that without this server,{' '}
         <a href={download} download="ledger.jsonl">
@@ -81,7 +77,12 @@ export function LedgerPage({ viewer, search, shown, rows, names, people, filters
 }
 
 /** Shows the search, and further filters folded, with those in use beside their button. */
-function Filters({ search, shown, people }: Pick<LedgerProps, 'search' | 'shown' | 'people'>): Html {
+function Filters({
+  search,
+  shown,
+  people,
+  filters,
+}: Pick<LedgerProps, 'search' | 'shown' | 'people' | 'filters'>): Html {
   const { q, person, run, agent, type, calls, technical } = search;
   const dates = shown.query.period === '' ? shown.text : '';
   const used = [person, run, agent, entryTitle(type), calls && `Calls ${calls}`, dates, technical && 'Technical'];
@@ -146,7 +147,26 @@ function Filters({ search, shown, people }: Pick<LedgerProps, 'search' | 'shown'
           </p>
         </div>
       </details>
+      <DownloadMenu filters={filters} />
     </form>
+  );
+}
+
+function DownloadMenu({ filters }: Pick<LedgerProps, 'filters'>): Html {
+  return (
+    <details class="menu">
+      <summary class="button">
+        Download <Icon name="down" />
+      </summary>
+      <p>
+        <a href={`/ledger/found.csv?${filters}`} download="ledger.csv">
+          CSV
+        </a>
+        <a href={`/ledger/found.jsonl?${filters}`} download="ledger-found.jsonl">
+          JSON Lines
+        </a>
+      </p>
+    </details>
   );
 }
 
@@ -214,8 +234,13 @@ export function LedgerRows({
               <summary>
                 {kind === undefined ? <Icon name="dot" /> : <ResultIcon kind={kind} />}
                 <span class="entry-text">
-                  {sentence}
-                  {detail !== '' && <small> {escapeMisleadingCharacters(detail)}</small>}
+                  <span>{sentence}</span>
+                  {detail !== '' && (
+                    <>
+                      {' '}
+                      <small>{escapeMisleadingCharacters(detail)}</small>
+                    </>
+                  )}
                 </span>
                 <time class="deadline" datetime={time}>
                   {clock.formatDateTimeWithSeconds(time)}
