@@ -99,7 +99,7 @@ function Filters({
         aria-label="Search the ledger"
         placeholder="Search for an order, a tool or a reason"
       />
-      <details class="filter-fold">
+      <details name="menu" class="filter-fold">
         <summary>
           <span class="button">
             <Icon name="filter" /> Filter
@@ -154,7 +154,7 @@ function Filters({
 
 function DownloadMenu({ filters }: Pick<LedgerProps, 'filters'>): Html {
   return (
-    <details class="menu">
+    <details name="menu" class="menu">
       <summary class="button">
         Download <Icon name="down" />
       </summary>
