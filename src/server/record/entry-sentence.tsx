@@ -12,6 +12,8 @@ export interface EntryNames {
   readonly pipelines: ReadonlyMap<string, string>;
   /** By the id of a request or an action. */
   readonly titles: ReadonlyMap<string, string>;
+  /** The approvers who took approvals back, by request id. */
+  readonly takenBackBy?: ReadonlyMap<string, string>;
 }
 
 // `{name}` is a text of the entry, see `readTexts`. `{ended}` and `{decided}` are verbs.
@@ -153,7 +155,9 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
     return part === 'ended' || part === 'decided' ? { text: verb } : { text: texts.get(part), isName: true };
   });
   const parts = filled.some(({ text }) => text === undefined) ? [{ text: entryTitle(entry.type) }] : filled;
-  const detail = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
+  const takenBackBy = names.takenBackBy?.get(approvedRequestOf(entry) ?? '');
+  const reason = DETAILS.map((name) => texts.get(name)).find(Boolean) ?? '';
+  const detail = takenBackBy === undefined ? reason : `${takenBackBy} took the approval back later`;
   return {
     kind: fixed ?? (/\{(ended|decided)\}/.test(template) ? result : undefined),
     sentence: <>{parts.map(({ text = '', isName }) => (isName ? <b>{escapeMisleadingCharacters(text)}</b> : text))}</>,
@@ -161,6 +165,11 @@ export function describeEntry(entry: LedgerEntry, names: EntryNames): EntrySente
     text: `${parts.map(({ text }) => text).join('')}${detail && `: ${detail}`}`,
     agent: texts.get('agent') ?? '',
   };
+}
+
+/** Returns the id of the request if the entry records that it ended as approved. */
+export function approvedRequestOf({ type, body: { status, requestId } }: LedgerEntry): string | undefined {
+  return type === 'approval.ended' && status === 'approved' && typeof requestId === 'string' ? requestId : undefined;
 }
 
 /** Returns the shortened texts of an entry's body, and those that sentences need besides. */

@@ -3,7 +3,7 @@ import { LedgerEntryType } from '../../contract/ledger.ts';
 import { CALL_RESULTS } from '../../store/ledger-search.ts';
 import type { LedgerSearchQuery } from '../../store/ledger-search.ts';
 import type { Store } from '../../store/open.ts';
-import { describeEntry, findTitles } from './entry-sentence.tsx';
+import { approvedRequestOf, describeEntry, findTitles } from './entry-sentence.tsx';
 import type { EntryNames } from './entry-sentence.tsx';
 import type { ShownPeriod } from './period.tsx';
 
@@ -87,7 +87,19 @@ export async function loadEntryNames(entries: readonly LedgerEntry[], store: Sto
     const title = question?.subject.title ?? draft?.call?.question.title;
     if (title !== undefined) titles.set(id, title);
   }
-  return { titles, pipelines: await store.runs.mapRunsToPipelineNames([...new Set(entries.map(({ run }) => run))]) };
+  const pipelines = await store.runs.mapRunsToPipelineNames([...new Set(entries.map(({ run }) => run))]);
+  return { titles, pipelines, takenBackBy: await findTakenBack(entries, store) };
+}
+
+/** Finds the approvals that were taken back. Those entries lack the title, so a search would show only the approval. */
+async function findTakenBack(entries: readonly LedgerEntry[], { requests }: Store): Promise<Map<string, string>> {
+  const takenBackBy = new Map<string, string>();
+  for (const id of entries.flatMap((entry) => approvedRequestOf(entry) ?? [])) {
+    const approval = (await requests.get(id))?.state.question?.approval;
+    const by = approval?.status === 'rejected' ? approval.rejections.at(-1)?.by : undefined;
+    if (by !== undefined) takenBackBy.set(id, by);
+  }
+  return takenBackBy;
 }
 
 /** Yields all entries that a search finds, the latest first, in parts. */

@@ -103,6 +103,10 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
     await page.getByText('Took back the approval').waitFor();
 
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
+    await page.goto(`${world.url}/ledger?q=A-9`);
+    expect(await read(page)).toMatch(/Cancel order A-9 was approved\s+ana took the approval back later/);
+    await page.goto(`${world.url}/rules/agent?id=support`);
+    expect(await read(page)).toContain('Try a call');
   });
 
   it('asks whether a call that blocks its agent happened, and settles the others together', async () => {
