@@ -86,7 +86,7 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
       <RuleLines sort={sort} record={record} />
       <p class="small hint">
         The first matching line decides.{' '}
-        {approvers && <>Unless a line names others, {escapeMisleadingCharacters(approvers.join(', '))} approve. </>}
+        {approvers && <>Approvers, unless a line names others: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
         {sort !== 'agent' && 'Calls that a hook allows are not counted by line.'}
       </p>
       <TrialForm viewer={viewer} shown={shown} tried={tried} />

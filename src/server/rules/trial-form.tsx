@@ -48,8 +48,8 @@ export function TrialForm({ viewer, shown, tried }: TrialProps): Html {
             </textarea>
           </label>
         )}
-        <p>
-          <button class="button">Try</button> <small>Nothing is executed or recorded.</small>
+        <p class="rule-submit">
+          <button class="button button-primary">Try</button> <small>Nothing is executed or recorded.</small>
         </p>
       </form>
     </section>
@@ -64,12 +64,18 @@ function Result({ result }: { result: TrialResult }): Html {
       </p>
     );
   }
-  const { verdict, rule, line, because, budget } = result;
+  const { verdict, rule, line, because, budget, isAmbiguous } = result;
   const why = budget === undefined ? because : `within its budget of ${budget}; beyond that, people are asked`;
   return (
     <p class="rule-result" role="status">
       <VerdictBadge verdict={verdict} /> {rule !== '' && <b>{line === undefined ? `Rule ${rule}` : `Line ${line}`}.</b>}{' '}
       {escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(why)))}
+      {isAmbiguous && (
+        <small>
+          {' '}
+          This was judged as a shell command. For a tool, enter its arguments, or <code>{'{}'}</code>.
+        </small>
+      )}
     </p>
   );
 }

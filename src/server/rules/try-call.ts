@@ -18,6 +18,8 @@ export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'bec
   readonly verdict: Permission;
   /** Set if the call runs unasked while this budget lasts. */
   readonly budget: string | undefined;
+  /** Set if the text was judged as a shell command, although it looks like a tool. */
+  readonly isAmbiguous?: boolean;
 }
 
 export type TrialResult = TrialVerdict | { readonly problem: string };
@@ -39,7 +41,10 @@ export function tryCall(shown: ShownRules, trial: TrialCall, mayReadFiles: boole
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
-  if (input === undefined) return toVerdict(judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules));
+  if (input === undefined) {
+    const judged = judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules);
+    return { ...toVerdict(judged), isAmbiguous: SERVER_TOOL.test(tool) };
+  }
   const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
   if (server === undefined || name === undefined) return toVerdict(judgeCall({ tool, input }, place, loaded.rules));
   return toVerdict(
