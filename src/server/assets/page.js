@@ -1,4 +1,4 @@
-// Keys, dates in the reader's time zone, and printing. Everything on the pages works without scripts.
+// Keys, dates in the reader's time zone, printing and copying. Everything on the pages works without scripts.
 
 document.cookie = `zone=${Intl.DateTimeFormat().resolvedOptions().timeZone}; Path=/; SameSite=Strict; Max-Age=31536000`;
 
@@ -14,6 +14,15 @@ if (fromLink && location.hash.length > 1) {
 for (const button of document.querySelectorAll('[data-print]')) {
   button.hidden = false;
   button.addEventListener('click', () => print());
+}
+
+for (const button of document.querySelectorAll('[data-copy]')) {
+  button.hidden = false;
+  button.addEventListener('click', () => {
+    document.getElementById(button.dataset.copy).select();
+    // `navigator.clipboard` is missing without TLS, for example in a local network.
+    if (document.execCommand('copy')) button.textContent = 'Copied';
+  });
 }
 
 const TYPING = 'input:not([type=checkbox]), select, textarea';

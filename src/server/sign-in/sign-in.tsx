@@ -72,13 +72,14 @@ export function WelcomePage({ person, issued: { token, expiresAt }, next }: Welc
       <main id="main" class="sign-in">
         <Icon name="shield" tone="logo" />
         <h1>Welcome, {escapeMisleadingCharacters(person)}</h1>
-        <form method="post" action="/sign-in">
+        <p>You are signed in. When an agent needs your approval, its request appears in your inbox.</p>
+        <form method="post" action="/sign-in" data-address={next}>
           <input type="hidden" name="next" value={next} />
           <input hidden name="person" value={person} autocomplete="username" />
           <input hidden type="password" name="token" value={token} autocomplete="current-password" />
           <label class="field">
             Your personal token
-            <textarea readonly rows={3} aria-describedby="token-hint">
+            <textarea id="token" readonly rows={3} aria-describedby="token-hint">
               {token}
             </textarea>
           </label>
@@ -86,6 +87,9 @@ export function WelcomePage({ person, issued: { token, expiresAt }, next }: Welc
             Save it in your password manager: it is shown only now. It signs you in on any device until{' '}
             {expiresAt.slice(0, 10)}.
           </p>
+          <button class="button" type="button" data-copy="token" aria-live="polite" hidden>
+            Copy the token
+          </button>
           <button class="button button-primary">Open the inbox</button>
         </form>
       </main>
