@@ -5,14 +5,17 @@ import { createMandate } from '../../src/client.ts';
 import { ToolCall } from '../../src/contract/call/call.ts';
 import type { CallAnswer, ToolCallInput } from '../../src/contract/call/call.ts';
 import { NO_ANSWER } from '../../src/store/approval/requests.ts';
+import { issueAgentKey } from './agent-key.ts';
 import { createCallsOn } from './call-deps.ts';
 import type { Mandate } from './open-mandate.ts';
 
 const RULES = `
 approvers: [ana, ben]
+deny:
+  - { tool: refund, when: input.amount > 5000, because: the accounts team makes these by hand }
 allow:
   - { tool: send_voucher }
-  - { tool: refund, when: input.amount <= 100 }
+  - { tool: refund, when: input.amount <= 100, budget: { sum: input.amount, max: 500, per: 24h } }
 ask:
   - tool: refund
     when: input.amount > 1000 || context.order.status != 'delivered'
@@ -31,9 +34,16 @@ export async function fillCalls(world: Mandate, folder: string): Promise<Readonl
   const rules = path.join(folder, 'helpdesk', 'mandate.rules.yaml');
   await mkdir(path.dirname(rules));
   await writeFile(rules, RULES);
+  await issueAgentKey(world.store, 'support');
   const calls = createCallsOn(world, rules);
   const call = (tool: string, input: ToolCallInput['input'], more: Partial<ToolCallInput> = {}): Promise<CallAnswer> =>
     calls.govern('support', ToolCall.parse({ session: 'chat-2291', tool, input, context: CONTEXT, ...more }));
+
+  for (const [index, amount] of [35, 89.9, 12.5, 64, 7_200].entries()) {
+    const [input, attempt] = [{ order: `1049${index}`, amount, reason: 'Returned in time' }, randomUUID()];
+    const { id = '', status } = await call('refund', input, { attempt, session: `chat-228${index}` });
+    if (status === 'run') await calls.report('support', id, { attempt, outcome: 'happened' });
+  }
 
   const titled = await call('refund', { order: '10502', amount: 1250, reason: 'The desk arrived with a broken leg' });
   const plain = await call('refund', { order: '10517', amount: 140, reason: 'The parcel was three weeks late' });
@@ -48,7 +58,13 @@ export async function fillCalls(world: Mandate, folder: string): Promise<Readonl
     await calls.report('support', id, { attempt, outcome: 'unknown', error });
     if (index === 0) await call('send_voucher', input, { attempt: randomUUID() });
   }
-  return { titled: `/requests/${titled.id}`, tool: `/requests/${plain.id}`, approved: `/requests/${approved}` };
+  return {
+    titled: `/requests/${titled.id}`,
+    tool: `/requests/${plain.id}`,
+    approved: `/requests/${approved}`,
+    'agent-rules': '/rules/agent?id=support',
+    search: '/ledger?q=refund',
+  };
 }
 
 /** Spreads the starts of the open requests over the last days, the most urgent one last. */

@@ -56,7 +56,7 @@ async function addSession(store: Store, sessionId: string, folder: string, load:
     agentSessions.recordCall({ sessionId, folder, time, id, result, call, rule, because: `the rule ${rule} applies` });
   for (let count = 0; count < load; count += 3)
     await record(`push-${count}`, 'denied', 'git push --force', 'force-push');
-  for (let count = 0; count < load; count += 1) await record(`release-${count}`, 'asked', COMMAND, 'publish');
+  for (let count = 0; count < load; count += 1) await record(`release-${count}`, 'asked', COMMAND, COMMAND);
   const action = { kind: 'agent_call', target: { tool: 'Bash', folder }, payload: { command: COMMAND } };
   const request = await openOn(store, anAgentCall({ title: COMMAND, action, context: { session: sessionId } }));
   mock.timers.setTime(Date.now() + (11 - load) * MINUTE);
