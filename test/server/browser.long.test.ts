@@ -1,9 +1,10 @@
+import { readFile } from 'node:fs/promises';
 import type { BrowserContextOptions } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { PageSettings } from '../../src/config/page.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
-import { createOneTimeSignInToken } from '../../src/server/sign-in/session.ts';
+import { createInvitation, createOneTimeSignInToken } from '../../src/server/sign-in/session.ts';
 import { aRequest } from '../support/ask.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { CLIENT, startOpenIdProvider } from '../support/open-id-provider.ts';
@@ -23,8 +24,15 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
   });
   afterAll(() => world?.stop());
 
-  const ask = async (title: string): Promise<string> =>
-    (await createMandate(world.mandate.client).ask(aRequest({ title }))).requestId;
+  const ask = async (title: string): Promise<string> => {
+    const { requestId } = await createMandate(world.mandate.client).ask(aRequest({ title }));
+    await until('the request', () => world.mandate.store.requests.get(requestId));
+    return requestId;
+  };
+  const invite = (person: string): Promise<string> => {
+    const changer = { by: 'ana', time: new Date().toISOString() };
+    return createInvitation(person, '9999-01-01T00:00:00.000Z', changer, world.mandate.store);
+  };
   const runThatFails = async (): Promise<string> => {
     const client = createMandate(world.mandate.client);
     const { runId } = await client.start(aRunRequest([anAgentStage([{ type: 'log', text: 'nothing to do' }])]));
@@ -39,6 +47,7 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     await page.keyboard.press('j');
     await page.keyboard.press('Enter');
     await page.getByRole('heading', { name: 'Water the plants' }).waitFor();
+    await page.waitForLoadState();
     await page.keyboard.press('a');
     await page.keyboard.press('Enter');
 
@@ -68,10 +77,8 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     await page.getByLabel('Your personal token').fill(token);
     await page.getByRole('button', { name: 'Sign in' }).click();
 
-    const width = await page
-      .locator('html')
-      .evaluate(({ scrollWidth }) => scrollWidth)
-      .catch(() => 0);
+    await page.waitForURL(`**/requests/${id}`);
+    const width = await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth);
     await page.getByRole('button', { name: 'Reject…' }).click();
     await page.getByLabel('Or in your own words').fill('Blue is nicer');
     await page.getByRole('button', { name: 'Reject', exact: true }).click();
@@ -86,6 +93,8 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
   it('learns that a colleague was faster, and of new requests on an open page', async () => {
     const id = await ask('Only once');
     const [ana, ben] = [await world.signIn('ana'), await world.signIn('ben')];
+    // A live update would disable the button of the slower approver before the press.
+    await Promise.all([ana, ben].map((page) => page.route('**/events', (route) => route.abort())));
     await Promise.all([ana, ben].map((page) => page.goto(`${world.url}/requests/${id}`)));
     const watching = await world.signIn('ana');
 
@@ -130,6 +139,46 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     expect(await draftOf(await propose('run-1'))).toEqual({ isAsked: true, mandate: undefined });
   });
 
+  it('copies the token of an invitation, and stays signed in after a reload', async () => {
+    const page = await world.open({ ...DESK, permissions: ['clipboard-read', 'clipboard-write'] });
+    await page.goto(`${world.url}/sign-in#${await invite('ben')}`);
+    await page.getByRole('button', { name: 'Sign in' }).click();
+
+    await page.getByRole('button', { name: 'Copy the token' }).click();
+    await page.getByRole('button', { name: 'Copied' }).waitFor();
+    const token = await page.getByRole('textbox', { name: 'Your personal token' }).inputValue();
+    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(token);
+    await page.waitForLoadState();
+    await page.reload();
+
+    expect(await page.title()).toContain('Inbox');
+  });
+
+  it('downloads the found entries of the ledger as CSV', async () => {
+    await Promise.all(['Feed the cat', 'Walk the dog'].map(ask));
+    const page = await world.signIn('ana', PHONE);
+    await page.goto(`${world.url}/ledger?q=the+cat`);
+
+    await page.getByText('Download', { exact: true }).click();
+    const [download] = await Promise.all([
+      page.waitForEvent('download'),
+      page.getByRole('link', { name: 'CSV' }).click(),
+    ]);
+
+    const [, ...rows] = (await readFile(await download.path(), 'utf8')).trim().split('\r\n');
+    expect(rows).toEqual([expect.stringContaining('asked for approval of Feed the cat')]);
+  });
+
+  it('says when it has tried the name of a tool as a shell command', async () => {
+    const page = await world.signIn('ana');
+    await page.goto(`${world.url}/rules/built-in`);
+
+    await page.getByLabel('Shell command, or tool').fill('wiki/edit');
+    await page.getByRole('button', { name: 'Try' }).click();
+
+    expect(await page.getByRole('status').innerText()).toContain('judged as a shell command');
+  });
+
   it('signs in at a provider, and opens the requested page', async () => {
     // Another site than the provider's: the browser keeps the session from what that one leads to.
     const url = world.url.replace('127.0.0.1', 'localhost');
@@ -162,6 +211,12 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     const runId = await runThatFails();
     const page = await world.signIn('ana', how);
     const problems: unknown[] = [];
+    const check = async (screen: string): Promise<void> => {
+      const faults = await findPageFaults(page);
+      const width = Number(await page.evaluate('document.documentElement.scrollWidth'));
+      if (width > (how.viewport?.width ?? 0)) problems.push([screen, 'is too wide', width]);
+      problems.push(...faults.map((fault) => [screen, fault]));
+    };
     for (const path of [
       '/inbox',
       `/requests/${id}`,
@@ -178,16 +233,26 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
       '/rules',
       '/rules/built-in',
       '/ledger',
+      '/ledger?q=Read+this',
       '/ledger/1',
       '/stop',
       '/me',
     ]) {
       await page.goto(`${world.url}${path}`);
-      const faults = await findPageFaults(page);
-      const width = Number(await page.evaluate('document.documentElement.scrollWidth'));
-      if (width > (how.viewport?.width ?? 0)) problems.push([path, 'is too wide', width]);
-      problems.push(...faults.map((fault) => [path, fault]));
+      await check(path);
     }
+
+    await page.goto(`${world.url}/rules/built-in`);
+    await page.getByLabel('Shell command, or tool').fill('git push --force origin main');
+    await page.getByRole('button', { name: 'Try' }).click();
+    await page.getByRole('status').getByText('Rule rewrite-shared-branch').waitFor();
+    await check('a tried call');
+
+    await page.goto(`${world.url}/sign-in#${await invite('ben')}`);
+    await check('an invitation');
+    await page.getByRole('button', { name: 'Sign in' }).click();
+    await page.getByRole('heading', { name: 'Welcome, ben' }).waitFor();
+    await check('the welcome');
 
     expect(problems).toEqual([]);
   });

@@ -1,6 +1,6 @@
 import { chromium } from 'playwright-core';
 import type { BrowserContextOptions, Page } from 'playwright-core';
-import { inject } from 'vitest';
+import { inject, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
@@ -23,7 +23,7 @@ export interface PageInBrowser {
   readonly url: string;
   /** Starts the server again, by default on the same port. */
   restart(options?: Partial<ServerOptions>): Promise<void>;
-  /** Opens a separate browser context in which nobody is signed in. */
+  /** Opens a separate browser context without a session, until the test ends. */
   open(how?: BrowserContextOptions): Promise<Page>;
   signIn(person: string, how?: BrowserContextOptions): Promise<Page>;
   stop(): Promise<void>;
@@ -51,7 +51,10 @@ export async function startPageInBrowser(
   const browser = await chromium.launch({ executablePath: inject('chromium'), args: ['--no-sandbox'] });
 
   const open = async (how: BrowserContextOptions = DESK): Promise<Page> => {
-    const page = await (await browser.newContext(how)).newPage();
+    const context = await browser.newContext(how);
+    // An open page loads itself again after each change, which would slow down all later tests.
+    onTestFinished(() => context.close());
+    const page = await context.newPage();
     page.setDefaultTimeout(PATIENCE_MS);
     return page;
   };

@@ -326,13 +326,14 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
 
       await page.getByRole('searchbox').fill(tag);
       await page.keyboard.press('Enter');
+      await page.waitForURL(/[?&]q=person/);
       await page.getByRole('link', { name: `Paint ${tag}` }).waitFor();
       await page.locator('.menu > summary', { hasText: 'Result' }).click();
       await page.getByRole('link', { name: 'Rejected' }).click();
+      await page.waitForURL(/only=rejected/);
       await page.getByText('too cheap').waitFor();
 
       expect(await page.getByRole('link', { name: tag }).allTextContents()).toEqual([`Sell ${tag}`]);
-      await until('the search in the address', async () => page.url().includes('only=rejected'));
     });
   });
 
@@ -346,6 +347,7 @@ describe.skipIf(inject('chromium') === '')('deciding in a browser', () => {
     await page.getByLabel('To approve, type approve').fill('approve');
     await approve(page);
     await page.getByRole('heading', { name: 'Again' }).waitFor();
+    await page.waitForLoadState();
 
     expect(await page.getByLabel('Comment (optional)').inputValue()).toBe('');
   });

@@ -21,14 +21,14 @@ describe.skipIf(inject('chromium') === '')('the notice after an approval', () =>
   it('follows the action from its start to its end, on each open page', async () => {
     const handle = await startDispatch(world.mandate.client, aDispatch(`${receiver.url}/hold`));
     const id = await requestOf(handle);
-    const phone = await world.signIn('ana', PHONE);
+    // Both sign in first, because the time limit of the action starts with its approval.
+    const [phone, desk] = [await world.signIn('ana', PHONE), await world.signIn('ana', DESK)];
     await phone.goto(`${world.url}/requests/${id}`);
     await phone.getByRole('button', { name: /^Approve/ }).click();
     const word = phone.getByLabel(/^To approve, type/);
     await word.fill((await word.getAttribute('title'))?.replace('Type exactly: ', '') ?? '');
     await phone.getByRole('button', { name: 'Approve' }).click();
     await phone.waitForURL('**/inbox?**');
-    const desk = await world.signIn('ana', DESK);
     await desk.goto(phone.url());
     const notices = [phone, desk].map((page) => page.getByRole('status'));
 

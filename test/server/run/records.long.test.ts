@@ -56,6 +56,7 @@ describe.skipIf(inject('chromium') === '')('runs and records in a browser', () =
       const failure = page.getByRole('region', { name: 'Failed at refund' });
       const text = await failure.locator('p').first().innerText();
       await failure.getByRole('link', { name: 'Open log' }).click();
+      await page.waitForURL(/\/stages\/refund/);
       await page.getByRole('heading', { name: 'refund' }).waitFor();
       await page.goBack();
       await page.getByRole('button', { name: 'Run again from refund' }).click();
