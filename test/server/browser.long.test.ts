@@ -139,15 +139,19 @@ describe.skipIf(inject('chromium') === '')('a person with a browser', () => {
     expect(await draftOf(await propose('run-1'))).toEqual({ isAsked: true, mandate: undefined });
   });
 
-  it('copies the token of an invitation, and stays signed in after a reload', async () => {
+  it.each([
+    ['with TLS', ''],
+    ['without TLS', "Object.defineProperty(navigator, 'clipboard', { value: undefined })"],
+  ])('copies the token of an invitation %s, and stays signed in after a reload', async (_, script) => {
     const page = await world.open({ ...DESK, permissions: ['clipboard-read', 'clipboard-write'] });
+    await page.addInitScript(`window.clipboard = navigator.clipboard; ${script}`);
     await page.goto(`${world.url}/sign-in#${await invite('ben')}`);
     await page.getByRole('button', { name: 'Sign in' }).click();
 
     await page.getByRole('button', { name: 'Copy the token' }).click();
     await page.getByRole('button', { name: 'Copied' }).waitFor();
     const token = await page.getByRole('textbox', { name: 'Your personal token' }).inputValue();
-    expect(await page.evaluate('navigator.clipboard.readText()')).toBe(token);
+    expect(await page.evaluate('window.clipboard.readText()')).toBe(token);
     await page.waitForLoadState();
     await page.reload();
 

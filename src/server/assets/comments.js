@@ -12,14 +12,6 @@ for (const filter of document.querySelectorAll('[data-file-filter]')) {
 for (const link of document.querySelectorAll('.file-list a[href^="#"]'))
   link.addEventListener('click', () => document.querySelector(`${link.hash} > details`)?.setAttribute('open', ''));
 
-for (const button of document.querySelectorAll('[data-copy]')) {
-  button.hidden = !navigator.clipboard;
-  button.addEventListener('click', async () => {
-    await navigator.clipboard.writeText(button.dataset.copy);
-    button.textContent = 'Copied';
-  });
-}
-
 // The request and the pages of its long files share their comments, which also outlast a reload.
 const reviewed = document.querySelector('[data-comments]');
 const commentsKey = `comments ${reviewed?.dataset.comments}`;

@@ -19,10 +19,25 @@ for (const button of document.querySelectorAll('[data-print]')) {
 for (const button of document.querySelectorAll('[data-copy]')) {
   button.hidden = false;
   button.addEventListener('click', () => {
-    document.getElementById(button.dataset.copy).select();
-    // `navigator.clipboard` is missing without TLS, for example in a local network.
-    if (document.execCommand('copy')) button.textContent = 'Copied';
+    void copyText(button.dataset.copy).then((isCopied) => (button.textContent = isCopied ? 'Copied' : 'Copy failed'));
   });
+}
+
+async function copyText(text) {
+  if (navigator.clipboard)
+    return navigator.clipboard.writeText(text).then(
+      () => true,
+      () => false,
+    );
+  // Browsers have no `navigator.clipboard` without TLS, for example in a local network.
+  const fill = (event) => {
+    event.clipboardData.setData('text/plain', text);
+    event.preventDefault();
+  };
+  document.addEventListener('copy', fill);
+  const isCopied = document.execCommand('copy');
+  document.removeEventListener('copy', fill);
+  return isCopied;
 }
 
 const TYPING = 'input:not([type=checkbox]), select, textarea';

@@ -79,7 +79,7 @@ export function WelcomePage({ person, issued: { token, expiresAt }, next }: Welc
           <input hidden type="password" name="token" value={token} autocomplete="current-password" />
           <label class="field">
             Your personal token
-            <textarea id="token" readonly rows={3} aria-describedby="token-hint">
+            <textarea readonly rows={3} aria-describedby="token-hint">
               {token}
             </textarea>
           </label>
@@ -87,7 +87,7 @@ export function WelcomePage({ person, issued: { token, expiresAt }, next }: Welc
             Save it in your password manager: it is shown only now. It signs you in on any device until{' '}
             {expiresAt.slice(0, 10)}.
           </p>
-          <button class="button" type="button" data-copy="token" aria-live="polite" hidden>
+          <button class="button" type="button" data-copy={token} aria-live="polite" hidden>
             Copy the token
           </button>
           <button class="button button-primary">Open the inbox</button>
