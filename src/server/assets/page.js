@@ -35,6 +35,7 @@ async function copyText(text) {
     event.preventDefault();
   };
   document.addEventListener('copy', fill);
+  // oxlint-disable-next-line typescript/no-deprecated -- the only way to copy without TLS
   const isCopied = document.execCommand('copy');
   document.removeEventListener('copy', fill);
   return isCopied;
