@@ -10,7 +10,8 @@ import { readEntries, writeEntry } from '../../src/cli/mcp/settings-file.ts';
 import { findTarget } from '../../src/cli/mcp/target.ts';
 import { listWrappedFiles } from '../../src/config/mcp/wrapped.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
+import { DEFAULT_RULES, judgeCall } from '../../src/judge/rule-set.ts';
+import { tryCall } from '../../src/server/rules/try-call.ts';
 import { createRedactor } from '../../src/mcp/credentials.ts';
 import { built } from '../cli/support/built.ts';
 import { until } from '../support/until.ts';
@@ -88,6 +89,11 @@ describe('mandate mcp wrap', () => {
     expect(await judgeTool('bank/balance')).toBe('reading-tool');
     expect(await judgeTool('mcp__bank__pay')).toBe('changing-tool');
     expect(await judgeTool('bank/note', '{"path": "mandate.rules.yaml"}')).toBe('change-guardrails');
+    const shown = { sort: 'project', id: join(project.folder, 'mandate.rules.yaml'), loaded: { rules: DEFAULT_RULES } };
+    const reach = { mayReadFiles: false, dataFolder: world.cli.folder };
+    expect(tryCall(shown as never, { tool: 'bank/pay', input: '', facts: '' }, reach)).toMatchObject({
+      verdict: 'ask',
+    });
     // Mandate is not running, and the tools are known from the wrapping.
     const { client } = await project.connect(['--for', 'bank', '--client', 'codex']);
     expect((await client.listTools()).tools).toHaveLength(5);

@@ -1,6 +1,7 @@
 import { dirname } from 'node:path';
 import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
 import { JsonObject } from '../../contract/json.ts';
+import type { ServerTool } from '../../contract/mcp.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
@@ -9,6 +10,7 @@ import type { Permission } from '../../judge/rules.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { ToolJudgement } from '../../judge/tool-rules.ts';
+import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 /** The fields of the form, as typed. */
@@ -26,8 +28,15 @@ export type TrialResult = TrialVerdict | { readonly problem: string };
 
 const SERVER_TOOL = /^([\w.-]+)\/([\w.-]+)$/;
 
-/** Judges a call, and executes nothing. Only with `mayReadFiles` does the judge read the scripts that a command names. */
-export function tryCall(shown: ShownRules, trial: TrialCall, mayReadFiles: boolean): TrialResult {
+interface Reach {
+  /** Whether the judge reads the scripts that a command names. */
+  readonly mayReadFiles: boolean;
+  /** Has the wrapped servers of this machine. */
+  readonly dataFolder: string | undefined;
+}
+
+/** Judges a call, and executes nothing. */
+export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, dataFolder }: Reach): TrialResult {
   const tool = trial.tool.trim();
   const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
   if (tool === '') return { problem: 'Enter the call that you want to try.' };
@@ -41,15 +50,17 @@ export function tryCall(shown: ShownRules, trial: TrialCall, mayReadFiles: boole
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
+  const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict =>
+    toVerdict(judgeServerCall(serverTool, { given, input: given }, loaded, () => place));
+  const wrapped = dataFolder === undefined ? undefined : findWrappedTool(tool, folder, dataFolder);
+  if (wrapped !== undefined) return judgeOfServer(wrapped, input ?? {});
   if (input === undefined) {
     const judged = judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules);
     return { ...toVerdict(judged), isAmbiguous: SERVER_TOOL.test(tool) };
   }
   const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
   if (server === undefined || name === undefined) return toVerdict(judgeCall({ tool, input }, place, loaded.rules));
-  return toVerdict(
-    judgeServerCall({ server, name, isReading: false, folder }, { given: input, input }, loaded, () => place),
-  );
+  return judgeOfServer({ server, name, isReading: false, folder }, input);
 }
 
 /** Returns undefined for an empty field, and a text for a mistake. */
