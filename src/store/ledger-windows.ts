@@ -20,7 +20,9 @@ export async function* splitLedger(database: Database, { from, after }: Bounds):
   // `+ 0` makes the database use the index of times.
   const first = from === undefined ? sql`1` : sql`(select min(position + 0) from ledger where time >= ${from})`;
   const { rows } = await database.read((db) =>
-    sql<Record<'low' | 'high', number | null>>`select ${first} as low, max(position) as high from ledger`.execute(db),
+    sql<
+      Record<'low' | 'high', number | string | null>
+    >`select ${first} as low, max(position) as high from ledger`.execute(db),
   );
   const low = Number(rows[0]?.low ?? Infinity);
   for (let end = Math.min(Number(rows[0]?.high), (after ?? Infinity) - 1); end >= low; end -= WINDOW) {

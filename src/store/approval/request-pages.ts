@@ -39,7 +39,7 @@ export function createRequestPageQueries(database: Database) {
           .select(['decidedAt', 'state'])
           .where('decidedAt', 'is not', null)
           .$if(statuses !== undefined, (query) => query.where('status', 'in', statuses ?? []))
-          .where(({ and }) => and(listSummaryTexts(texts).map((text) => sqlContainsIgnoringCase(sql`summary`, text))))
+          .where((eb) => eb.and(listSummaryTexts(texts).map((text) => sqlContainsIgnoringCase(sql`summary`, text))))
           .$if(after !== undefined, (query) =>
             query.where(sql<boolean>`(decided_at, id) < (${after?.decidedAt}, ${after?.requestId})`),
           )

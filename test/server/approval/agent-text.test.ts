@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { parseDiff } from '../../../src/policy/review/diff.ts';
 import { splitLines } from '../../../src/server/approval/diff-colours.ts';
