@@ -85,14 +85,15 @@ async function timeTask(shell: { cwd: string; env: NodeJS.ProcessEnv }): Promise
   return Date.parse(calledAt) - began;
 }
 
-/** Returns how long an agent waited for its hook. The task fails afterwards, because the agent changes nothing. */
+/** Returns how long an agent waited for its hook. Follows the task until its answer waits for a person. */
 async function timeCalls(shell: { cwd: string; env: NodeJS.ProcessEnv }): Promise<number[]> {
   const args = [PROGRAM, 'do', 'only call', '--program', CALLING_AGENT, '--no-plan', '--json'];
   const child = spawn(process.execPath, args, { ...shell, stdio: ['ignore', 'pipe', 'ignore'] });
   let times: string | undefined;
   for await (const line of createInterface(child.stdout)) {
-    const { body } = JSON.parse(line) as { body?: { event?: string; message?: string } };
+    const { type, body } = JSON.parse(line) as { type: string; body?: { event?: string; message?: string } };
     if (body?.event === 'message') times ??= body.message;
+    if (type === 'approval.requested') child.kill();
   }
   if (times === undefined) throw new Error('The agent of mandate do reported no times.');
   return JSON.parse(times) as number[];
