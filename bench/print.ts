@@ -5,7 +5,7 @@ import type { Scaled } from './scale.ts';
 import type { Machine } from './machine.ts';
 import { tableOf } from './table.ts';
 
-/** Where and what was measured, then the figures, as `docs/reference/performance.md` has them. */
+/** Where and what was measured, then the figures. */
 export function formatReport(machine: Machine, figures: readonly Figure[]): string {
   const notes = figures.filter(({ note }) => note !== undefined).map(({ name, note }) => `${name}: ${note}`);
   const table = tableOf(['figure', 'bare', 'Mandate', 'ratio', 'goal', ''], figures.map(row));
