@@ -41,7 +41,6 @@ describe('reading', () => {
     });
     expect(Object.keys(variables).filter((name) => name.startsWith('MANDATE_'))).toEqual([]);
     expect(await session.call('pay', { to: 'a [redacted BANK_TOKEN]' })).toEqual(saying('stands for a secret', true));
-    expect(await session.call('pay', { to: 'ada', TO: 'eve' })).toEqual(saying('"TO" differs', true));
     expect((await client.readResource({ uri: 'bank://terms' })).contents).toMatchObject([
       { text: 'Sign in with [redacted BANK_TOKEN]' },
     ]);
@@ -347,6 +346,16 @@ describe('changing', () => {
     expect(await session.call('note', { error: 'fetch failed' })).toEqual({ text: 'fetch failed', isError: true });
     expect(await session.call('note', { error: 'fetch failed' })).not.toEqual({ text: 'fetch failed', isError: true });
     expect(await session.call('note', { to: 'x'.repeat(12_000_000) })).toEqual(saying('Not executed', true));
+    expect(project.calls()).toEqual([]);
+  });
+
+  it('refuses an argument that differs from a declared one only in case', async () => {
+    const project = world.addProject(ALLOWED);
+    const tool = { name: 'pay', inputSchema: { type: 'object', properties: { to: {} } } };
+    project.write('tools.json', JSON.stringify([tool]));
+    const session = await project.connect();
+
+    expect(await session.call('pay', { to: 'ada', TO: 'zed' })).toEqual(saying('"TO" differs', true));
     expect(project.calls()).toEqual([]);
   });
 

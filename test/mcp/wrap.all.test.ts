@@ -87,7 +87,7 @@ describe('mandate mcp wrap', () => {
     const judgeTool = async (tool: string, input = '{}'): Promise<unknown> =>
       JSON.parse((await project.run(['judge', '--tool', tool, input, '--json'])).stdout).rule;
     expect(await judgeTool('bank/balance')).toBe('reading-tool');
-    expect(await judgeTool('mcp__bank__pay')).toBe('changing-tool');
+    expect(await judgeTool('mcp__bank__note')).toBe('changing-tool');
     expect(await judgeTool('bank/note', '{"path": "mandate.rules.yaml"}')).toBe('change-guardrails');
     const shown = { sort: 'project', id: join(project.folder, 'mandate.rules.yaml'), loaded: { rules: DEFAULT_RULES } };
     const reach = { mayReadFiles: false, dataFolder: world.cli.folder };
