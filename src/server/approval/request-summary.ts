@@ -47,10 +47,6 @@ const ICONS: Readonly<Record<string, IconName>> = {
   [MANDATE_GRANT]: 'plan',
 };
 
-export function getKindIcon(kind: string): IconName {
-  return ownValue(ICONS, kind) ?? 'item';
-}
-
 /** Returns the icon for the sort of a request. That of a call tells commands, files, MCP tools and own tools apart. */
 export function getRequestIcon(item: InboxItem): IconName {
   const { command, diff } = item.action.payload;
