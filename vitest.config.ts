@@ -13,7 +13,7 @@ const CLIENTS = 'test/**/*.clients.test.ts';
 const AGENTS = 'test/agents/**/*.test.ts';
 
 const COMMON_SETUP = ['test/support/temporal-setup.ts', 'test/support/sandbox-notice.ts'];
-const SERVER_SETUP = [...COMMON_SETUP, 'test/support/postgres-notice.ts'];
+const SERVER_SETUP = [...COMMON_SETUP, 'test/support/postgres-notice.ts', 'test/support/programs-notice.ts'];
 // These may install system packages, which `npm test` and `npm run test:all` never do.
 const PROGRAM_SETUP = [
   'test/support/dovecot-notice.ts',

@@ -3,6 +3,7 @@ import { dirname, join } from 'node:path';
 import { execa } from 'execa';
 import { getCacheFolder } from '../../../src/config/cache-folder.ts';
 import { createFileOnce } from '../../../src/dev/make-once.ts';
+import { reportNotRun } from '../../support/not-run.ts';
 
 /** A coding agent that people use, and how to run it with a model on loopback. */
 export interface CodingAgent {
@@ -178,9 +179,7 @@ export async function installCodingAgent(agent: CodingAgent): Promise<string | u
   const program = join(folder, 'node_modules', '.bin', agent.program);
   const { exitCode } = await execa(program, ['--version'], { reject: false });
   if (exitCode === 0) return program;
-  process.stderr.write(
-    `NOT RUN: tests with ${agent.name}, which does not run on ${process.platform} ${process.arch}.\n`,
-  );
+  reportNotRun(`tests with ${agent.name}, which does not run on ${process.platform} ${process.arch}.`);
   return undefined;
 }
 

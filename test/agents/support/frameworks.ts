@@ -9,6 +9,7 @@ import { digestOf } from '../../../src/contract/canonical.ts';
 import { withFileLock } from '../../../src/dev/lock.ts';
 import { createFileOnce } from '../../../src/dev/make-once.ts';
 import { installFromConda } from '../../support/conda.ts';
+import { reportNotRun } from '../../support/not-run.ts';
 import { nodePackage } from '../../support/verdaccio.ts';
 
 /** The versions that were tried last. */
@@ -109,7 +110,7 @@ async function installPython(): Promise<string | undefined> {
     if (!(await canImport())) await installFromConda(PYTHON_PACKAGES, folder);
   });
   if (await canImport()) return python;
-  report("NOT RUN: the tests with Python's LangGraph, which micromamba installs from conda-forge.");
+  reportNotRun("the tests with Python's LangGraph, which micromamba installs from conda-forge.");
   return undefined;
 }
 
