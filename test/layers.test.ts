@@ -22,6 +22,7 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   failures: [],
   // Plain libraries, which know nothing of runs, requests and actions.
   lib: [/^@temporalio\/(worker|workflow)$/],
+  git: [TEMPORAL],
   store: [TEMPORAL],
   rules: [TEMPORAL],
   activities: [/^@temporalio\/(worker|workflow)$/],

@@ -7,7 +7,7 @@ import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import type { AgentUser } from '../agent/agent-user.ts';
 import { selectAgentEnvironment, getWorkspacePath } from '../agent/agent-user.ts';
-import { askGit } from '../git/git.ts';
+import { askGit } from '../../git/git.ts';
 
 /** Dependencies for checking an agent's claims with the permissions of the agents' user. */
 export interface EvidenceDeps {

@@ -1,5 +1,5 @@
 import { listClientVariables, TASK_CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
-import { parseRemoteAddress } from '../../activities/git/address.ts';
+import { parseRemoteAddress } from '../../git/address.ts';
 import type { Config } from '../../config/config.ts';
 import { findDevServer } from '../../dev/environment.ts';
 import type { DevServer } from '../../dev/environment.ts';

@@ -1,8 +1,8 @@
 import { stringify } from 'yaml';
-import { requireAuthor } from '../../activities/git/author.ts';
-import { findBase, listWarnings, nameStart } from '../../activities/git/base.ts';
-import type { FoundBase } from '../../activities/git/base.ts';
-import { requirePushable } from '../../activities/git/push.ts';
+import { requireAuthor } from '../../git/author.ts';
+import { findBase, listWarnings, nameStart } from '../../git/base.ts';
+import type { FoundBase } from '../../git/base.ts';
+import { requirePushable } from '../../git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { Branch } from '../../contract/agent/delivery.ts';

@@ -1,4 +1,4 @@
-import { gitBytes } from '../../activities/git/git.ts';
+import { gitBytes } from '../../git/git.ts';
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { Env } from '../../files/client-places.ts';

@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../../contract/agent/agent.ts';
 import { toValidTitle } from '../../../contract/text.ts';
 import { findProjectFolder } from '../../../judge/local-context.ts';
-import { splitEntries, tryGit } from '../../git/git.ts';
+import { splitEntries, tryGit } from '../../../git/git.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { getWorkspacePath } from '../agent-user.ts';
 import { runCheck, runPhaseChecks } from '../checks.ts';

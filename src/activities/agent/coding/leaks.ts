@@ -1,7 +1,7 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { maskSecrets } from '../../../policy/passed-secrets.ts';
-import { gitBytes, tryGit } from '../../git/git.ts';
-import { inGitFolder } from '../../git/repository.ts';
+import { gitBytes, tryGit } from '../../../git/git.ts';
+import { inGitFolder } from '../../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { foldersOf } from './clone.ts';
 

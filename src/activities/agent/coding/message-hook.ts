@@ -3,10 +3,10 @@ import { chmod, cp, lstat, mkdir, mkdtemp, rm, writeFile } from 'node:fs/promise
 import path from 'node:path';
 import type { AgentRunInput, CheckResult } from '../../../contract/agent/agent.ts';
 import { readRegularFile } from '../../../files/read-file.ts';
-import { git } from '../../git/git.ts';
-import { findHooks } from '../../git/hooks.ts';
-import type { Hooks } from '../../git/hooks.ts';
-import { inGitFolder } from '../../git/repository.ts';
+import { git } from '../../../git/git.ts';
+import { findHooks } from '../../../git/hooks.ts';
+import type { Hooks } from '../../../git/hooks.ts';
+import { inGitFolder } from '../../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { runCheck } from '../checks.ts';
 import { foldersOf, placeOf } from './clone.ts';

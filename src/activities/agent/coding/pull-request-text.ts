@@ -6,7 +6,7 @@ import { truncate } from '../../../contract/text.ts';
 import { pushRemoteOf } from '../../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
-import { findForge } from '../../git/forge.ts';
+import { findForge } from '../../../git/forge.ts';
 import { Repo } from '../../kinds/github/settings.ts';
 
 const MAX_TASK = 4_000;

@@ -3,12 +3,12 @@ import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import { Base } from '../../../contract/agent/change.ts';
 import type { Conventions } from '../../../contract/agent/change.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
-import { requireAuthor } from '../../git/author.ts';
-import { findBase, nameSome } from '../../git/base.ts';
-import { createClone } from '../../git/clone.ts';
-import { readConventions } from '../../git/conventions.ts';
-import type { GitOptions } from '../../git/git.ts';
-import { requirePushable } from '../../git/push.ts';
+import { requireAuthor } from '../../../git/author.ts';
+import { findBase, nameSome } from '../../../git/base.ts';
+import { createClone } from '../../../git/clone.ts';
+import { readConventions } from '../../../git/conventions.ts';
+import type { GitOptions } from '../../../git/git.ts';
+import { requirePushable } from '../../../git/push.ts';
 
 interface Source {
   readonly base: Base;

@@ -5,8 +5,8 @@ import type { PushPayload, PushTarget } from '../../../contract/agent/delivery.t
 import { errorMessage } from '../../../contract/text.ts';
 import { isDelivery, pushRemoteOf } from '../../../policy/agent/delivery.ts';
 import { OutputChecksumMismatch } from '../../../store/run/outputs.ts';
-import type { GitOptions } from '../../git/git.ts';
-import { addAccess } from '../../git/remote.ts';
+import type { GitOptions } from '../../../git/git.ts';
+import { addAccess } from '../../../git/remote.ts';
 import type { EffectContext } from '../kind.ts';
 
 export type PushContext = EffectContext<PushTarget, PushPayload>;

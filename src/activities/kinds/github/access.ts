@@ -1,5 +1,5 @@
 import type { PullRequest } from '../../../contract/agent/delivery.ts';
-import { findForge } from '../../git/forge.ts';
+import { findForge } from '../../../git/forge.ts';
 import { createProviderApi } from '../../../lib/http/api.ts';
 import type { ProviderApi } from '../../../lib/http/api.ts';
 import { AccessToken } from '../../../lib/http/setting.ts';

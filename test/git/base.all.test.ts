@@ -1,11 +1,11 @@
 import { rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { parseRemoteAddress, removeCredentials } from '../../../src/activities/git/address.ts';
-import { findBase, listWarnings } from '../../../src/activities/git/base.ts';
-import { GitError } from '../../../src/activities/git/git.ts';
-import { findTip } from '../../../src/activities/git/remote.ts';
-import { createGitWorld, writeFiles } from '../../support/git-world.ts';
+import { parseRemoteAddress, removeCredentials } from '../../src/git/address.ts';
+import { findBase, listWarnings } from '../../src/git/base.ts';
+import { GitError } from '../../src/git/git.ts';
+import { findTip } from '../../src/git/remote.ts';
+import { createGitWorld, writeFiles } from '../support/git-world.ts';
 
 const refusal = (text: RegExp): unknown =>
   expect.objectContaining({ name: GitError.name, message: expect.stringMatching(text) });

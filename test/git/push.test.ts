@@ -4,12 +4,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { digestOfBytes } from '../../../src/activities/git/diff.ts';
-import { findForge, findFormUrl } from '../../../src/activities/git/forge.ts';
-import { pushCommit, requirePushable } from '../../../src/activities/git/push.ts';
-import { addAccess } from '../../../src/activities/git/remote.ts';
-import { createGitWorld, writeFiles } from '../../support/git-world.ts';
-import type { GitWorld } from '../../support/git-world.ts';
+import { digestOfBytes } from '../../src/git/diff.ts';
+import { findForge, findFormUrl } from '../../src/git/forge.ts';
+import { pushCommit, requirePushable } from '../../src/git/push.ts';
+import { addAccess } from '../../src/git/remote.ts';
+import { createGitWorld, writeFiles } from '../support/git-world.ts';
+import type { GitWorld } from '../support/git-world.ts';
 
 const branch = 'mandate/fix';
 

@@ -1,13 +1,13 @@
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { findBase, listWarnings } from '../../../src/activities/git/base.ts';
-import { digestOfBytes } from '../../../src/activities/git/diff.ts';
-import { findForge, findFormUrl } from '../../../src/activities/git/forge.ts';
-import { hasCommit, pushCommit, requirePushable } from '../../../src/activities/git/push.ts';
-import { pushRemoteOf } from '../../../src/policy/agent/delivery.ts';
-import { createGitWorld } from '../../support/git-world.ts';
-import type { GitWorld } from '../../support/git-world.ts';
+import { findBase, listWarnings } from '../../src/git/base.ts';
+import { digestOfBytes } from '../../src/git/diff.ts';
+import { findForge, findFormUrl } from '../../src/git/forge.ts';
+import { hasCommit, pushCommit, requirePushable } from '../../src/git/push.ts';
+import { pushRemoteOf } from '../../src/policy/agent/delivery.ts';
+import { createGitWorld } from '../support/git-world.ts';
+import type { GitWorld } from '../support/git-world.ts';
 
 const branch = 'fix/größe#12';
 

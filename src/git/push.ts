@@ -1,7 +1,7 @@
-import type { Base } from '../../contract/agent/change.ts';
-import { Branch } from '../../contract/agent/delivery.ts';
-import type { PushPayload, PushTarget } from '../../contract/agent/delivery.ts';
-import { pushRemoteOf } from '../../policy/agent/delivery.ts';
+import type { Base } from '../contract/agent/change.ts';
+import { Branch } from '../contract/agent/delivery.ts';
+import type { PushPayload, PushTarget } from '../contract/agent/delivery.ts';
+import { pushRemoteOf } from '../policy/agent/delivery.ts';
 import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
 import { askGit, GitError, tryGit } from './git.ts';

@@ -2,9 +2,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it, onTestFinished } from 'vitest';
-import { requireAuthor } from '../../../src/activities/git/author.ts';
-import { findHooks } from '../../../src/activities/git/hooks.ts';
-import { createGitWorld, hasProgram, writeFiles } from '../../support/git-world.ts';
+import { requireAuthor } from '../../src/git/author.ts';
+import { findHooks } from '../../src/git/hooks.ts';
+import { createGitWorld, hasProgram, writeFiles } from '../support/git-world.ts';
 
 describe("a commit is signed with the checkout's key, and a locked one is found early", () => {
   it.runIf(hasProgram('ssh-keygen'))('with SSH', async () => {

@@ -2,8 +2,7 @@ import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { devNull } from 'node:os';
 import path from 'node:path';
-import { redactSecrets } from '../../policy/secrets.ts';
-import type { AgentUser } from '../agent/agent-user.ts';
+import { redactSecrets } from '../policy/secrets.ts';
 
 export interface GitOptions {
   /** The user's environment, in which git finds credentials. */
@@ -22,7 +21,7 @@ export interface GitCall extends GitOptions {
   /** Whether the user's configuration applies. Without it, no filter or diff driver exists, and results are the same everywhere. */
   readonly asUser?: boolean;
   /** The account that runs git. Default: that of this process. */
-  readonly user?: AgentUser | undefined;
+  readonly user?: { readonly uid: number; readonly gid: number } | undefined;
   readonly variables?: Readonly<Record<string, string>>;
   readonly input?: string | Buffer;
   /** Ends git when its output is longer. */

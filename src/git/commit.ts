@@ -1,8 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { mkdir, rename, writeFile } from 'node:fs/promises';
 import path from 'node:path';
-import type { Base } from '../../contract/agent/change.ts';
-import { readOptionalText } from '../../files/read-file.ts';
+import type { Base } from '../contract/agent/change.ts';
+import { readOptionalText } from '../files/read-file.ts';
 import { readAuthor, signOff, writeCommit } from './author.ts';
 import { createDiff, digestOfBytes, listChanges, SUBMODULE } from './diff.ts';
 import type { TreeEntry } from './diff.ts';

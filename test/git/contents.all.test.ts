@@ -2,12 +2,12 @@ import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { findBase, listWarnings } from '../../../src/activities/git/base.ts';
-import { checkOut, createClone } from '../../../src/activities/git/clone.ts';
-import { readConventions, readTemplate } from '../../../src/activities/git/conventions.ts';
-import { inGitFolder } from '../../../src/activities/git/repository.ts';
-import { listRewritten, treeDigest } from '../../../src/activities/git/tree.ts';
-import { createGitWorld, hasProgram, writeFiles } from '../../support/git-world.ts';
+import { findBase, listWarnings } from '../../src/git/base.ts';
+import { checkOut, createClone } from '../../src/git/clone.ts';
+import { readConventions, readTemplate } from '../../src/git/conventions.ts';
+import { inGitFolder } from '../../src/git/repository.ts';
+import { listRewritten, treeDigest } from '../../src/git/tree.ts';
+import { createGitWorld, hasProgram, writeFiles } from '../support/git-world.ts';
 
 const read = (...parts: string[]): string => readFileSync(path.join(...parts), 'utf8');
 const IN_LFS = { '.gitattributes': '*.bin filter=lfs diff=lfs merge=lfs -text\n' };

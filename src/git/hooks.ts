@@ -1,6 +1,6 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import path from 'node:path';
-import { readOptionalText } from '../../files/read-file.ts';
+import { readOptionalText } from '../files/read-file.ts';
 import { askGit, git, listValues } from './git.ts';
 import type { GitOptions } from './git.ts';
 

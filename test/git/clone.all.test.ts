@@ -2,10 +2,10 @@ import { createHash, randomBytes } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
 import { describe, expect, it } from 'vitest';
-import { checkOut, createClone } from '../../../src/activities/git/clone.ts';
-import { commitTree } from '../../../src/activities/git/commit.ts';
-import { treeDigest } from '../../../src/activities/git/tree.ts';
-import { createGitWorld, writeFiles } from '../../support/git-world.ts';
+import { checkOut, createClone } from '../../src/git/clone.ts';
+import { commitTree } from '../../src/git/commit.ts';
+import { treeDigest } from '../../src/git/tree.ts';
+import { createGitWorld, writeFiles } from '../support/git-world.ts';
 
 const read = (...parts: string[]): string => readFileSync(path.join(...parts), 'utf8');
 

@@ -1,7 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
-import type { Base } from '../../contract/agent/change.ts';
-import type { PushTarget } from '../../contract/agent/delivery.ts';
+import type { Base } from '../contract/agent/change.ts';
+import type { PushTarget } from '../contract/agent/delivery.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
 import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
