@@ -1,6 +1,5 @@
 import { condition, proxyActivities, setHandler } from '@temporalio/workflow';
-import { bareApproveSignal } from './bare-messages.ts';
-import type { BareActivities, BareInput } from './bare-messages.ts';
+import { bareApproveSignal, type BareActivities, type BareInput } from './bare-messages.ts';
 
 const { post } = proxyActivities<BareActivities>({ startToCloseTimeout: '1 minute' });
 

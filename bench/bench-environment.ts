@@ -11,12 +11,9 @@ import { startTemporalServer } from '../test/support/temporal-server.ts';
 import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 import { createDatabase } from './postgresql.ts';
-import { startReceiver } from './receiver.ts';
-import type { Receiver } from './receiver.ts';
-import { bareVariant, mandateVariant } from './variant.ts';
-import type { Variant } from './variant.ts';
-import { startWorkerChild } from './worker-child.ts';
-import type { WorkerChild } from './worker-child.ts';
+import { startReceiver, type Receiver } from './receiver.ts';
+import { bareVariant, mandateVariant, type Variant } from './variant.ts';
+import { startWorkerChild, type WorkerChild } from './worker-child.ts';
 
 /** One Temporal server and one receiver for both variants. */
 export interface BenchEnvironment {

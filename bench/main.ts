@@ -1,6 +1,5 @@
 import { parseArgs } from 'node:util';
-import { openBenchEnvironment } from './bench-environment.ts';
-import type { BenchEnvironment } from './bench-environment.ts';
+import { openBenchEnvironment, type BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 import { describeMachine } from './machine.ts';
 import { measureAction } from './measure-action.ts';

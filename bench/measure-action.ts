@@ -1,7 +1,6 @@
 import { approveAll, newIds, startAndWait } from './actions.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
-import { figureOfTimes } from './figure.ts';
-import type { Figure } from './figure.ts';
+import { figureOfTimes, type Figure } from './figure.ts';
 import { measureAllowed } from './measure-allowed.ts';
 import { measureEvents } from './measure-events.ts';
 import { measureLatency } from './measure-latency.ts';

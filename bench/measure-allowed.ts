@@ -1,16 +1,13 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo, Socket } from 'node:net';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { createMandate } from '../src/client.ts';
 import type { DecisionLine } from '../src/contract/agent/protocol.ts';
-import { BARE_TASK_QUEUE } from './bare-messages.ts';
-import type { BareInput } from './bare-messages.ts';
+import { BARE_TASK_QUEUE, type BareInput } from './bare-messages.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
-import { figureOfTimes } from './figure.ts';
-import type { Figure, Times } from './figure.ts';
+import { figureOfTimes, type Figure, type Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import { BODY } from './variant.ts';
 

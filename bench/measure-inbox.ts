@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createMandate } from '../src/client.ts';
-import type { AskedRequest, Mandate } from '../src/client.ts';
+import { createMandate, type AskedRequest, type Mandate } from '../src/client.ts';
 import { approvalWorkflowId } from '../src/contract/ids.ts';
 import { approveSignal } from '../src/workflows/messages.ts';
 import { forEachAtOnce } from './actions.ts';

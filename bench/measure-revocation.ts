@@ -4,11 +4,9 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { createMandate } from '../src/client.ts';
-import type { Mandate } from '../src/client.ts';
+import { createMandate, type Mandate } from '../src/client.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
-import { figureOfTimes } from './figure.ts';
-import type { Figure, Times } from './figure.ts';
+import { figureOfTimes, type Figure, type Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 
 const PROGRAM = fileURLToPath(new URL('./stubborn-agent.mjs', import.meta.url));

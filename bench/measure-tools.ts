@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { BARE_TASK_QUEUE } from './bare-messages.ts';
-import type { BareInput } from './bare-messages.ts';
+import { BARE_TASK_QUEUE, type BareInput } from './bare-messages.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { issueKeys, startCallServer } from './call-server.ts';
-import { figureOfTimes } from './figure.ts';
-import type { Figure, Times } from './figure.ts';
+import { figureOfTimes, type Figure, type Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import { BODY } from './variant.ts';
 

@@ -1,7 +1,5 @@
-import type { Figure } from './figure.ts';
-import { meetsGoal, ratioOf } from './figure.ts';
-import { growthOf } from './scale.ts';
-import type { Scaled } from './scale.ts';
+import { meetsGoal, ratioOf, type Figure } from './figure.ts';
+import { growthOf, type Scaled } from './scale.ts';
 import type { Machine } from './machine.ts';
 import { tableOf } from './table.ts';
 

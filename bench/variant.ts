@@ -2,8 +2,7 @@ import type { Client } from '@temporalio/client';
 import type { DispatchRequest } from '../src/contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../src/contract/ids.ts';
 import { approveSignal } from '../src/workflows/messages.ts';
-import { BARE_TASK_QUEUE, bareApproveSignal } from './bare-messages.ts';
-import type { BareInput } from './bare-messages.ts';
+import { BARE_TASK_QUEUE, bareApproveSignal, type BareInput } from './bare-messages.ts';
 
 /** One way of carrying out the same gated action: asked for, approved by one person, delivered to the receiver. */
 export interface Variant {

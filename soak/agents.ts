@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { CallError, govern, NothingHappened } from '../src/tools.ts';
-import type { ToolContext } from '../src/tools.ts';
+import { CallError, govern, NothingHappened, type ToolContext } from '../src/tools.ts';
 import { issueAgentKey } from '../test/support/agent-key.ts';
 import type { Environment } from './environment.ts';
-import { planBatch } from './jobs.ts';
-import type { Job } from './jobs.ts';
+import { planBatch, type Job } from './jobs.ts';
 import type { JobEnd } from './payment-consistency.ts';
 import type { Random } from './random.ts';
 import { createTally } from './tally.ts';

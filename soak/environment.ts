@@ -7,21 +7,16 @@ import { execa } from 'execa';
 import { getCacheFolder } from '../src/config/cache-folder.ts';
 import { ensureTemporal } from '../src/dev/temporal-binary.ts';
 import { findFreePorts } from '../src/dev/temporal-server.ts';
-import { openStore } from '../src/store/open.ts';
-import type { Store } from '../src/store/open.ts';
+import { openStore, type Store } from '../src/store/open.ts';
 import { built } from '../test/cli/support/built.ts';
-import { createCalls } from './calls.ts';
-import type { Calls } from './calls.ts';
+import { createCalls, type Calls } from './calls.ts';
 import { createSoakData } from './database.ts';
 import { CALL_RULES } from './jobs.ts';
 import { LIMITS, RULES } from './limits.ts';
 import type { SoakOptions } from './options.ts';
-import { createPool } from './pool.ts';
-import type { Pool } from './pool.ts';
-import { startReceiver } from './receiver.ts';
-import type { Receiver } from './receiver.ts';
-import { startMortalTemporal } from './temporal.ts';
-import type { MortalTemporal } from './temporal.ts';
+import { createPool, type Pool } from './pool.ts';
+import { startReceiver, type Receiver } from './receiver.ts';
+import { startMortalTemporal, type MortalTemporal } from './temporal.ts';
 
 /** Everything that is disturbed, and the receivers, which are not. */
 export interface Environment {

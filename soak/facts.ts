@@ -3,8 +3,7 @@ import { actionWorkflowId } from '../src/contract/ids.ts';
 import { isFinalStatus } from '../src/policy/dispatch/draft-state.ts';
 import type { Claim } from '../src/store/dispatch/claim.ts';
 import type { Environment } from './environment.ts';
-import type { Received } from './receiver.ts';
-import { NOTHING } from './receiver.ts';
+import { NOTHING, type Received } from './receiver.ts';
 
 /** How a draft stands in the tables, and whether its workflow has ended with it; of several executions, the last. */
 export type End =

@@ -1,5 +1,4 @@
-import { verifyLedger } from '../src/policy/verify-ledger.ts';
-import type { Verification } from '../src/policy/verify-ledger.ts';
+import { verifyLedger, type Verification } from '../src/policy/verify-ledger.ts';
 import type { Store } from '../src/store/open.ts';
 
 /** What the ledger tells of a soak. */

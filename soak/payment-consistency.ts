@@ -1,6 +1,5 @@
 import type { Fault } from './consistency.ts';
-import { ALLOWED_AMOUNT, BUDGET, DENIED_ABOVE } from './jobs.ts';
-import type { Job } from './jobs.ts';
+import { ALLOWED_AMOUNT, BUDGET, DENIED_ABOVE, type Job } from './jobs.ts';
 
 /** A payment in the receiver's record. Only one that it has taken is an effect. */
 export interface Payment {

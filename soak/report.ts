@@ -1,8 +1,6 @@
-import { checkConsistency, statusOf } from './consistency.ts';
-import type { Fault } from './consistency.ts';
+import { checkConsistency, statusOf, type Fault } from './consistency.ts';
 import type { DraftFacts } from './facts.ts';
-import { checkPayments, sumUnasked } from './payment-consistency.ts';
-import type { PaymentFacts } from './payment-consistency.ts';
+import { checkPayments, sumUnasked, type PaymentFacts } from './payment-consistency.ts';
 import type { Received } from './receiver.ts';
 import type { LedgerSummary } from './ledger-summary.ts';
 

@@ -6,8 +6,7 @@ import { verifyLedger } from '../src/policy/verify-ledger.ts';
 import type { Agents } from './agents.ts';
 import type { Approver } from './approver.ts';
 import type { Environment } from './environment.ts';
-import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch } from './jobs.ts';
-import type { Job } from './jobs.ts';
+import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch, type Job } from './jobs.ts';
 import type { Restore } from './payment-consistency.ts';
 import type { Random } from './random.ts';
 

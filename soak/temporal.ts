@@ -1,9 +1,8 @@
 import { copyFile, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { copySqlite } from '../src/cli/operations/copy-sqlite.ts';
-import { findFreePorts } from '../src/dev/temporal-server.ts';
+import { findFreePorts, type TemporalServer } from '../src/dev/temporal-server.ts';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
-import type { TemporalServer } from '../src/dev/temporal-server.ts';
 import { SEARCH_ATTRIBUTES } from '../src/contract/ids.ts';
 
 /** A Temporal server that can be killed, and comes back on the same port with what it had written. */

@@ -1,5 +1,4 @@
-import { WorkflowNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { WorkflowNotFoundError, type Client } from '@temporalio/client';
 import { z } from 'zod';
 import { newRunId } from './lib/new-id.ts';
 import { sendDecision } from './client/approval/decide.ts';
@@ -22,8 +21,7 @@ import { createScheduleMethods } from './client/run/schedule.ts';
 import { sendOrder } from './client/send-order.ts';
 import { Action } from './contract/action.ts';
 import { digestOf } from './contract/canonical.ts';
-import { DispatchInput } from './contract/dispatch/dispatch.ts';
-import type { DispatchOutcome, DispatchRequest } from './contract/dispatch/dispatch.ts';
+import { DispatchInput, type DispatchOutcome, type DispatchRequest } from './contract/dispatch/dispatch.ts';
 import { actionWorkflowId, runWorkflowId, TASK_QUEUES } from './contract/ids.ts';
 import { omitUndefined } from './contract/omit-undefined.ts';
 import type { RunRequest } from './contract/run/run.ts';

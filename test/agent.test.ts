@@ -5,8 +5,7 @@ import type { z } from 'zod';
 import type { Decision, Output, Packet, Proposal } from '../src/agent.ts';
 import type { CommandAgentOptions } from '../src/activities/agent/command/command.ts';
 import type { AgentEvent, AgentPacket, DecisionLine, OutputEvent } from '../src/contract/agent/protocol.ts';
-import { aDecision, aPacket, program, runAgent } from './support/agents/run-agent.ts';
-import type { Turn } from './support/agents/run-agent.ts';
+import { aDecision, aPacket, program, runAgent, type Turn } from './support/agents/run-agent.ts';
 
 const TSX = pathToFileURL(createRequire(import.meta.url).resolve('tsx')).href;
 

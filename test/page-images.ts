@@ -3,8 +3,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { chromium } from 'playwright-core';
-import type { Browser, BrowserContextOptions } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions } from 'playwright-core';
 import { createArtifactStore } from '../src/activities/artifact-store.ts';
 import { createMandate } from '../src/client.ts';
 import { cancelStandingRequest } from '../src/client/standing-approval.ts';

@@ -2,8 +2,7 @@ import { createRequire } from 'node:module';
 import { readdirSync, readFileSync } from 'node:fs';
 import { Worker } from '@temporalio/worker';
 import { beforeAll, describe, expect, it } from 'vitest';
-import { bundleWorkflows } from '../src/worker/workflow-bundle.ts';
-import type { WorkflowBundle } from '../src/worker/workflow-bundle.ts';
+import { bundleWorkflows, type WorkflowBundle } from '../src/worker/workflow-bundle.ts';
 import { quietRuntime } from './support/open-mandate.ts';
 import { PATHS } from './support/recorded/index.ts';
 

@@ -3,13 +3,10 @@ import path from 'node:path';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { createMandate } from '../src/client.ts';
-import { startMandate } from './support/mandate.ts';
-import type { Mandate } from './support/mandate.ts';
-import { startReceiver } from './support/receiver.ts';
-import type { Receiver } from './support/receiver.ts';
+import { startMandate, type Mandate } from './support/mandate.ts';
+import { startReceiver, type Receiver } from './support/receiver.ts';
 import { startScriptedTask } from './support/scripted-task.ts';
-import { startTemplate, TEMPLATES } from './support/templates.ts';
-import type { TemplateRun } from './support/templates.ts';
+import { startTemplate, TEMPLATES, type TemplateRun } from './support/templates.ts';
 
 let receiver: Receiver;
 let mandate: Mandate;

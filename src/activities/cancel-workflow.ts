@@ -1,6 +1,5 @@
 import { Context } from '@temporalio/activity';
-import { WorkflowNotFoundError } from '@temporalio/client';
-import type { WorkflowClient } from '@temporalio/client';
+import { WorkflowNotFoundError, type WorkflowClient } from '@temporalio/client';
 
 /** Requests the cancellation of a workflow. Has no effect if it has ended. */
 export async function cancelWorkflow(

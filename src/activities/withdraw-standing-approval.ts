@@ -1,5 +1,9 @@
-import { StandingApproval, MANDATE_GRANT } from '../contract/standing-approval.ts';
-import type { StandingRequestStatus, WithdrawalOutcome } from '../contract/standing-approval.ts';
+import {
+  StandingApproval,
+  MANDATE_GRANT,
+  type StandingRequestStatus,
+  type WithdrawalOutcome,
+} from '../contract/standing-approval.ts';
 import type { StandingApprovalWithdrawal } from '../store/standing-approvals.ts';
 import type { Store } from '../store/open.ts';
 

@@ -1,13 +1,10 @@
 import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toCallState } from './call.ts';
-import type { Call } from './call.ts';
-import { changeCall } from './change.ts';
-import type { Changed } from './change.ts';
+import { toCallState, type Call } from './call.ts';
+import { changeCall, type Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
-import { findBudget } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { findBudget, type Ruling } from './ruling.ts';
 import { tellWorkflow } from './workflow.ts';
 
 interface Asking {

@@ -1,19 +1,16 @@
 import { summarizeCall } from '../activities/kinds/tool-call.ts';
 import type { Action } from '../contract/action.ts';
 import { ALLOWED_FOR } from '../contract/agent/agent-call.ts';
-import { TOOL_CALL } from '../contract/call/call.ts';
-import type { ToolCall } from '../contract/call/call.ts';
+import { TOOL_CALL, type ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { findEdits, identifyCall } from '../policy/call/call-request.ts';
-import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
+import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
-import { citeRuling } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { citeRuling, type Ruling } from './ruling.ts';
 
 /** What differs between the calls of frameworks, MCP servers and hooks. */
 export interface Entrance {

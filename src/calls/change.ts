@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import type { RequestChanges } from '../policy/approval/request-state.ts';
+import { createEmptyChanges, type RequestChanges } from '../policy/approval/request-state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';

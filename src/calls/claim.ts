@@ -2,23 +2,19 @@ import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { BudgetUse } from '../judge/rule-line.ts';
-import { findEdits, isAllowedByLine } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
-import { canHaveTwins, digestContext, identifyEdited } from './call.ts';
-import type { Call } from './call.ts';
-import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall } from './change.ts';
-import type { Changed } from './change.ts';
+import { canHaveTwins, digestContext, identifyEdited, type Call } from './call.ts';
+import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall, type Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
 import { GIVEN_BACK, isGivenBack, leaveUnanswered, LOST_CLAIM } from './give-back.ts';
 import { listFactRecords } from './log.ts';
 import { markUnknown } from './report.ts';
-import { citeRuling, findBudget } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { citeRuling, findBudget, type Ruling } from './ruling.ts';
 import { tellWorkflow } from './workflow.ts';
 
 // If the database takes longer, the call is judged again, since it may have been stopped in the meantime.

@@ -1,5 +1,4 @@
-import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionAlreadyStartedError, type Client } from '@temporalio/client';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { callActivityId, CALLS_QUEUE } from '../contract/ids.ts';
 import type { BudgetUse } from '../judge/rule-line.ts';

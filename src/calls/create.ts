@@ -6,19 +6,15 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
 import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
-import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
-import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toCallState, withEdits } from './call.ts';
-import type { Call } from './call.ts';
-import { buildCallUpdate, createCaller, yieldToEqualCall } from './change.ts';
-import type { Changed } from './change.ts';
+import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
+import { toCallState, withEdits, type Call } from './call.ts';
+import { buildCallUpdate, createCaller, yieldToEqualCall, type Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
 import { listCreationRecords } from './log.ts';
 import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
-import { inherit, meetExisting } from './successor.ts';
-import type { Predecessors } from './successor.ts';
+import { inherit, meetExisting, type Predecessors } from './successor.ts';
 
 const RESTORED =
   "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";

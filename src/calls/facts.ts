@@ -1,20 +1,22 @@
 import { findRejection } from '../activities/approval/earlier-rejections.ts';
-import { readClaimFacts } from '../activities/dispatch/claim-facts.ts';
-import type { ApprovedAction } from '../activities/dispatch/claim-facts.ts';
+import { readClaimFacts, type ApprovedAction } from '../activities/dispatch/claim-facts.ts';
 import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
-import { digestAsRequested, findEdits, getArguments, isUnclaimed } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import {
+  digestAsRequested,
+  findEdits,
+  getArguments,
+  isUnclaimed,
+  type CallRequest,
+} from '../policy/call/call-request.ts';
 import { isAnsweredByTwin, isSameEdit, listTwins } from '../policy/call/twin.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { canHaveTwins, identifyEdited } from './call.ts';
-import type { Call } from './call.ts';
+import { canHaveTwins, identifyEdited, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { applyToolGrant, findGrant } from './grant.ts';
 import type { CallFacts, Progress } from './next.ts';
-import { findBudget, raiseRuling } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
 
 type Found = Pick<CallFacts, 'stop' | 'action' | 'latest' | 'grant' | 'twin'>;
 

@@ -8,14 +8,12 @@ import type {
   WatchedCall,
 } from '../contract/call/call.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
-import { DEFAULT_RULES } from '../judge/rule-set.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
 import { passToPeople } from './ask.ts';
-import { createCall } from './call.ts';
-import type { Call, CallerLink, Entrance } from './call.ts';
+import { createCall, type Call, type CallerLink, type Entrance } from './call.ts';
 import type { Changed } from './change.ts';
 import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
@@ -24,8 +22,7 @@ import { denyCall, endAction, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { readFacts } from './facts.ts';
 import { giveBackAttempt } from './give-back.ts';
-import { nextCallStep } from './next.ts';
-import type { CallStep, Progress } from './next.ts';
+import { nextCallStep, type CallStep, type Progress } from './next.ts';
 import { createRecheck } from './recheck.ts';
 import { findCall, markOverdue, reportOutcome, tellOutcome } from './report.ts';
 import type { Ruling } from './ruling.ts';

@@ -1,7 +1,6 @@
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
-import { identifyCall, isCall } from '../policy/call/call-request.ts';
-import type { CallDraft } from '../policy/call/call-request.ts';
+import { identifyCall, isCall, type CallDraft } from '../policy/call/call-request.ts';
 import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { buildCallUpdate, changeCall, createCaller } from './change.ts';

@@ -1,15 +1,12 @@
 import { explainApprovalRuleViolation } from '../activities/approval/approval-rules.ts';
 import { ALLOWED_FOR } from '../contract/agent/agent-call.ts';
 import { minimumRuleForCall } from '../policy/approval/approval-rules.ts';
-import { toGrantKey } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { toGrantKey, type CallRequest } from '../policy/call/call-request.ts';
 import { meetsTerms } from '../policy/call/terms.ts';
 import { wasToldOfGap } from '../policy/dispatch/gap.ts';
-import { toQuestion } from './call.ts';
-import type { Call } from './call.ts';
+import { toQuestion, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
-import { overrule } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { overrule, type Ruling } from './ruling.ts';
 
 // How many decisions about the same call are searched.
 const MAX_DECISIONS = 200;

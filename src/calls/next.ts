@@ -12,18 +12,15 @@ import {
   getDueMs,
   isAllowedByLine,
   isUnclaimed,
+  type CallRequest,
 } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
-import { findObstacle } from '../policy/dispatch/obstacle.ts';
-import type { ClaimFacts, Obstacle, RestoreObstacle } from '../policy/dispatch/obstacle.ts';
+import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toQuestion } from './call.ts';
-import type { Call } from './call.ts';
-import { isUnrestricted } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { toQuestion, type Call } from './call.ts';
+import { isUnrestricted, type Ruling } from './ruling.ts';
 
 /** What a call remembers from its earlier rounds. */
 export interface Progress {

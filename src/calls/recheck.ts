@@ -1,12 +1,9 @@
 import { existsSync } from 'node:fs';
 import { loadCodingAgentRules } from '../rules/file.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
-import { judgeCall } from '../judge/rule-set.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
-import { judgeTool } from '../judge/tool-rules.ts';
-import type { ToolJudgement } from '../judge/tool-rules.ts';
-import { getArguments } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
+import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
+import { getArguments, type CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall } from '../policy/call/repeated-call.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import type { CallDeps } from './deps.ts';

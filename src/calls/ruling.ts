@@ -1,16 +1,19 @@
 import type { Action } from '../contract/action.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { describeLine, mergeTerms } from '../judge/rule-line.ts';
-import type { BudgetUse, FactPath, LineTerms, RuleLine } from '../judge/rule-line.ts';
+import {
+  describeLine,
+  mergeTerms,
+  type BudgetUse,
+  type FactPath,
+  type LineTerms,
+  type RuleLine,
+} from '../judge/rule-line.ts';
 import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
 import type { Permission } from '../judge/rules.ts';
-import { satisfies } from '../judge/tool-rules.ts';
-import type { ToolJudgement } from '../judge/tool-rules.ts';
-import { minimumRuleForCall } from '../policy/approval/approval-rules.ts';
-import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
-import { isAllowedByLine } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { satisfies, type ToolJudgement } from '../judge/tool-rules.ts';
+import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
+import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 
 type Citation = Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>;

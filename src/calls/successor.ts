@@ -1,8 +1,7 @@
 import { digestOf } from '../contract/canonical.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import { digestAsRequested, isCall } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
+import { digestAsRequested, isCall, type CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest, isEndedAfterExecution } from '../policy/dispatch/draft-state.ts';
 import type { RequestUpdate, StoredRequest } from '../store/approval/requests.ts';
 import type { Call } from './call.ts';

@@ -1,11 +1,8 @@
 import type { CallAnswer } from '../contract/call/call.ts';
 import { describeCall } from '../policy/call/answer.ts';
-import { getDueMs } from '../policy/call/call-request.ts';
-import type { CallRequest } from '../policy/call/call-request.ts';
-import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
-import type { StoredCall } from '../store/call/tool-calls.ts';
-import { toRecord } from './call.ts';
-import type { Call } from './call.ts';
+import { getDueMs, type CallRequest } from '../policy/call/call-request.ts';
+import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
+import { toRecord, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { listFactRecords } from './log.ts';
 import type { Ruling } from './ruling.ts';

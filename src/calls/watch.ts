@@ -2,12 +2,10 @@ import type { ToolCall, WatchAnswer, WatchedCall } from '../contract/call/call.t
 import { digestOf } from '../contract/canonical.ts';
 import { deriveCallId } from '../policy/call/call-request.ts';
 import type { WatchRecord } from '../store/call/watched-calls.ts';
-import { createCall } from './call.ts';
-import type { Call, Entrance } from './call.ts';
+import { createCall, type Call, type Entrance } from './call.ts';
 import type { CallDeps } from './deps.ts';
 import { toLoggedCall } from './log.ts';
-import { raiseRuling } from './ruling.ts';
-import type { Ruling } from './ruling.ts';
+import { raiseRuling, type Ruling } from './ruling.ts';
 
 type Verdict = Pick<WatchAnswer, 'would' | 'rule' | 'because'> & Pick<WatchRecord, 'budget'>;
 type Place = Pick<WatchRecord, 'id' | 'time' | 'agent'>;

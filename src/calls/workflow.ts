@@ -1,5 +1,4 @@
-import { WorkflowNotFoundError } from '@temporalio/client';
-import type { Client, WorkflowOptions } from '@temporalio/client';
+import { WorkflowNotFoundError, type Client, type WorkflowOptions } from '@temporalio/client';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { truncate } from '../contract/text.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';

@@ -1,5 +1,4 @@
-import { Help } from 'commander';
-import type { Command, Option } from 'commander';
+import { Help, type Command, type Option } from 'commander';
 import { formatTwoColumns } from '../policy/plain-text.ts';
 
 const WIDTH = 80;

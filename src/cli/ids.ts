@@ -1,14 +1,12 @@
 import { MandateError } from '../client/error.ts';
 import { readConfig } from '../config/config.ts';
-import { MAX_FOUND_IDS } from '../contract/found-id.ts';
-import type { FoundId, IdKind } from '../contract/found-id.ts';
+import { MAX_FOUND_IDS, type FoundId, type IdKind } from '../contract/found-id.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import { NoServer } from '../dev/environment.ts';
 import { formatShortSessionId } from '../policy/approval/agent-call-request.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { withReader } from './access/reader.ts';
-import { connectToRunningServer } from './access/connect.ts';
-import type { ConnectedClient } from './access/connect.ts';
+import { connectToRunningServer, type ConnectedClient } from './access/connect.ts';
 import { hasAccessToWorkersStore } from './access/store.ts';
 import { CommandError } from './errors.ts';
 import { formatTable } from './output.ts';

@@ -1,8 +1,7 @@
 import { readConfig } from '../config/config.ts';
 import { replaceConfiguredKindNames } from '../config/kind-names.ts';
 import { findClosestName } from '../contract/closest-name.ts';
-import { isKnownKind, listKindNames } from '../contract/dispatch/kinds.ts';
-import type { Kind } from '../contract/dispatch/kinds.ts';
+import { isKnownKind, listKindNames, type Kind } from '../contract/dispatch/kinds.ts';
 import { isToolPattern, toToolSubject } from '../contract/dispatch/subject.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { usageError } from './errors.ts';

@@ -6,8 +6,7 @@ import { describeReadError, RefusedFile, toStreamablePath } from '../files/read-
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { toExportedEntry } from '../policy/ledger-content.ts';
 import { escapeControls, quoteInvalidValue, toEscapedJson } from '../policy/plain-text.ts';
-import { parseLedgerLines, verifyLedger } from '../policy/verify-ledger.ts';
-import type { Verification } from '../policy/verify-ledger.ts';
+import { parseLedgerLines, verifyLedger, type Verification } from '../policy/verify-ledger.ts';
 import { withReader } from './access/reader.ts';
 import { CommandError, EXIT, invalidInput, usageError } from './errors.ts';
 import { printAnswer, colors } from './output.ts';

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { Workers } from '../activities/order/direct-orders.ts';
-import { createOrders, toSender } from '../client/orders.ts';
-import type { Orders } from '../client/orders.ts';
+import { createOrders, toSender, type Orders } from '../client/orders.ts';
 import { readConfig } from '../config/config.ts';
 import { runWorkflowId } from '../contract/ids.ts';
 import { isTaken } from '../contract/orders.ts';

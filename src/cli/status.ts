@@ -2,8 +2,7 @@ import { homedir, uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { findRulesFile } from '../rules/file.ts';
-import { isNoServerConfigured, readConfig } from '../config/config.ts';
-import type { Config } from '../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
 import type { AgentSession } from '../contract/agent/session.ts';
 import type { Gap, GlobalStop } from '../contract/global-stop.ts';
@@ -14,28 +13,28 @@ import { readSharingState } from '../dev/sharing.ts';
 import { containsMandateHook } from '../judge/hook/folder.ts';
 import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { DEFAULT_RULES, describeRulesOff } from '../judge/rule-set.ts';
-import type { RuleSet } from '../judge/rule-set.ts';
+import { DEFAULT_RULES, describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
 import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
 import { findHookFault } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
-import { hasTeamHook, listHookFiles, listInstalledClients, readSettings } from './agent/setup/client-settings.ts';
-import type { SetupFolders } from './agent/setup/client-settings.ts';
+import {
+  hasTeamHook,
+  listHookFiles,
+  listInstalledClients,
+  readSettings,
+  type SetupFolders,
+} from './agent/setup/client-settings.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
 import { EXIT } from './errors.ts';
-import { listOutages } from './operations/outages.ts';
-import type { Outage } from './operations/outages.ts';
+import { listOutages, type Outage } from './operations/outages.ts';
 import { printAnswer } from './output.ts';
-import { readRulesInForce } from './rules/agent-rules.ts';
-import type { RulesInForce } from './rules/agent-rules.ts';
-import { findRunningPageServer } from './setup/running-server.ts';
-import type { RunningServer } from './setup/running-server.ts';
-import { statusText } from './status-text.ts';
-import type { Activity, ShownStatus } from './status-text.ts';
+import { readRulesInForce, type RulesInForce } from './rules/agent-rules.ts';
+import { findRunningPageServer, type RunningServer } from './setup/running-server.ts';
+import { statusText, type Activity, type ShownStatus } from './status-text.ts';
 
 // Clients that are killed do not report the end of their session.
 const WORKING_MS = 15 * 60_000;

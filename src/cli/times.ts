@@ -1,7 +1,6 @@
 import type { InboxItem } from '../client.ts';
 import { parseDurationToSeconds as parseSeconds } from '../contract/duration.ts';
-import { requestText as textOf } from '../policy/approval/request-text.ts';
-import type { PlaceInRun } from '../policy/approval/request-text.ts';
+import { requestText as textOf, type PlaceInRun } from '../policy/approval/request-text.ts';
 
 const UNITS = [
   [86_400_000, 'd'],

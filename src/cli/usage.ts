@@ -1,7 +1,6 @@
 import type { Command, CommanderError } from 'commander';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
-import { usageError } from './errors.ts';
-import type { CommandError } from './errors.ts';
+import { usageError, type CommandError } from './errors.ts';
 
 /** Adds the allowed values and the right help command to an error of Commander. */
 export function toUsageError({ message }: CommanderError, program: Command): CommandError {

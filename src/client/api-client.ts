@@ -1,8 +1,7 @@
 import { createInterface } from 'node:readline';
 import { Readable } from 'node:stream';
 import { EventSourceParserStream } from 'eventsource-parser/stream';
-import { ApiError, OPERATIONS } from '../contract/api.ts';
-import type { AnswerOf, InputOf, OperationName, PathOf } from '../contract/api.ts';
+import { ApiError, OPERATIONS, type AnswerOf, type InputOf, type OperationName, type PathOf } from '../contract/api.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { toShownEntry } from '../policy/ledger-content.ts';
 import { MandateError } from './error.ts';

@@ -1,6 +1,5 @@
 import type { z } from 'zod';
-import { summarizeFaults, listFaults } from '../contract/issues.ts';
-import type { Fault } from '../contract/issues.ts';
+import { summarizeFaults, listFaults, type Fault } from '../contract/issues.ts';
 import { findLargeInteger } from '../contract/large-integer.ts';
 
 /** Thrown by all client calls for problems that the caller can fix. Programs match on `type`. */

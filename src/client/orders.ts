@@ -1,12 +1,18 @@
 import { z } from 'zod';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { mapOrders } from '../contract/orders.ts';
-import type { Order, OrderName, OrderResult, ORDERS, OrderSender, RunOrderResult } from '../contract/orders.ts';
+import {
+  mapOrders,
+  type Order,
+  type OrderName,
+  type OrderResult,
+  type ORDERS,
+  type OrderSender,
+  type RunOrderResult,
+} from '../contract/orders.ts';
 import type { IncomingOrder } from '../contract/run/order.ts';
 import type { RunState } from '../contract/run/run.ts';
 import { newId } from '../lib/new-id.ts';
-import { NO_REASON } from '../policy/pause.ts';
-import type { Pause, PartTarget } from '../policy/pause.ts';
+import { NO_REASON, type Pause, type PartTarget } from '../policy/pause.ts';
 import { parseInput } from './error.ts';
 import { proveOrder, signOrder } from './prove-order.ts';
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { ActivityExecutionFailedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { ApplicationFailure, TimeoutFailure } from '@temporalio/common';
 import type { CheckActivities, StartRefusal } from '../activities/check-activities.ts';
 import type { Read, ReadActivities } from '../contract/read-activities.ts';

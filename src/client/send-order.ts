@@ -1,9 +1,15 @@
-import { ActivityExecutionFailedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
 import { TASK_QUEUES } from '../contract/ids.ts';
-import { ORDERS, orderSchema, unappliedAnswer } from '../contract/orders.ts';
-import type { Order, OrderName, OrderResult, OrderRow } from '../contract/orders.ts';
+import {
+  ORDERS,
+  orderSchema,
+  unappliedAnswer,
+  type Order,
+  type OrderName,
+  type OrderResult,
+  type OrderRow,
+} from '../contract/orders.ts';
 import { newId } from '../lib/new-id.ts';
 import { MandateError, parseInput } from './error.ts';
 import { explainMissingServer } from './unavailable.ts';

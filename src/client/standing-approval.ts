@@ -1,11 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { WorkflowFailedError, WorkflowNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { WorkflowFailedError, WorkflowNotFoundError, type Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import type { ApprovalResult } from '../contract/approval/request.ts';
 import { digestOf } from '../contract/canonical.ts';
-import { StandingApprovalInput } from '../contract/standing-approval.ts';
-import type { GrantOutcome, GrantRequest, StandingRequestStatus } from '../contract/standing-approval.ts';
+import {
+  StandingApprovalInput,
+  type GrantOutcome,
+  type GrantRequest,
+  type StandingRequestStatus,
+} from '../contract/standing-approval.ts';
 import { approvalWorkflowId } from '../contract/ids.ts';
 import { isOpen } from '../policy/approval/request-state.ts';
 import {

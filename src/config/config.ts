@@ -18,8 +18,7 @@ import {
   describeInvalidSettings,
 } from './configuration-errors.ts';
 import { findDataFolder } from './data-folder.ts';
-import { readConfigFile, getDefaultFileSettings } from './file.ts';
-import type { ConfigFile } from './file.ts';
+import { readConfigFile, getDefaultFileSettings, type ConfigFile } from './file.ts';
 import { expandHome } from '../files/home.ts';
 import { describeReadError, readUserFile } from '../files/read-file.ts';
 import type { StoreLocation } from '../store/open.ts';

@@ -1,13 +1,11 @@
 import type { z } from 'zod';
 import { AGENT_PROMOTION } from '../contract/agent/trust.ts';
-import { BuiltInKind, REPLACEABLE_KINDS, setConfiguredKinds } from '../contract/dispatch/kinds.ts';
-import type { Kind } from '../contract/dispatch/kinds.ts';
+import { BuiltInKind, REPLACEABLE_KINDS, setConfiguredKinds, type Kind } from '../contract/dispatch/kinds.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
 import { isToolPattern } from '../contract/dispatch/subject.ts';
 import { ANY_REVERSIBLE_KIND, MANDATE_GRANT } from '../contract/standing-approval.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
-import { IRREVERSIBLE } from '../policy/approval/approval-rules.ts';
-import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
+import { IRREVERSIBLE, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 
 // Kinds of Mandate's own requests, and the name of an approval rule.
 const RESERVED: readonly string[] = [AGENT_PROMOTION, MANDATE_GRANT, 'gate', 'plan', IRREVERSIBLE];

@@ -33,8 +33,7 @@ import { PauseView } from './pause.ts';
 import { PeriodReport } from './period-report.ts';
 import { PastCallsPage, PastCallsQuery, SeenNames, RulesView } from './rules.ts';
 import { GlobalStopView } from './global-stop.ts';
-import { AUTHOR, mapOrders, Recorded, splitByPath } from './orders.ts';
-import type { OrderRow } from './orders.ts';
+import { AUTHOR, mapOrders, Recorded, splitByPath, type OrderRow } from './orders.ts';
 import { Line, PrincipalId, Title } from './text.ts';
 
 /** One operation of the API. */

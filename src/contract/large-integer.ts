@@ -1,5 +1,4 @@
-import { createFault } from './issues.ts';
-import type { Fault } from './issues.ts';
+import { createFault, type Fault } from './issues.ts';
 
 /**
  * Describes how an integer beyond 2^53 would change, since a double cannot hold it. Returns undefined for other

@@ -1,8 +1,7 @@
 import { z } from 'zod';
 import { KnownId } from './approval/principal.ts';
 import { MAX_RULES_BYTES } from './rules.ts';
-import { RunOrderAnswer } from './run/order.ts';
-import type { IncomingOrder } from './run/order.ts';
+import { RunOrderAnswer, type IncomingOrder } from './run/order.ts';
 import { Line, PrincipalId, Reason, Text, Title } from './text.ts';
 
 /** One order: a change that a person signs, and that Mandate applies to the database. */

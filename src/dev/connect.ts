@@ -1,5 +1,10 @@
-import { Client, Connection, defaultGrpcRetryOptions, makeGrpcRetryInterceptor } from '@temporalio/client';
-import type { ConnectionOptions } from '@temporalio/client';
+import {
+  Client,
+  Connection,
+  defaultGrpcRetryOptions,
+  makeGrpcRetryInterceptor,
+  type ConnectionOptions,
+} from '@temporalio/client';
 import type { Services } from '../temporal/registration.ts';
 import { GRPC } from '../temporal/status-codes.ts';
 import type { Extensions } from '../temporal/extensions.ts';

@@ -1,14 +1,18 @@
 import { rm } from 'node:fs/promises';
 import path from 'node:path';
-import { removePersonalToken } from '../config/config.ts';
-import type { Config } from '../config/config.ts';
+import { removePersonalToken, type Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { replaceFile } from '../files/replace-file.ts';
 import { requireChannelSettings, ROLES } from '../worker/required-settings.ts';
-import { getDevServerFilePath, findEnvironment, getTemporalDatabasePath } from './environment.ts';
-import type { DevServer, TemporalEnvironment } from './environment.ts';
+import {
+  getDevServerFilePath,
+  findEnvironment,
+  getTemporalDatabasePath,
+  type DevServer,
+  type TemporalEnvironment,
+} from './environment.ts';
 import { reserveStablePorts } from './stable-ports.ts';
 import { withFileLock } from './lock.ts';
 import { getCacheFolder } from '../config/cache-folder.ts';

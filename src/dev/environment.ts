@@ -1,13 +1,11 @@
 import { existsSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
-import { isTemporalConfigured } from '../config/config.ts';
-import type { Config } from '../config/config.ts';
+import { isTemporalConfigured, type Config } from '../config/config.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
 import { isProcessAlive } from './is-alive.ts';
-import { loadExtensions } from '../temporal/extensions.ts';
-import type { Extensions } from '../temporal/extensions.ts';
+import { loadExtensions, type Extensions } from '../temporal/extensions.ts';
 
 export interface TemporalEnvironment extends TemporalConnection {
   readonly address: string;

@@ -5,8 +5,7 @@ import { promisify } from 'node:util';
 import { errorMessage } from '../contract/text.ts';
 import { expandHome } from '../files/home.ts';
 import { createFileOnce } from './make-once.ts';
-import { listInstallMethodsToTry } from './temporal-install.ts';
-import type { InstallMethod, InstallOptions } from './temporal-install.ts';
+import { listInstallMethodsToTry, type InstallMethod, type InstallOptions } from './temporal-install.ts';
 import { toExecutableName, readCachedPin } from './temporal-pin.ts';
 
 // The first version with standalone activities.

@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import { readdir, rename } from 'node:fs/promises';
 import path from 'node:path';
-import { toExecutableName } from './temporal-pin.ts';
-import type { TemporalPin } from './temporal-pin.ts';
+import { toExecutableName, type TemporalPin } from './temporal-pin.ts';
 import { spawnProcessEndingWithParent } from './temporal-process.ts';
 
 export interface InstallOptions {

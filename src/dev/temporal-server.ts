@@ -1,12 +1,10 @@
 import { once } from 'node:events';
 import { mkdir } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server } from 'node:net';
 import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { SearchAttributeTypes } from '../temporal/registration.ts';
-import { spawnProcessEndingWithParent } from './temporal-process.ts';
-import type { ServerProcess } from './temporal-process.ts';
+import { spawnProcessEndingWithParent, type ServerProcess } from './temporal-process.ts';
 
 const IP = '127.0.0.1';
 // A server usually starts within a second. Slow or busy machines need longer.

@@ -1,7 +1,6 @@
 import { homedir } from 'node:os';
 import { join } from 'node:path';
-import { CODING_CLIENTS } from '../contract/coding-clients.ts';
-import type { AgentClient, ClientWith, Place } from '../contract/coding-clients.ts';
+import { CODING_CLIENTS, type AgentClient, type ClientWith, type Place } from '../contract/coding-clients.ts';
 
 export type Env = Readonly<Record<string, string | undefined>>;
 

@@ -1,5 +1,15 @@
-import { isAlias, isMap, isScalar, isSeq, LineCounter, parseDocument, Scalar, visit } from 'yaml';
-import type { Document, YAMLError } from 'yaml';
+import {
+  isAlias,
+  isMap,
+  isScalar,
+  isSeq,
+  LineCounter,
+  parseDocument,
+  Scalar,
+  visit,
+  type Document,
+  type YAMLError,
+} from 'yaml';
 import type { Fault } from '../contract/issues.ts';
 import { validateIntegerSize } from '../contract/large-integer.ts';
 import { BACKSLASH, describeYamlError, findCommonMistake, LOST_TEXT } from './yaml-errors.ts';

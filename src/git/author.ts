@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { quoteForShell } from '../policy/plain-text.ts';
-import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
-import type { GitCall, GitOptions, Setting } from './git.ts';
+import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
 import { withGitFolder } from './repository.ts';
 
 /** Who commits in a checkout, and how. */

@@ -4,10 +4,8 @@ import type { Base } from '../contract/agent/change.ts';
 import type { PushTarget } from '../contract/agent/delivery.ts';
 import { removeCredentials } from './address.ts';
 import { findForge } from './forge.ts';
-import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
-import type { GitCall, GitOptions } from './git.ts';
-import { addAccess, listBranches, readPushUrl, readRemoteUrl } from './remote.ts';
-import type { Branches } from './remote.ts';
+import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
+import { addAccess, listBranches, readPushUrl, readRemoteUrl, type Branches } from './remote.ts';
 
 interface Wanted {
   /** A folder of the user's checkout. */

@@ -4,14 +4,11 @@ import path from 'node:path';
 import type { Base } from '../contract/agent/change.ts';
 import { readOptionalText } from '../files/read-file.ts';
 import { readAuthor, signOff, writeCommit } from './author.ts';
-import { createDiff, digestOfBytes, listChanges, SUBMODULE } from './diff.ts';
-import type { TreeEntry } from './diff.ts';
-import { git, gitBytes, GitError } from './git.ts';
-import type { GitCall, GitOptions } from './git.ts';
+import { createDiff, digestOfBytes, listChanges, SUBMODULE, type TreeEntry } from './diff.ts';
+import { git, gitBytes, GitError, type GitCall, type GitOptions } from './git.ts';
 import { findPlainLfsFile } from './lfs.ts';
 import { BUNDLE_BRANCH, inGitFolder, objectFormatOf } from './repository.ts';
-import { treeDigest } from './tree.ts';
-import type { Workspace } from './tree.ts';
+import { treeDigest, type Workspace } from './tree.ts';
 
 interface Work extends Workspace {
   readonly base: Base;

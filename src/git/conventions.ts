@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import type { Conventions } from '../contract/agent/change.ts';
 import { truncate } from '../contract/text.ts';
-import { askGit, git, splitEntries } from './git.ts';
-import type { GitCall, GitOptions } from './git.ts';
+import { askGit, git, splitEntries, type GitCall, type GitOptions } from './git.ts';
 import { inGitFolder } from './repository.ts';
 
 const SUBJECTS = 8;

@@ -1,6 +1,5 @@
 import { createHash } from 'node:crypto';
-import { git, gitBytes, GitError, tryGit } from './git.ts';
-import type { GitCall } from './git.ts';
+import { git, gitBytes, GitError, tryGit, type GitCall } from './git.ts';
 
 /** A changed file as it is afterwards. Mode and id of a deleted file consist of zeros. */
 export interface TreeEntry {

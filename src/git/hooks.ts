@@ -1,8 +1,7 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import path from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
-import { askGit, git, listValues } from './git.ts';
-import type { GitOptions } from './git.ts';
+import { askGit, git, listValues, type GitOptions } from './git.ts';
 
 /** The hooks that a commit and a push run in a checkout. */
 export interface Hooks {

@@ -1,10 +1,8 @@
 import { constants, existsSync } from 'node:fs';
 import { chmod, copyFile, lstat, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { listTree } from './diff.ts';
-import type { TreeEntry } from './diff.ts';
-import { askGit, git, gitBytes, splitEntries } from './git.ts';
-import type { GitCall } from './git.ts';
+import { listTree, type TreeEntry } from './diff.ts';
+import { askGit, git, gitBytes, splitEntries, type GitCall } from './git.ts';
 import { findGitPath } from './repository.ts';
 import { withIndex } from './tree.ts';
 

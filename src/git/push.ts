@@ -1,13 +1,10 @@
 import type { Base } from '../contract/agent/change.ts';
-import { Branch } from '../contract/agent/delivery.ts';
-import type { PushPayload, PushTarget } from '../contract/agent/delivery.ts';
+import { Branch, type PushPayload, type PushTarget } from '../contract/agent/delivery.ts';
 import { pushRemoteOf } from '../policy/agent/delivery.ts';
 import { refuseDefaultBranch } from './base.ts';
 import { createDiff, digestOfBytes } from './diff.ts';
-import { askGit, GitError, tryGit } from './git.ts';
-import type { GitCall, GitOptions, GitResult } from './git.ts';
-import { addAccess, fetchCommit, listBranches } from './remote.ts';
-import type { Branches } from './remote.ts';
+import { askGit, GitError, tryGit, type GitCall, type GitOptions, type GitResult } from './git.ts';
+import { addAccess, fetchCommit, listBranches, type Branches } from './remote.ts';
 import { unbundle, withGitFolder } from './repository.ts';
 
 interface Push extends PushTarget, Pick<PushPayload, 'base' | 'commit' | 'diff' | 'isFollowUp'> {

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { homedir, tmpdir } from 'node:os';
 import path from 'node:path';
 import { parseRemoteAddress, removeCredentials } from './address.ts';
-import { askGit, git, GitError, splitEntries, tryGit } from './git.ts';
-import type { GitCall, GitOptions, Setting } from './git.ts';
+import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
 
 /** The branches of a remote. */
 export interface Branches {

@@ -1,8 +1,7 @@
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
-import { git, GitError, tryGit } from './git.ts';
-import type { GitCall, GitOptions } from './git.ts';
+import { git, GitError, tryGit, type GitCall, type GitOptions } from './git.ts';
 
 /** The branch in a bundle that has the commit. */
 export const BUNDLE_BRANCH = 'change';

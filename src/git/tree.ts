@@ -1,9 +1,7 @@
 import { cp, mkdtemp, rm } from 'node:fs/promises';
 import path from 'node:path';
-import { listChanges, SUBMODULE } from './diff.ts';
-import type { TreeEntry } from './diff.ts';
-import { git, gitBytes, GitError, splitEntries, tryGit } from './git.ts';
-import type { GitCall, GitOptions } from './git.ts';
+import { listChanges, SUBMODULE, type TreeEntry } from './diff.ts';
+import { git, gitBytes, GitError, splitEntries, tryGit, type GitCall, type GitOptions } from './git.ts';
 import { inGitFolder } from './repository.ts';
 
 export interface Workspace {

@@ -3,8 +3,7 @@ import { matchesName } from '../contract/tool-name.ts';
 import type { Context } from './context.ts';
 import type { FileChange } from './detect/changes.ts';
 import { RULES_FILE } from './project.ts';
-import { listFileGlobs, namesFile, namesFileOrFolder } from './rule-line.ts';
-import type { RuleLine } from './rule-line.ts';
+import { listFileGlobs, namesFile, namesFileOrFolder, type RuleLine } from './rule-line.ts';
 import { resolvePath } from './shell/scope.ts';
 
 /** A file that a call changes, in the forms in which a restricting `write` line may name it. */

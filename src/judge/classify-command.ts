@@ -1,7 +1,6 @@
 import { findRestrictedBotCommands } from '../policy/classify/comment.ts';
 import { classifyFileWrite } from '../policy/classify/file-write.ts';
-import { uniqueMatches, restriction } from '../policy/classify/restriction.ts';
-import type { Classification, Restriction } from '../policy/classify/restriction.ts';
+import { uniqueMatches, restriction, type Classification, type Restriction } from '../policy/classify/restriction.ts';
 import { classifyHttp } from '../policy/classify/http.ts';
 import { matchCatalogue } from './catalogue/match.ts';
 import { isHarmlessMandateCommand } from './detect/mandate.ts';

@@ -1,7 +1,6 @@
 import type { Context } from './context.ts';
 import type { Permission } from './rules.ts';
-import { judgeCall } from './rule-set.ts';
-import type { Judgement, RuleSet } from './rule-set.ts';
+import { judgeCall, type Judgement, type RuleSet } from './rule-set.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** A call in an example project. */

@@ -1,7 +1,6 @@
 import { listToolGlobs } from '../contract/tool-name.ts';
 import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
-import { listFileGlobs, namesFileOrFolder, namesTool } from './rule-line.ts';
-import type { RuleLine } from './rule-line.ts';
+import { listFileGlobs, namesFileOrFolder, namesTool, type RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
 import { isShellTool } from './tools.ts';
 

@@ -1,5 +1,4 @@
-import { parse } from '@marcbachmann/cel-js';
-import type { ASTNode } from '@marcbachmann/cel-js';
+import { parse, type ASTNode } from '@marcbachmann/cel-js';
 
 type Constant = string | number | boolean | null;
 

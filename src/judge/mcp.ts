@@ -4,10 +4,8 @@ import { judgeHttpRequest } from './detect/http.ts';
 import { isHarmlessAddress } from './detect/request.ts';
 import { judgeSqlText } from './detect/sql.ts';
 import { classifyDatabase } from './detect/target.ts';
-import { judgeCommand } from './judge.ts';
-import type { JudgedCommand } from './judge.ts';
-import { ruleMatch } from './rules.ts';
-import type { RuleMatch, RuleName } from './rules.ts';
+import { judgeCommand, type JudgedCommand } from './judge.ts';
+import { ruleMatch, type RuleMatch, type RuleName } from './rules.ts';
 import { Scope } from './shell/scope.ts';
 
 type Input = Readonly<Record<string, unknown>>;

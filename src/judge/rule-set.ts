@@ -1,19 +1,25 @@
-import { locateChange, restrictsChange } from './changed-file.ts';
-import type { ChangedFile } from './changed-file.ts';
+import { locateChange, restrictsChange, type ChangedFile } from './changed-file.ts';
 import type { Context } from './context.ts';
 import { findException, STRICTNESS } from './cover.ts';
 import type { JudgedCommand } from './judge.ts';
 import { isPlainMcpCall } from './mcp.ts';
-import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
-import type { Pattern } from './pattern.ts';
-import { applyCondition, citeLine, explainLine, measureBudget, namesFile, namesTool } from './rule-line.ts';
-import type { BudgetUse, Evaluate, LineTerms, RuleLine } from './rule-line.ts';
-import { ruleMatch, RULES } from './rules.ts';
-import type { RuleMatch, RuleName, RuleText, Permission } from './rules.ts';
+import { matchesCommandPattern, parseCommandPattern, type Pattern } from './pattern.ts';
+import {
+  applyCondition,
+  citeLine,
+  explainLine,
+  measureBudget,
+  namesFile,
+  namesTool,
+  type BudgetUse,
+  type Evaluate,
+  type LineTerms,
+  type RuleLine,
+} from './rule-line.ts';
+import { ruleMatch, RULES, type RuleMatch, type RuleName, type RuleText, type Permission } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { runWithin } from './time-limit.ts';
-import { judgeToolCall } from './tools.ts';
-import type { ClientToolCall } from './tools.ts';
+import { judgeToolCall, type ClientToolCall } from './tools.ts';
 
 export interface RuleSet {
   /** Whether calls are only recorded and never refused. */

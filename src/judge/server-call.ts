@@ -8,12 +8,9 @@ import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
 import { addMoves } from './hook/moves.ts';
 import { createLocalContext, toPosixPath } from './local-context.ts';
-import { completeTerms, mergeTerms, namesPeople } from './rule-line.ts';
-import type { LineTerms } from './rule-line.ts';
-import { judgeCall } from './rule-set.ts';
-import type { LoadedRules } from './rule-set.ts';
-import { isFreeEdit, judgeTool, satisfies } from './tool-rules.ts';
-import type { ToolJudgement } from './tool-rules.ts';
+import { completeTerms, mergeTerms, namesPeople, type LineTerms } from './rule-line.ts';
+import { judgeCall, type LoadedRules } from './rule-set.ts';
+import { isFreeEdit, judgeTool, satisfies, type ToolJudgement } from './tool-rules.ts';
 
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
 

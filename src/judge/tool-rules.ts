@@ -10,8 +10,11 @@ import {
   mergeTerms,
   namesPeople,
   namesTool,
+  type BudgetUse,
+  type FactPath,
+  type LineTerms,
+  type RuleLine,
 } from './rule-line.ts';
-import type { BudgetUse, FactPath, LineTerms, RuleLine } from './rule-line.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { renderTitle } from './title.ts';

@@ -1,10 +1,8 @@
 import { quoteForShell } from '../policy/plain-text.ts';
 import type { Context } from './context.ts';
 import { judgeFileChange } from './detect/paths.ts';
-import { listPatchedFiles } from './detect/changes.ts';
-import type { FileChange } from './detect/changes.ts';
-import { judgeCommand, judgePowerShell } from './judge.ts';
-import type { JudgedCommand } from './judge.ts';
+import { listPatchedFiles, type FileChange } from './detect/changes.ts';
+import { judgeCommand, judgePowerShell, type JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
 import { ruleMatch } from './rules.ts';
 import { TEAM_KEY_FILE } from './secrets.ts';

@@ -1,5 +1,4 @@
-import { createPrivateKey, createPublicKey, sign, verify } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, sign, verify, type KeyObject } from 'node:crypto';
 
 export function signText(text: string, privateKey: KeyObject): Buffer {
   return sign(null, Buffer.from(text, 'utf8'), privateKey);

@@ -1,5 +1,9 @@
-import { WorkflowExecutionAlreadyStartedError } from '@temporalio/client';
-import type { Client, WorkflowHandle, WorkflowStartOptions } from '@temporalio/client';
+import {
+  WorkflowExecutionAlreadyStartedError,
+  type Client,
+  type WorkflowHandle,
+  type WorkflowStartOptions,
+} from '@temporalio/client';
 
 /** Starts a workflow, or returns the existing one with this id, even if it has ended. */
 export async function startWorkflowOnce(

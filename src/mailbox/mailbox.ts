@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ImapFlow } from 'imapflow';
-import { createAccessTokenProvider } from '../activities/notification/mail-oauth.ts';
-import type { AccessTokenProvider } from '../activities/notification/mail-oauth.ts';
+import { createAccessTokenProvider, type AccessTokenProvider } from '../activities/notification/mail-oauth.ts';
 import { parseMailServerUrl } from '../activities/notification/mailer.ts';
 import type { IncomingMail } from '../config/mail.ts';
 import { MAX_MAIL_BYTES } from './read-message.ts';

@@ -1,9 +1,7 @@
 import { MailParser } from 'mailparser';
 import { hashReplyToken } from '../activities/notification/mail-secret.ts';
-import { findFirstDistinctReplyTokens } from '../contract/reply.ts';
-import type { MailEvidence } from '../contract/reply.ts';
-import { parseMailDecision } from '../policy/reply/reply.ts';
-import type { Reply } from '../policy/reply/reply.ts';
+import { findFirstDistinctReplyTokens, type MailEvidence } from '../contract/reply.ts';
+import { parseMailDecision, type Reply } from '../policy/reply/reply.ts';
 
 /** Evidence from the mail itself. */
 type MailContent = Omit<MailEvidence, 'via' | 'id' | 'authservId' | 'receivedAt'>;

@@ -2,8 +2,7 @@ import type { Tool } from '@modelcontextprotocol/server';
 import { readKnownServer, saveKnownServer } from '../config/mcp/files.ts';
 import type { ServerProfile } from '../contract/mcp.ts';
 import type { NoAnswer } from './link.ts';
-import { isRpcObject, META } from './message.ts';
-import type { Packet, RpcFields } from './message.ts';
+import { isRpcObject, META, type Packet, type RpcFields } from './message.ts';
 import type { Upstream } from './upstream.ts';
 
 const MAX_PAGES = 1_000;

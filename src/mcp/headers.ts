@@ -1,5 +1,4 @@
-import { getStatedVersion, isRpcObject } from './message.ts';
-import type { Packet } from './message.ts';
+import { getStatedVersion, isRpcObject, type Packet } from './message.ts';
 
 const NAMED_BY: ReadonlyMap<unknown, string> = new Map([
   ['tools/call', 'name'],

@@ -2,8 +2,7 @@ import { spawn } from 'node:child_process';
 import type { Launch, McpServer } from '../contract/mcp.ts';
 import { isProgramMissing } from '../lib/find-program.ts';
 import type { Redact } from './credentials.ts';
-import { TOO_LARGE } from './link.ts';
-import type { LinkEvents, ServerLink } from './link.ts';
+import { TOO_LARGE, type LinkEvents, type ServerLink } from './link.ts';
 import { onEachLine, parsePacket } from './message.ts';
 
 // Clients wait two seconds for the pipe before they send a signal.

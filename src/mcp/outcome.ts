@@ -1,8 +1,7 @@
 import type { Json } from '../contract/json.ts';
 import type { RunOutcome } from './gate.ts';
 import { parseExactly } from './json.ts';
-import { RPC_CODES } from './message.ts';
-import type { Packet, Rpc } from './message.ts';
+import { RPC_CODES, type Packet, type Rpc } from './message.ts';
 import { refuse } from './results.ts';
 
 // The limit of a report, less its other fields.

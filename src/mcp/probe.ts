@@ -2,8 +2,7 @@ import type { Tool } from '@modelcontextprotocol/server';
 import { readKnownServer, saveKnownServer } from '../config/mcp/files.ts';
 import type { McpServer } from '../contract/mcp.ts';
 import { ToolCatalog } from './catalog.ts';
-import { answerWith, createPacket, isRequest, META, RPC_CODES } from './message.ts';
-import type { RpcFields } from './message.ts';
+import { answerWith, createPacket, isRequest, META, RPC_CODES, type RpcFields } from './message.ts';
 import { HANDSHAKE_VERSIONS, STATED_VERSION } from './stand-in.ts';
 import { Upstream } from './upstream.ts';
 

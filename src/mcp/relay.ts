@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { readKnownServer } from '../config/mcp/files.ts';
-import { GATEWAY_CHECK, identifyClient, OWN_PROFILE } from '../contract/mcp.ts';
-import type { McpServer } from '../contract/mcp.ts';
+import { GATEWAY_CHECK, identifyClient, OWN_PROFILE, type McpServer } from '../contract/mcp.ts';
 import { readTools, ToolCatalog } from './catalog.ts';
 import type { RelayGate } from './gate.ts';
 import {
@@ -14,12 +13,12 @@ import {
   META,
   PROGRESS,
   RPC_CODES,
+  type Packet,
+  type RpcFields,
 } from './message.ts';
-import type { Packet, RpcFields } from './message.ts';
 import { NOT_SENT, refuse } from './results.ts';
 import { answerFromProfile, STATED_VERSION } from './stand-in.ts';
-import { ToolCaller } from './tool-calls.ts';
-import type { ClientRequest, Served } from './tool-calls.ts';
+import { ToolCaller, type ClientRequest, type Served } from './tool-calls.ts';
 import { START_SECONDS, Upstream } from './upstream.ts';
 
 const OPENING: readonly unknown[] = ['server/discover', 'initialize', 'tools/list'];

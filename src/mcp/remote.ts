@@ -1,17 +1,12 @@
 import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createParser } from 'eventsource-parser';
-import type { EventSourceMessage } from 'eventsource-parser';
-import { MAX_MESSAGE_BYTES } from '../contract/mcp.ts';
-import type { Launch } from '../contract/mcp.ts';
+import { createParser, type EventSourceMessage } from 'eventsource-parser';
+import { MAX_MESSAGE_BYTES, type Launch } from '../contract/mcp.ts';
 import { findNotSentCode } from '../lib/http/not-sent.ts';
-import { exchangeHttp } from './exchange-http.ts';
-import type { HttpIncoming, HttpOutgoing } from './exchange-http.ts';
+import { exchangeHttp, type HttpIncoming, type HttpOutgoing } from './exchange-http.ts';
 import { mirrorHeaders } from './headers.ts';
-import { TOO_LARGE } from './link.ts';
-import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
-import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket } from './message.ts';
-import type { Packet } from './message.ts';
+import { TOO_LARGE, type LinkEvents, type NoAnswer, type ServerLink } from './link.ts';
+import { answerWith, CANCELLED, getStatedVersion, isRequest, parsePacket, type Packet } from './message.ts';
 import { isRefusingStatus } from './outcome.ts';
 
 const EVENTS = 'text/event-stream';

@@ -1,6 +1,5 @@
 import type { ServerProfile } from '../contract/mcp.ts';
-import { answerWith, getStatedVersion, META, RPC_CODES } from './message.ts';
-import type { Packet, RpcAnswer } from './message.ts';
+import { answerWith, getStatedVersion, META, RPC_CODES, type Packet, type RpcAnswer } from './message.ts';
 
 /** The versions with sessions, the latest first. */
 export const HANDSHAKE_VERSIONS = ['2025-11-25', '2025-06-18', '2025-03-26', '2024-11-05'];

@@ -9,8 +9,15 @@ import { findHeaderMismatch } from './headers.ts';
 import { parseExactly, parseMarked, rewriteJson } from './json.ts';
 import { isReadingTool } from './judgement.ts';
 import type { NoAnswer } from './link.ts';
-import { answerWith, changePacket, failWith, findMisspelledArgument } from './message.ts';
-import type { Packet, Rpc, RpcFields } from './message.ts';
+import {
+  answerWith,
+  changePacket,
+  failWith,
+  findMisspelledArgument,
+  type Packet,
+  type Rpc,
+  type RpcFields,
+} from './message.ts';
 import { readOutcome } from './outcome.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, NOT_SENT, refuse, say } from './results.ts';
 import type { Sending, Upstream } from './upstream.ts';

@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import type { Launch, McpServer } from '../contract/mcp.ts';
-import { createRedactor, LONG_SECRET } from './credentials.ts';
-import type { Redact } from './credentials.ts';
+import { createRedactor, LONG_SECRET, type Redact } from './credentials.ts';
 import type { LinkEvents, NoAnswer, ServerLink } from './link.ts';
 import { startLocal } from './local.ts';
-import { CANCELLED, changePacket, createPacket, isRequest, PROGRESS } from './message.ts';
-import type { Packet, Rpc } from './message.ts';
+import { CANCELLED, changePacket, createPacket, isRequest, PROGRESS, type Packet, type Rpc } from './message.ts';
 import { createStoredAuth } from './oauth/stored-auth.ts';
 import { RemoteLink } from './remote.ts';
 

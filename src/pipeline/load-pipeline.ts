@@ -1,9 +1,7 @@
-import { isNoServerConfigured, readConfig } from '../config/config.ts';
-import type { Config } from '../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
 import { loadConfiguredKinds } from '../config/kinds.ts';
 import { findClosestName } from '../contract/closest-name.ts';
-import { createFault } from '../contract/issues.ts';
-import type { Fault } from '../contract/issues.ts';
+import { createFault, type Fault } from '../contract/issues.ts';
 import type { Pipeline } from '../contract/run/pipeline.ts';
 import { BUILT_IN } from '../policy/enforcement/handling.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';

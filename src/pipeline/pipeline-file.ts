@@ -1,11 +1,15 @@
 import { decodeTextFile } from '../files/decode-text.ts';
 import { readUserFile, RefusedFile } from '../files/read-file.ts';
-import { parseYaml } from '../files/yaml.ts';
-import type { ParsedYaml } from '../files/yaml.ts';
-import { createFault, describeUnknownField, joinFaultLines, listFaults, formatPath } from '../contract/issues.ts';
-import type { Fault } from '../contract/issues.ts';
-import { FIELDS, Pipeline } from '../contract/run/pipeline.ts';
-import type { InputSpec } from '../contract/run/pipeline.ts';
+import { parseYaml, type ParsedYaml } from '../files/yaml.ts';
+import {
+  createFault,
+  describeUnknownField,
+  joinFaultLines,
+  listFaults,
+  formatPath,
+  type Fault,
+} from '../contract/issues.ts';
+import { FIELDS, Pipeline, type InputSpec } from '../contract/run/pipeline.ts';
 import { InvalidJson, parseJsonWithUniqueNames } from '../contract/strict-json.ts';
 import { errorMessage } from '../contract/text.ts';
 import { suggestFieldName, suggestFieldLocation } from './misplaced-field.ts';

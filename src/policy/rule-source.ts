@@ -1,5 +1,4 @@
-import { ALL_AGENTS } from '../contract/rules.ts';
-import type { RuleSource } from '../contract/rules.ts';
+import { ALL_AGENTS, type RuleSource } from '../contract/rules.ts';
 
 type Key = Pick<RuleSource, 'owner' | 'kind'>;
 type ShownSource = Omit<RuleSource, 'since' | 'revision'> & { readonly isGone: boolean };

@@ -1,12 +1,9 @@
 import { statSync } from 'node:fs';
 import { loadRulesText, RULES_FILE } from './file.ts';
-import { ALL_AGENTS } from '../contract/rules.ts';
-import type { RuleSource } from '../contract/rules.ts';
-import { DEFAULT_RULES } from '../judge/rule-set.ts';
-import type { LoadedRules } from '../judge/rule-set.ts';
+import { ALL_AGENTS, type RuleSource } from '../contract/rules.ts';
+import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { chooseSource, findAppliedSource, findSource, FALLBACK_SOURCE, SETTING_SOURCE } from '../policy/rule-source.ts';
-import { isSameSource } from '../store/agent/rules.ts';
-import type { SourceChange } from '../store/agent/rules.ts';
+import { isSameSource, type SourceChange } from '../store/agent/rules.ts';
 import type { Store } from '../store/open.ts';
 import { createSource, readInto, readSourceFile } from './source-file.ts';
 

@@ -3,8 +3,7 @@ import { describeReadError, readRegularFile, RefusedFile } from '../files/read-f
 import { withConditions } from '../judge/conditions.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
-import { DEFAULT_RULES, hasExpressions } from '../judge/rule-set.ts';
-import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
+import { DEFAULT_RULES, hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
 import { decodeTextFile } from '../files/decode-text.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames, parseRuleLine } from './line.ts';
 import { parseYaml } from '../files/yaml.ts';

@@ -2,8 +2,14 @@ import { findClosestName } from '../contract/closest-name.ts';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../contract/duration.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
-import { MAX_BUDGET, toApprovers } from '../judge/rule-line.ts';
-import type { Budget, FactPath, LineTerms, RuleLine } from '../judge/rule-line.ts';
+import {
+  MAX_BUDGET,
+  toApprovers,
+  type Budget,
+  type FactPath,
+  type LineTerms,
+  type RuleLine,
+} from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { inferExpressionType, listPaths } from '../policy/run/condition.ts';

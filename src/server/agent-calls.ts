@@ -14,18 +14,21 @@ import { truncate } from '../contract/text.ts';
 import { CHECK_ANSWER, isCheckCall } from '../judge/hook/check.ts';
 import { explainDenial } from '../judge/hook/decide.ts';
 import { explainFaults } from '../judge/hook/faults.ts';
-import { canModelReceiveContext, NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../judge/hook/message.ts';
-import type { HookCall, HookEvent } from '../judge/hook/message.ts';
+import {
+  canModelReceiveContext,
+  NO_OBJECTION,
+  readHookMessage,
+  formatRefusalAnswer,
+  type HookCall,
+  type HookEvent,
+} from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { DEFAULT_RULES } from '../judge/rule-set.ts';
 import type { Store } from '../store/open.ts';
 import { createAllowedCallCounter } from './agent-calls/allowed-calls.ts';
-import { answerAskingCall } from './agent-calls/asking-call.ts';
-import type { AskingOptions } from './agent-calls/asking-call.ts';
-import { judgeCallInProject } from './agent-calls/judge-call.ts';
-import type { JudgedCall } from './agent-calls/judge-call.ts';
-import { readHook } from './agent-calls/hook.ts';
-import type { Hook } from './agent-calls/hook.ts';
+import { answerAskingCall, type AskingOptions } from './agent-calls/asking-call.ts';
+import { judgeCallInProject, type JudgedCall } from './agent-calls/judge-call.ts';
+import { readHook, type Hook } from './agent-calls/hook.ts';
 import { answerAllowedCall, awaitDecisionAtTurnEnd } from './agent-calls/news.ts';
 import { createStatusReader } from './agent-calls/session-status.ts';
 import { hasInput, judgeTeamCall, readTeamSession } from './agent-calls/team-call.ts';

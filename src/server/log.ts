@@ -1,5 +1,4 @@
-import { createLog } from '../config/log.ts';
-import type { LogSettings } from '../config/log.ts';
+import { createLog, type LogSettings } from '../config/log.ts';
 
 /** An entry of the page's log: a refusal, a sign-in or an error. */
 export interface PageEvent {

@@ -1,6 +1,5 @@
 import { createDirectSender, isLate } from '../activities/order/direct-orders.ts';
-import { createOrders, toSender } from '../client/orders.ts';
-import type { Orders, Signer } from '../client/orders.ts';
+import { createOrders, toSender, type Orders, type Signer } from '../client/orders.ts';
 import type { Order, OrderName, OrderSender } from '../contract/orders.ts';
 import type { ServerOptions } from './routes.ts';
 

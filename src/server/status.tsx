@@ -1,7 +1,6 @@
 import type { TASK_QUEUES } from '../contract/ids.ts';
 import { Priority } from '../contract/notification.ts';
-import { WAIT_REASONS } from '../store/operations/status.ts';
-import type { Backlog, Status, WaitReason } from '../store/operations/status.ts';
+import { WAIT_REASONS, type Backlog, type Status, type WaitReason } from '../store/operations/status.ts';
 import { countPollers } from '../temporal/pollers.ts';
 import { formatRoughDuration } from './frame/clock.ts';
 import { Frame } from './frame/frame.tsx';

@@ -1,8 +1,6 @@
-import { sql } from 'kysely';
-import type { RawBuilder } from 'kysely';
+import { sql, type RawBuilder } from 'kysely';
 import type { InboxRow } from '../contract/approval/inbox-row.ts';
-import { IdKind, MAX_FOUND_IDS } from '../contract/found-id.ts';
-import type { FoundId, IdQuery } from '../contract/found-id.ts';
+import { IdKind, MAX_FOUND_IDS, type FoundId, type IdQuery } from '../contract/found-id.ts';
 import type { Database, DatabaseKind } from './database/database.ts';
 
 interface Row extends Omit<FoundId, 'kind'> {

@@ -1,8 +1,7 @@
 import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
 import { tryParseJson } from '../contract/json.ts';
-import { EntryContent } from '../contract/ledger.ts';
-import type { LedgerEntry } from '../contract/ledger.ts';
+import { EntryContent, type LedgerEntry } from '../contract/ledger.ts';
 import { isErasable, toShownEntry } from '../policy/ledger-content.ts';
 import { send } from './database/pipeline.ts';
 import type { Tables } from './database/tables.ts';

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { RawBuilder } from 'kysely';
+import { sql, type RawBuilder } from 'kysely';
 import type { LedgerEntry, LedgerEntryType } from '../contract/ledger.ts';
 import { sqlAgentOfSession } from './agent/agent-sessions.ts';
 import type { Database } from './database/database.ts';

@@ -1,6 +1,5 @@
 import { setImmediate } from 'node:timers/promises';
-import { sql } from 'kysely';
-import type { RawBuilder } from 'kysely';
+import { sql, type RawBuilder } from 'kysely';
 import type { Database } from './database/database.ts';
 
 const WINDOW = 10_000;

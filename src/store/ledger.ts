@@ -1,11 +1,9 @@
 import { randomBytes } from 'node:crypto';
-import { sql } from 'kysely';
-import type { Transaction } from 'kysely';
+import { sql, type Transaction } from 'kysely';
 import pLimit from 'p-limit';
 import { canonicalize } from '../contract/canonical.ts';
 import { summarizeIssues } from '../contract/issues.ts';
-import type { JsonObject } from '../contract/json.ts';
-import { tryParseJson } from '../contract/json.ts';
+import { tryParseJson, type JsonObject } from '../contract/json.ts';
 import {
   LEDGER_START,
   type LedgerEntry,
@@ -13,12 +11,10 @@ import {
   LedgerFact,
   computeLedgerHash,
 } from '../contract/ledger.ts';
-import { splitFact, toShownEntry } from '../policy/ledger-content.ts';
-import type { SplitFact } from '../policy/ledger-content.ts';
+import { splitFact, toShownEntry, type SplitFact } from '../policy/ledger-content.ts';
 import { redactSecretsIn } from '../policy/secrets.ts';
 import { sqlContainsIgnoringCase } from './database/contains.ts';
-import { DatabaseSetBack } from './database/database.ts';
-import type { Database, LedgerPlace } from './database/database.ts';
+import { DatabaseSetBack, type Database, type LedgerPlace } from './database/database.ts';
 import { send } from './database/pipeline.ts';
 import type { Tables } from './database/tables.ts';
 import { addContents, saveContents } from './ledger-contents.ts';

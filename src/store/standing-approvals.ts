@@ -1,8 +1,11 @@
 import type { Kysely, Transaction } from 'kysely';
 import { canonicalize } from '../contract/canonical.ts';
 import { tryParseJson } from '../contract/json.ts';
-import { StandingApprovalScope } from '../contract/standing-approval.ts';
-import type { GrantedStandingApproval, StandingApprovalRecord } from '../contract/standing-approval.ts';
+import {
+  StandingApprovalScope,
+  type GrantedStandingApproval,
+  type StandingApprovalRecord,
+} from '../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../contract/ids.ts';
 import type { LedgerFact } from '../contract/ledger.ts';
 import type { Database } from './database/database.ts';

@@ -3,8 +3,7 @@ import { fileURLToPath } from 'node:url';
 import type { DataConverter, Payload, PayloadCodec } from '@temporalio/common';
 import proto from '@temporalio/proto';
 import { CODE_FOLDER } from '../code-folder.ts';
-import { parsePayloadKeys } from '../config/payload-keys.ts';
-import type { PayloadKey, PayloadKeys } from '../config/payload-keys.ts';
+import { parsePayloadKeys, type PayloadKey, type PayloadKeys } from '../config/payload-keys.ts';
 import { ENCRYPTED, KEY_ID, MissingKey, readKeyId } from '../contract/encrypted.ts';
 
 const CIPHER = 'aes-256-gcm';

@@ -1,6 +1,5 @@
 import { accessSync, constants } from 'node:fs';
-import { loadClientConfig, loadClientConnectConfig } from '@temporalio/envconfig';
-import type { ClientConnectConfig } from '@temporalio/envconfig';
+import { loadClientConfig, loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 

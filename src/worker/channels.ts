@@ -1,15 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Client } from '@temporalio/client';
 import type { Answer } from '../activities/notification/channel.ts';
-import { createChannels } from '../activities/notification/channels.ts';
-import type { Channels } from '../activities/notification/channels.ts';
+import { createChannels, type Channels } from '../activities/notification/channels.ts';
 import { createMailCodeDeriver } from '../activities/notification/mail-secret.ts';
 import { startReplyWorkflowForAnswer } from '../activities/reply/take-answer.ts';
 import type { Config } from '../config/config.ts';
 import { readOutgoingMailSettings } from '../config/mail.ts';
 import type { Store } from '../store/open.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 /** Creates the configured channels. Without outgoing mail, a secret from the database signs the codes in messages. */
 export async function createConfiguredChannels(config: Config, store: Pick<Store, 'addresses'>): Promise<Channels> {

@@ -1,9 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { ActivityExecutionFailedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionFailedError, type Client } from '@temporalio/client';
 import { TimeoutFailure } from '@temporalio/common';
-import { checkDraft } from '../activities/dispatch/executor-activities.ts';
-import type { ExecutorActivities } from '../activities/dispatch/executor-activities.ts';
+import { checkDraft, type ExecutorActivities } from '../activities/dispatch/executor-activities.ts';
 import type { ExecutorDeps } from '../activities/dispatch/executor-deps.ts';
 import type { ActionCheck } from '../activities/approval/request-deps.ts';
 import type { Draft } from '../contract/dispatch/draft.ts';

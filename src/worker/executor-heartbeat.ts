@@ -1,8 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import os from 'node:os';
 import type { Executors } from '../store/dispatch/executors.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 const HEARTBEAT_MS = 10_000;
 

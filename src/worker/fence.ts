@@ -1,8 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { guardAgainstLoss } from '../activities/recovery/compare.ts';
-import type { Comparison } from '../activities/recovery/compare.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { guardAgainstLoss, type Comparison } from '../activities/recovery/compare.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 const AGAIN_MS = 1_000;
 const LOOK_EVERY_MS = 5_000;

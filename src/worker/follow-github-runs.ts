@@ -1,12 +1,15 @@
-import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionAlreadyStartedError, type Client } from '@temporalio/client';
 import { cancelWorkflow } from '../activities/cancel-workflow.ts';
-import { NO_STATUS_TOKEN, readRunStatus, STARTED_WITHIN_MS } from '../activities/commit/commit-activities.ts';
-import type { CommitActivities, CommitDeps } from '../activities/commit/commit-activities.ts';
+import {
+  NO_STATUS_TOKEN,
+  readRunStatus,
+  STARTED_WITHIN_MS,
+  type CommitActivities,
+  type CommitDeps,
+} from '../activities/commit/commit-activities.ts';
 import { runWorkflowId, TASK_QUEUES } from '../contract/ids.ts';
 import type { CommitStatus } from '../contract/run/commit.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 const LOOK_EVERY_MS = 1_000;
 // For workers without a token, which seldom have anything to do, and for work that is still due.

@@ -2,8 +2,7 @@ import { createServer } from 'node:http';
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
 import type { Address } from '../config/address.ts';
-import { addHealthRoutes } from '../server/health.ts';
-import type { Readiness } from '../server/health.ts';
+import { addHealthRoutes, type Readiness } from '../server/health.ts';
 import { listenAt } from './listen.ts';
 import type { BackgroundTask } from './role-worker.ts';
 

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import type { Server } from 'node:net';
-import { formatAddress } from '../config/address.ts';
-import type { Address } from '../config/address.ts';
+import { formatAddress, type Address } from '../config/address.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { errorMessage } from '../contract/text.ts';
 

@@ -1,19 +1,15 @@
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import type { MetricMeter, MetricTags } from '@temporalio/common';
 import type { TelemetryOptions } from '@temporalio/worker';
-import { formatAddress } from '../config/address.ts';
-import type { Address } from '../config/address.ts';
+import { formatAddress, type Address } from '../config/address.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import type { Readiness } from '../server/health.ts';
 import type { ServedRequest } from '../server/routes.ts';
 import type { Store } from '../store/open.ts';
-import { STOP_SCOPES } from '../store/operations/status.ts';
-import type { Backlog, Status } from '../store/operations/status.ts';
+import { STOP_SCOPES, type Backlog, type Status } from '../store/operations/status.ts';
 import { listenAt } from './listen.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 
 const REFRESH_MS = 10_000;
 

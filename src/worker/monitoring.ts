@@ -1,5 +1,4 @@
-import { Runtime } from '@temporalio/worker';
-import type { TelemetryOptions } from '@temporalio/worker';
+import { Runtime, type TelemetryOptions } from '@temporalio/worker';
 import type { Config } from '../config/config.ts';
 import type { Dependencies } from '../server/health.ts';
 import type { Store } from '../store/open.ts';

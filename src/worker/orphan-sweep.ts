@@ -1,5 +1,9 @@
-import { WorkflowExecutionAlreadyStartedError, WorkflowNotFoundError } from '@temporalio/client';
-import type { WorkflowClient, WorkflowExecutionInfo } from '@temporalio/client';
+import {
+  WorkflowExecutionAlreadyStartedError,
+  WorkflowNotFoundError,
+  type WorkflowClient,
+  type WorkflowExecutionInfo,
+} from '@temporalio/client';
 import { endAgent } from '../activities/agent/end-agent.ts';
 import { cancelUnstartedParts, isRequestClosed } from '../activities/approval/request-change.ts';
 import type { DispatchInput } from '../contract/dispatch/dispatch.ts';
@@ -12,15 +16,12 @@ import { newId } from '../lib/new-id.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { isCall } from '../policy/call/call-request.ts';
 import { RunLifecycle } from '../policy/run/run-lifecycle.ts';
-import { hasOwnWorkflow } from '../policy/run/record.ts';
-import type { RunRecord } from '../policy/run/record.ts';
-import { NO_ANSWER } from '../store/approval/requests.ts';
-import type { StoredRequest } from '../store/approval/requests.ts';
+import { hasOwnWorkflow, type RunRecord } from '../policy/run/record.ts';
+import { NO_ANSWER, type StoredRequest } from '../store/approval/requests.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import { SET_BACK_BY } from '../store/recovery.ts';
 import type { Store } from '../store/open.ts';
-import { runInBackground } from './role-worker.ts';
-import type { BackgroundTask } from './role-worker.ts';
+import { runInBackground, type BackgroundTask } from './role-worker.ts';
 import { restartStageCommand } from '../policy/run/stage-end.ts';
 
 export interface SweepOptions {

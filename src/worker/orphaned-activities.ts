@@ -1,9 +1,7 @@
 import os from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ActivityNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
-import { ApplicationFailure } from '@temporalio/common';
-import type { Payload } from '@temporalio/common';
+import { ActivityNotFoundError, type Client } from '@temporalio/client';
+import { ApplicationFailure, type Payload } from '@temporalio/common';
 import { NOT_REPEATABLE } from '../activities/agent/end-agent.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import { readPayload } from '../lib/read-payload.ts';

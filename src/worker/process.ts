@@ -1,26 +1,28 @@
-import { DefaultLogger, NativeConnection, Runtime } from '@temporalio/worker';
-import type { NativeConnectionOptions, TelemetryOptions } from '@temporalio/worker';
+import {
+  DefaultLogger,
+  NativeConnection,
+  Runtime,
+  type NativeConnectionOptions,
+  type TelemetryOptions,
+} from '@temporalio/worker';
 import {
   removeCredentialsOfOtherRoles,
   removePersonalToken,
   withoutOwnSettings,
   readConfig,
   getStoreLocation,
+  type Config,
 } from '../config/config.ts';
-import type { Config } from '../config/config.ts';
 import { prepareDataFolder } from '../config/data-folder.ts';
-import { createLog } from '../config/log.ts';
-import type { LogSettings } from '../config/log.ts';
+import { createLog, type LogSettings } from '../config/log.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
-import { openStore } from '../store/open.ts';
-import type { Store } from '../store/open.ts';
+import { openStore, type Store } from '../store/open.ts';
 import { findMissingSearchAttributes } from '../temporal/registration.ts';
 import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
-import { requireChannelSettings, ROLES } from './required-settings.ts';
-import type { WorkerRole } from './required-settings.ts';
+import { requireChannelSettings, ROLES, type WorkerRole } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 import { loadExtensions } from '../temporal/extensions.ts';

@@ -1,5 +1,4 @@
-import { ActivityExecutionAlreadyStartedError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { ActivityExecutionAlreadyStartedError, type Client } from '@temporalio/client';
 import type { NotificationActivities } from '../activities/index.ts';
 import { notificationActivityId, TASK_QUEUES } from '../contract/ids.ts';
 import type { Notifications } from '../store/notification/notifications.ts';

@@ -1,7 +1,6 @@
 import { ServiceError } from '@temporalio/client';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { DefaultLogger } from '@temporalio/worker';
-import type { LogEntry } from '@temporalio/worker';
+import { DefaultLogger, type LogEntry } from '@temporalio/worker';
 import { expect, it } from 'vitest';
 import { retryWhileUnavailable } from '../../src/activities/retry-while-unavailable.ts';
 import { StoreUnavailable } from '../../src/store/database/unavailable.ts';

@@ -1,12 +1,9 @@
 import { appendFileSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { expect, it, onTestFinished } from 'vitest';
-import type { TestContext } from 'vitest';
-import { HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
-import type { CodingAgent } from './support/coding-agents.ts';
-import { openWorkplace } from './support/workplace.ts';
-import type { Workplace } from './support/workplace.ts';
+import { expect, it, onTestFinished, type TestContext } from 'vitest';
+import { HOOKED_AGENTS, installCodingAgent, type CodingAgent } from './support/coding-agents.ts';
+import { openWorkplace, type Workplace } from './support/workplace.ts';
 
 const RULES = 'extends: built-in\nask: [./release.sh]\n';
 const DENIED = 'git commit --no-verify --allow-empty -m x';

@@ -1,10 +1,8 @@
 import { chmodSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { CODING_AGENTS, HOOKED_AGENTS, installCodingAgent } from './support/coding-agents.ts';
-import type { CodingAgent } from './support/coding-agents.ts';
-import { END_OF_TURN, openWorkplace } from './support/workplace.ts';
-import type { Workplace } from './support/workplace.ts';
+import { CODING_AGENTS, HOOKED_AGENTS, installCodingAgent, type CodingAgent } from './support/coding-agents.ts';
+import { END_OF_TURN, openWorkplace, type Workplace } from './support/workplace.ts';
 
 const RULES = 'deny:\n  - skip-checks\nask:\n  - ./release.sh\n';
 const DENIED = 'echo denied >> done.txt; git commit --no-verify --allow-empty -m x';

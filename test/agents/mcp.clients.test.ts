@@ -1,7 +1,6 @@
 import { writeFileSync } from 'node:fs';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { listMcpClients, openMcpWorkplace } from './support/mcp-clients.ts';
-import type { McpWorkplace } from './support/mcp-clients.ts';
+import { listMcpClients, openMcpWorkplace, type McpWorkplace } from './support/mcp-clients.ts';
 
 describe.each(await listMcpClients())('MCP with $agent.name', (client) => {
   let mcp: McpWorkplace;

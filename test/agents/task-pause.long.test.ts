@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { createTask } from './support/task.ts';

@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { findSandboxFault } from '../../src/activities/agent/sandbox.ts';
 import { CodingAdapter } from '../../src/contract/run/pipeline.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { CODING_AGENTS, installCodingAgent } from './support/coding-agents.ts';
 import { TOKENS_PER_REPLY } from './support/protocols.ts';
 import { ANA, createTask, FIX, TEST } from './support/task.ts';

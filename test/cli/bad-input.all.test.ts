@@ -3,10 +3,8 @@ import { writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startClosingServer } from '../support/closing-server.ts';
-import type { ClosingServer } from '../support/closing-server.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { startClosingServer, type ClosingServer } from '../support/closing-server.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let silent: ClosingServer;
 let cli: Cli;

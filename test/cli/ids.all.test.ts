@@ -1,20 +1,16 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as Library } from '../../src/client.ts';
+import { createMandate, type Mandate as Library } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { newId } from '../../src/lib/new-id.ts';
-import { startPageServer } from '../../src/server/server.ts';
-import type { PageServer } from '../../src/server/server.ts';
+import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { aRequest, ask } from '../support/ask.ts';
 import { executeAction } from '../support/executed-action.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate, grantIn } from '../support/mandates.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 const SESSION = 'claude/c2830296-7d4e-4c11-9a55-0c2d8e6f7a10';
 const TIME = '2020-01-31T12:00:00.000Z';

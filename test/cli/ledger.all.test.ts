@@ -5,8 +5,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { openStore } from '../../src/store/open.ts';
 import { factsOf } from '../store/facts.ts';
 import { ALLOW_TAMPERING } from '../support/databases.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let cli: Cli;
 let head: string;

@@ -1,11 +1,8 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { startClosingServer } from '../support/closing-server.ts';
-import type { ClosingServer } from '../support/closing-server.ts';
-import { startMailWorld } from '../support/mail-world.ts';
-import type { MailWorld } from '../support/mail-world.ts';
+import { startClosingServer, type ClosingServer } from '../support/closing-server.ts';
+import { startMailWorld, type MailWorld } from '../support/mail-world.ts';
 import { until } from '../support/until.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 interface Finding {
   readonly check: string;

@@ -2,8 +2,7 @@ import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let cli: Cli;
 beforeAll(async () => {

@@ -2,8 +2,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { NotificationClass } from '../../src/contract/notification.ts';
 import { openStore } from '../../src/store/open.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 const TIME = '2026-03-01T09:00:00.000Z';
 const CALL = {

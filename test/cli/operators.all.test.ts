@@ -1,14 +1,11 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { aDispatch } from '../support/dispatches.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { until } from '../support/until.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let receiver: Receiver;
 let mandate: Mandate;

@@ -5,8 +5,7 @@ import { createMandate } from '../../src/client.ts';
 import { withDev } from '../support/dev-session.ts';
 import { openMigratedStore } from '../support/migrated-sqlite.ts';
 import { until } from '../support/until.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 import type { Ended } from './support/running.ts';
 
 // Only commands in a process of their own use the script.

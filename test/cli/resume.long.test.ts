@@ -1,9 +1,7 @@
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
-import { openCli } from './support/mandate-cli.ts';
-import type { Cli } from './support/mandate-cli.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
+import { openCli, type Cli } from './support/mandate-cli.ts';
 
 let receiver: Receiver;
 let cli: Cli;

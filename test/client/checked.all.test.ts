@@ -1,12 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as Client } from '../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { createInvalidPipelineError } from '../../src/cli/run/run-request.ts';
 import { parseYaml } from '../../src/files/yaml.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { aRequest } from '../support/ask.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aRunRequest, DONE } from '../support/pipelines.ts';
 
 let mandate: Mandate;

@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate } from '../../src/client.ts';
+import { createMandate, type Mandate } from '../../src/client.ts';
 import { startMandate } from '../support/mandate.ts';
 import { openOn } from '../support/requests.ts';
 

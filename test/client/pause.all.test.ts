@@ -1,11 +1,8 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { LedgerEntry, Mandate as MandateClient, PauseTarget } from '../../src/client.ts';
+import { createMandate, type LedgerEntry, type Mandate as MandateClient, type PauseTarget } from '../../src/client.ts';
 import { createApiAccessProof } from '../../src/client/prove-order.ts';
-import { startPageServer } from '../../src/server/server.ts';
-import type { PageServer } from '../../src/server/server.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startPageServer, type PageServer } from '../../src/server/server.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, aRunRequest } from '../support/pipelines.ts';
 import { tokenFor } from '../support/tokens.ts';
 

@@ -3,8 +3,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { describe, expect, it } from 'vitest';
 import { createPersonalToken } from '../../src/activities/approval/decision-proof.ts';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate } from '../../src/client.ts';
+import { createMandate, type Mandate } from '../../src/client.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 
 // Nothing is sent, because this token cannot sign.

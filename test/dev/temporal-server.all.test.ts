@@ -9,9 +9,8 @@ import { defineSearchAttributeKey } from '@temporalio/common';
 import { afterEach, beforeAll, beforeEach, expect, test, vi } from 'vitest';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
-import { findFreePorts } from '../../src/dev/temporal-server.ts';
+import { findFreePorts, type TemporalServer } from '../../src/dev/temporal-server.ts';
 import { startTemporalServer } from '../support/temporal-server.ts';
-import type { TemporalServer } from '../../src/dev/temporal-server.ts';
 import { runScript } from '../support/child-script.ts';
 
 let binary: string;

@@ -2,13 +2,10 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { execa } from 'execa';
-import type { ResultPromise } from 'execa';
+import { execa, type ResultPromise } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { InboxRow, Mandate as MandateClient } from '../../src/client.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { createMandate, type InboxRow, type Mandate as MandateClient } from '../../src/client.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 import { built } from '../cli/support/built.ts';
 

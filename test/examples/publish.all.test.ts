@@ -4,12 +4,10 @@ import { fileURLToPath } from 'node:url';
 import { gunzipSync } from 'node:zlib';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parse } from 'yaml';
-import { createMandate } from '../../src/client.ts';
-import type { RunReport, RunRequest } from '../../src/client.ts';
+import { createMandate, type RunReport, type RunRequest } from '../../src/client.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { built } from '../cli/support/built.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/publish', import.meta.url));

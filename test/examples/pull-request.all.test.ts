@@ -6,8 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { built } from '../cli/support/built.ts';
 import { pullRequestEvent } from '../support/github-events.ts';
-import { startGithubWorld } from '../support/github-world.ts';
-import type { GithubWorld } from '../support/github-world.ts';
+import { startGithubWorld, type GithubWorld } from '../support/github-world.ts';
 import { until } from '../support/until.ts';
 
 const ROOT = fileURLToPath(new URL('../../', import.meta.url));

@@ -6,8 +6,7 @@ import { digestOfBytes } from '../../src/git/diff.ts';
 import { findForge, findFormUrl } from '../../src/git/forge.ts';
 import { hasCommit, pushCommit, requirePushable } from '../../src/git/push.ts';
 import { pushRemoteOf } from '../../src/policy/agent/delivery.ts';
-import { createGitWorld } from '../support/git-world.ts';
-import type { GitWorld } from '../support/git-world.ts';
+import { createGitWorld, type GitWorld } from '../support/git-world.ts';
 
 const branch = 'fix/größe#12';
 

@@ -8,8 +8,7 @@ import { digestOfBytes } from '../../src/git/diff.ts';
 import { findForge, findFormUrl } from '../../src/git/forge.ts';
 import { pushCommit, requirePushable } from '../../src/git/push.ts';
 import { addAccess } from '../../src/git/remote.ts';
-import { createGitWorld, writeFiles } from '../support/git-world.ts';
-import type { GitWorld } from '../support/git-world.ts';
+import { createGitWorld, writeFiles, type GitWorld } from '../support/git-world.ts';
 
 const branch = 'mandate/fix';
 

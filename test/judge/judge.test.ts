@@ -2,8 +2,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { describe, expect, it } from 'vitest';
-import { judgeExampleCalls } from '../../src/judge/corpus.ts';
-import type { ExpectedCall } from '../../src/judge/corpus.ts';
+import { judgeExampleCalls, type ExpectedCall } from '../../src/judge/corpus.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
 import { RULES } from '../../src/judge/rules.ts';
 

@@ -2,8 +2,7 @@ import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { parseCodingAgentRules } from '../../src/rules/file.ts';
 import { STRICTNESS } from '../../src/judge/cover.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
-import type { RuleSet } from '../../src/judge/rule-set.ts';
+import { judgeCall, type RuleSet } from '../../src/judge/rule-set.ts';
 import { judgeTool } from '../../src/judge/tool-rules.ts';
 import type { ClientToolCall } from '../../src/judge/tools.ts';
 

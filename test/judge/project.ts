@@ -5,8 +5,7 @@ import { dirname, join } from 'node:path';
 import { onTestFinished } from 'vitest';
 import { loadCodingAgentRules } from '../../src/rules/file.ts';
 import { createLocalContext } from '../../src/judge/local-context.ts';
-import { judgeCall } from '../../src/judge/rule-set.ts';
-import type { Judgement } from '../../src/judge/rule-set.ts';
+import { judgeCall, type Judgement } from '../../src/judge/rule-set.ts';
 
 type Texts = Readonly<Record<string, string | object>>;
 

@@ -6,10 +6,8 @@ import type { ApprovalRequestInput } from '../../src/contract/approval/request.t
 import { requestIdOf } from '../../src/contract/ids.ts';
 import { decideUpdate } from '../../src/workflows/messages.ts';
 import { ask } from '../support/ask.ts';
-import { startMailWorld } from '../support/mail-world.ts';
-import type { MailWorld } from '../support/mail-world.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMailWorld, type MailWorld } from '../support/mail-world.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import type { TakenMessage } from '../support/smtp-inbox.ts';
 import { until } from '../support/until.ts';
 

@@ -1,10 +1,7 @@
-import { connect, createServer } from 'node:net';
-import type { AddressInfo, Server, Socket } from 'node:net';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { afterEach, beforeEach, describe, expect, inject, it } from 'vitest';
-import { startMailWorld } from '../support/mail-world.ts';
-import type { MailWorld } from '../support/mail-world.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMailWorld, type MailWorld } from '../support/mail-world.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
 /**

@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { watchMailbox } from '../../src/mailbox/mailbox.ts';
-import { startMailWorld } from '../support/mail-world.ts';
-import type { MailWorld } from '../support/mail-world.ts';
+import { startMailWorld, type MailWorld } from '../support/mail-world.ts';
 import { until } from '../support/until.ts';
 
 describe.skipIf(inject('dovecotTrouble') !== '')('a watched mailbox', () => {

@@ -7,12 +7,10 @@ import { createMailCodeDeriver } from '../../src/activities/notification/mail-se
 import { verifyAuthorOfMessageReply } from '../../src/activities/reply/verify-mail.ts';
 import { canonicalize, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ReplyOutcome } from '../../src/contract/reply.ts';
-import { MAIL_SECRET, startMailWorld } from '../support/mail-world.ts';
-import type { MailWorld, SentReply } from '../support/mail-world.ts';
+import { MAIL_SECRET, startMailWorld, type MailWorld, type SentReply } from '../support/mail-world.ts';
 import { askByMail } from '../support/mailed-requests.ts';
 import { decideUpdate } from '../../src/workflows/messages.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { addPerson } from '../support/people.ts';
 import type { TakenMessage } from '../support/smtp-inbox.ts';
 import { until } from '../support/until.ts';

@@ -5,8 +5,7 @@ import { listWrappedFiles, saveWrappedFile } from '../../src/config/mcp/wrapped.
 import { createLocalContext } from '../../src/judge/local-context.ts';
 import { judgeCall } from '../../src/judge/rule-set.ts';
 import { runHosted } from '../cli/support/hosts.ts';
-import { BANK, McpWorld } from './support/mcp-world.ts';
-import type { Project } from './support/mcp-world.ts';
+import { BANK, McpWorld, type Project } from './support/mcp-world.ts';
 
 const FOR_WRAPPED = ['--for', 'bank', '--client', 'claude'];
 const SETTINGS = JSON.stringify({ mcpServers: { bank: { command: 'node', args: [BANK] } } });

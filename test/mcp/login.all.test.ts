@@ -6,8 +6,7 @@ import { text as readText } from 'node:stream/consumers';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { readJson, saveJson } from '../../src/config/mcp/files.ts';
 import { listenForTest } from './support/conformant.ts';
-import { McpWorld } from './support/mcp-world.ts';
-import type { RawPipe } from './support/mcp-world.ts';
+import { McpWorld, type RawPipe } from './support/mcp-world.ts';
 import { runSignIn } from './support/sign-in.ts';
 
 let world: McpWorld;

@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { createRedactor, LONG_SECRET } from '../../src/mcp/credentials.ts';
 import { findHeaderMismatch, mirrorHeaders } from '../../src/mcp/headers.ts';
 import { findDuplicateKey, parseExactly, rewriteJson } from '../../src/mcp/json.ts';
-import { admitPacket, createPacket, findMisspelledArgument } from '../../src/mcp/message.ts';
-import type { Rpc } from '../../src/mcp/message.ts';
+import { admitPacket, createPacket, findMisspelledArgument, type Rpc } from '../../src/mcp/message.ts';
 import { readOutcome } from '../../src/mcp/outcome.ts';
 
 describe('JSON', () => {

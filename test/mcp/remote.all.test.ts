@@ -6,8 +6,7 @@ import { createPacket } from '../../src/mcp/message.ts';
 import { RemoteLink } from '../../src/mcp/remote.ts';
 import { until } from '../support/until.ts';
 import { forwardRequest, listenForTest, startConformant } from './support/conformant.ts';
-import { McpWorld } from './support/mcp-world.ts';
-import type { Project, Session } from './support/mcp-world.ts';
+import { McpWorld, type Project, type Session } from './support/mcp-world.ts';
 
 const ALLOWED = 'wait: 1s\nallow:\n  - tool: remote/*\n';
 const MODERN = { versionNegotiation: { mode: { pin: '2026-07-28' } }, capabilities: { elicitation: {} } } as const;

@@ -3,11 +3,9 @@ import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { CallAnswer } from '../../src/contract/call/call.ts';
-import type { ToolCallInput } from '../../src/contract/call/call.ts';
+import { CallAnswer, type ToolCallInput } from '../../src/contract/call/call.ts';
 import type { Gap } from '../../src/contract/global-stop.ts';
-import { openCli } from '../cli/support/mandate-cli.ts';
-import type { Cli, Running } from '../cli/support/mandate-cli.ts';
+import { openCli, type Cli, type Running } from '../cli/support/mandate-cli.ts';
 import { until } from '../support/until.ts';
 
 let cli: Cli;

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { missingPermissionText, roleOf } from '../../src/policy/roles.ts';
-import type { Role, Roles } from '../../src/policy/roles.ts';
+import { missingPermissionText, roleOf, type Role, type Roles } from '../../src/policy/roles.ts';
 
 const ROLES: Roles = { operators: [{ id: 'ada' }, { group: 'ops' }], auditors: [{ group: 'audit' }] };
 

@@ -1,8 +1,7 @@
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { expect, it } from 'vitest';
-import { LEDGER_START, computeLedgerHash } from '../../src/contract/ledger.ts';
-import type { LedgerEntry } from '../../src/contract/ledger.ts';
+import { LEDGER_START, computeLedgerHash, type LedgerEntry } from '../../src/contract/ledger.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 
 const MB = 2 ** 20;

@@ -8,8 +8,7 @@ import { createInvitation, createOneTimeSignInToken } from '../../src/server/sig
 import { aRequest } from '../support/ask.ts';
 import { aDispatch } from '../support/dispatches.ts';
 import { CLIENT, startOpenIdProvider } from '../support/open-id-provider.ts';
-import { DESK, startPageInBrowser } from '../support/page-browser.ts';
-import type { PageInBrowser } from '../support/page-browser.ts';
+import { DESK, startPageInBrowser, type PageInBrowser } from '../support/page-browser.ts';
 import { findPageFaults } from '../support/page-faults.ts';
 import { anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';

@@ -4,12 +4,10 @@ import { createMandate, proveDecision } from '../../src/client.ts';
 import { GITHUB_ISSUER } from '../../src/contract/github-login.ts';
 import { requestRunApproval } from '../../src/server/ask-as.ts';
 import { aSha, pullRequestEvent, pushEvent } from '../support/github-events.ts';
-import { startGithubWorld } from '../support/github-world.ts';
-import type { GithubWorld } from '../support/github-world.ts';
+import { startGithubWorld, type GithubWorld } from '../support/github-world.ts';
 import { aMandate } from '../support/mandates.ts';
 import { anAgentStage, aProposal, DONE } from '../support/pipelines.ts';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { tokenFor } from '../support/tokens.ts';
 
 const gate = (approval: string): string => `stages: [{ kind: gate, name: accept, approval: ${approval} }]`;

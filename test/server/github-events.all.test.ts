@@ -7,8 +7,7 @@ import { Events } from '../../src/contract/github-events.ts';
 import { createApp } from '../../src/server/app.tsx';
 import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { aSha, NO_SHA, pullRequestEvent, pushEvent } from '../support/github-events.ts';
-import { startGithubWorld } from '../support/github-world.ts';
-import type { GithubWorld } from '../support/github-world.ts';
+import { startGithubWorld, type GithubWorld } from '../support/github-world.ts';
 import { until } from '../support/until.ts';
 
 const GATE = `stages: [{ kind: gate, name: accept, approval: { title: 'Merge?', approvers: [{ id: ana }] } }]`;

@@ -4,8 +4,7 @@ import { createRemoteMandate } from '../../src/client/remote.ts';
 import { connectToTemporal } from '../../src/dev/connect.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { startCutProxy } from '../support/cut-proxy.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { tokenFor } from '../support/tokens.ts';
 
 let mandate: Mandate;

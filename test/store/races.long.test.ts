@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { Limits } from '../../src/contract/dispatch/limits.ts';
-import type { LimitAlert } from '../../src/contract/dispatch/limits.ts';
+import { Limits, type LimitAlert } from '../../src/contract/dispatch/limits.ts';
 import { toPauseTarget } from '../../src/policy/pause.ts';
 import { verifyLedger } from '../../src/policy/verify-ledger.ts';
 import { MIGRATIONS } from '../../src/store/database/migrations.ts';

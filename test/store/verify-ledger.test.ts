@@ -3,8 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { LEDGER_START, type LedgerEntry, type LedgerFact, computeLedgerHash } from '../../src/contract/ledger.ts';
 import { LedgerProofs } from '../../src/activities/approval/ledger-proofs.ts';
 import { proveDecision } from '../../src/client.ts';
-import { parseLedgerLines, verifyLedger } from '../../src/policy/verify-ledger.ts';
-import type { Verification } from '../../src/policy/verify-ledger.ts';
+import { parseLedgerLines, verifyLedger, type Verification } from '../../src/policy/verify-ledger.ts';
 import {
   ALLOW_TAMPERING,
   describeOnEachDatabase,

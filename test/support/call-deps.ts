@@ -1,6 +1,5 @@
 import type { CallDeps } from '../../src/calls/deps.ts';
-import { createCalls } from '../../src/calls/gate.ts';
-import type { Calls } from '../../src/calls/gate.ts';
+import { createCalls, type Calls } from '../../src/calls/gate.ts';
 import { createAgentRules } from '../../src/rules/agent-rules.ts';
 import type { Mandate } from './open-mandate.ts';
 

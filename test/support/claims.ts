@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
 import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
-import type { RequestState } from '../../src/policy/approval/request-state.ts';
+import { createEmptyChanges, type RequestState } from '../../src/policy/approval/request-state.ts';
 import type { ClaimRequest } from '../../src/store/dispatch/claim.ts';
 import type { ClaimResult, ClaimTerms, SettleClaim, SettleResult } from '../../src/store/dispatch/claims.ts';
 import type { Store } from '../../src/store/open.ts';

@@ -14,12 +14,9 @@ import { actionWorkflowId, agentWorkflowId } from '../../src/contract/ids.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import type { ApprovalQuestion, RequestState } from '../../src/policy/approval/request-state.ts';
 import { openedAgent } from './agent-record.ts';
-import { startFakePulls } from './fake-pulls.ts';
-import type { FakePulls } from './fake-pulls.ts';
-import { createGitWorld } from './git-world.ts';
-import type { Files, GitWorld } from './git-world.ts';
-import { startMandate } from './mandate.ts';
-import type { Mandate } from './mandate.ts';
+import { startFakePulls, type FakePulls } from './fake-pulls.ts';
+import { createGitWorld, type Files, type GitWorld } from './git-world.ts';
+import { startMandate, type Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
 interface Options {

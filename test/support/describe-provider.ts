@@ -1,9 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { Action } from '../../src/contract/action.ts';
-import { startFakeApi } from './fake-api.ts';
-import type { ApiAnswer, FakeApi, Mishap } from './fake-api.ts';
-import { ready } from './kind-context.ts';
-import type { KindContext } from './kind-context.ts';
+import { startFakeApi, type ApiAnswer, type FakeApi, type Mishap } from './fake-api.ts';
+import { ready, type KindContext } from './kind-context.ts';
 import { until } from './until.ts';
 
 /** A kind whose effect is one POST to a provider, with a fake of the provider. */

@@ -18,8 +18,7 @@ import type { DispatchOutcome, DispatchRequest, ReconcileAnswer } from '../../sr
 import type { Notification } from '../../src/contract/notification.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import { toDispatchOutcome } from '../../src/policy/dispatch/draft-state.ts';
-import { openStore } from '../../src/store/open.ts';
-import type { Store, StoreLocation } from '../../src/store/open.ts';
+import { openStore, type Store, type StoreLocation } from '../../src/store/open.ts';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import Sqlite from 'libsql';
 import { writeMigratedSqlite } from './migrated-sqlite.ts';

@@ -2,8 +2,7 @@ import { sql } from 'kysely';
 import { getStoreLocation } from '../../src/config/config.ts';
 import type { Retention } from '../../src/policy/retention.ts';
 import { openDatabase } from '../../src/store/open.ts';
-import { prune } from '../../src/worker/retention/prune.ts';
-import type { Pruned } from '../../src/worker/retention/prune.ts';
+import { prune, type Pruned } from '../../src/worker/retention/prune.ts';
 import type { Mandate } from './open-mandate.ts';
 
 export const IBAN = 'DE02120300000000202051';

@@ -1,10 +1,7 @@
 import { randomUUID } from 'node:crypto';
-import { DispatchInput } from '../../src/contract/dispatch/dispatch.ts';
-import type { DispatchRequest } from '../../src/contract/dispatch/dispatch.ts';
-import { createEmptyChanges } from '../../src/policy/approval/request-state.ts';
-import type { RequestState } from '../../src/policy/approval/request-state.ts';
-import { createDraft } from '../../src/policy/dispatch/draft-state.ts';
-import type { DraftState, Outcome } from '../../src/policy/dispatch/draft-state.ts';
+import { DispatchInput, type DispatchRequest } from '../../src/contract/dispatch/dispatch.ts';
+import { createEmptyChanges, type RequestState } from '../../src/policy/approval/request-state.ts';
+import { createDraft, type DraftState, type Outcome } from '../../src/policy/dispatch/draft-state.ts';
 import type { Store } from '../../src/store/open.ts';
 import { aClaim, NO_LIMITS, NO_TERMS } from '../store/facts.ts';
 

@@ -1,6 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { startFakeApi } from './fake-api.ts';
-import type { ApiAnswer, ApiRequest, FakeApi } from './fake-api.ts';
+import { startFakeApi, type ApiAnswer, type ApiRequest, type FakeApi } from './fake-api.ts';
 
 export interface MastodonStatus {
   readonly id: string;

@@ -1,11 +1,9 @@
 import { createHmac, randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { IncomingMessage, ServerResponse } from 'node:http';
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { until } from './until.ts';
-import { acceptSockets } from './web-socket-server.ts';
-import type { SocketClient } from './web-socket-server.ts';
+import { acceptSockets, type SocketClient } from './web-socket-server.ts';
 
 export interface SlackMessage {
   readonly channel: string;

@@ -1,7 +1,6 @@
 import { randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { startFakeApi } from './fake-api.ts';
-import type { FakeApi } from './fake-api.ts';
+import { startFakeApi, type FakeApi } from './fake-api.ts';
 
 const Status = z.object({
   state: z.enum(['error', 'failure', 'pending', 'success']),

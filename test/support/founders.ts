@@ -1,5 +1,4 @@
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto';
 import { formatFounderKey, signStatement } from '../../src/activities/dispatch/founder-keys.ts';
 import { digestOf } from '../../src/contract/canonical.ts';
 import type { Attestation, AttestationStatement } from '../../src/contract/dispatch/non-delegable.ts';

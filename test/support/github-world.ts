@@ -2,16 +2,13 @@ import { createHmac, randomUUID } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate } from '../../src/client.ts';
+import { createMandate, type Mandate } from '../../src/client.ts';
 import { readConfigFile } from '../../src/config/file.ts';
 import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import type { PageEvent } from '../../src/server/log.ts';
-import { startFakeStatuses } from './fake-statuses.ts';
-import type { FakeStatuses } from './fake-statuses.ts';
-import { startMandate } from './mandate.ts';
-import type { Mandate as Workers } from './mandate.ts';
+import { startFakeStatuses, type FakeStatuses } from './fake-statuses.ts';
+import { startMandate, type Mandate as Workers } from './mandate.ts';
 import { until } from './until.ts';
 
 interface Delivery {

@@ -1,15 +1,12 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as Client } from '../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import type { InboxRow } from '../../src/contract/approval/inbox-row.ts';
 import { actionWorkflowId } from '../../src/contract/ids.ts';
-import { startPageServer } from '../../src/server/server.ts';
-import type { PageServer } from '../../src/server/server.ts';
+import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { createCallsOn } from './call-world.ts';
-import { startMandate } from './mandate.ts';
-import type { Mandate } from './mandate.ts';
+import { startMandate, type Mandate } from './mandate.ts';
 import { until } from './until.ts';
 
 const SECRET = 'secret-of-the-hooks';

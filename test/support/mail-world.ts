@@ -1,10 +1,8 @@
 import type { AddressInfo } from 'node:net';
 import { createTransport } from 'nodemailer';
 import { SMTPServer } from 'smtp-server';
-import { startDovecot } from './dovecot.ts';
-import type { Dovecot } from './dovecot.ts';
-import { startSmtpInbox } from './smtp-inbox.ts';
-import type { SmtpInbox, TakenMessage } from './smtp-inbox.ts';
+import { startDovecot, type Dovecot } from './dovecot.ts';
+import { startSmtpInbox, type SmtpInbox, type TakenMessage } from './smtp-inbox.ts';
 import { until } from './until.ts';
 
 /** A mail to the mailbox. Defaults are those of a genuine reply. */

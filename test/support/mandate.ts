@@ -1,6 +1,5 @@
 import { inject } from 'vitest';
-import { openMandate } from './open-mandate.ts';
-import type { Mandate, MandateOptions } from './open-mandate.ts';
+import { openMandate, type Mandate, type MandateOptions } from './open-mandate.ts';
 
 export type { Mandate } from './open-mandate.ts';
 

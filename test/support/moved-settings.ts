@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { CLIENT_IDS, CODING_CLIENTS } from '../../src/contract/coding-clients.ts';
-import type { AgentClient } from '../../src/contract/coding-clients.ts';
+import { CLIENT_IDS, CODING_CLIENTS, type AgentClient } from '../../src/contract/coding-clients.ts';
 
 interface MovedSettings {
   readonly client: AgentClient;

@@ -1,13 +1,11 @@
-import { chromium } from 'playwright-core';
-import type { BrowserContextOptions, Page } from 'playwright-core';
+import { chromium, type BrowserContextOptions, type Page } from 'playwright-core';
 import { inject, onTestFinished } from 'vitest';
 import { createMandate } from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import type { ServerOptions } from '../../src/server/routes.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { createOneTimeSignInToken } from '../../src/server/sign-in/session.ts';
-import { startMandate } from './mandate.ts';
-import type { Mandate } from './mandate.ts';
+import { startMandate, type Mandate } from './mandate.ts';
 import type { MandateOptions } from './open-mandate.ts';
 
 export const PHONE: BrowserContextOptions = { viewport: { width: 390, height: 844 }, colorScheme: 'dark' };

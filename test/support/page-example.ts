@@ -1,11 +1,9 @@
-import { createMandate } from '../../src/client.ts';
-import type { RunRequest } from '../../src/client.ts';
+import { createMandate, type RunRequest } from '../../src/client.ts';
 import { digestOf, sha256Hex } from '../../src/contract/canonical.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
 import { aMandate, grantIn } from './mandates.ts';
 import type { Mandate } from './open-mandate.ts';
-import { aGate, anAgentStage, DONE } from './pipelines.ts';
-import type { Script } from './pipelines.ts';
+import { aGate, anAgentStage, DONE, type Script } from './pipelines.ts';
 import { CART_DIFF } from './review.ts';
 import { until } from './until.ts';
 

@@ -1,9 +1,8 @@
 import type { Client } from '@temporalio/client';
 import { defaultDataConverter } from '@temporalio/common';
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { createRequestActivities } from '../../src/activities/index.ts';
+import { createRequestActivities, type RequestActivities } from '../../src/activities/index.ts';
 import { createChannels } from '../../src/activities/notification/channels.ts';
-import type { RequestActivities } from '../../src/activities/index.ts';
 import type { RequestDeps } from '../../src/activities/approval/request-deps.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import type {

@@ -1,8 +1,7 @@
 import type { RunRequest } from '../../src/client.ts';
 import { validateRunRequest } from '../../src/policy/run/admission.ts';
 import { RunLifecycle } from '../../src/policy/run/run-lifecycle.ts';
-import { createRunRecord } from '../../src/policy/run/record.ts';
-import type { RunRecord, StageEnd } from '../../src/policy/run/record.ts';
+import { createRunRecord, type RunRecord, type StageEnd } from '../../src/policy/run/record.ts';
 
 const NOW = Date.parse('2026-01-31T12:00:00.000Z');
 

@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, realpathSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import { createMandate } from '../../src/client.ts';
-import type { InboxItem, RunReport } from '../../src/client.ts';
+import { createMandate, type InboxItem, type RunReport } from '../../src/client.ts';
 import { agentWorkflowId } from '../../src/contract/ids.ts';
 import type { Mandate } from './open-mandate.ts';
 import { until } from './until.ts';

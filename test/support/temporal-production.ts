@@ -1,8 +1,7 @@
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { createFileOnce } from '../../src/dev/make-once.ts';
-import { buildWithGo } from '../../src/dev/temporal-install.ts';
-import type { InstallOptions } from '../../src/dev/temporal-install.ts';
+import { buildWithGo, type InstallOptions } from '../../src/dev/temporal-install.ts';
 import { toExecutableName, readCachedPin } from '../../src/dev/temporal-pin.ts';
 
 /** The paths of the production server's two programs. */

@@ -1,6 +1,10 @@
 import { Connection } from '@temporalio/client';
-import { spawnTemporalServer, connectWhenReady } from '../../src/dev/temporal-server.ts';
-import type { TemporalServer, TemporalServerOptions } from '../../src/dev/temporal-server.ts';
+import {
+  spawnTemporalServer,
+  connectWhenReady,
+  type TemporalServer,
+  type TemporalServerOptions,
+} from '../../src/dev/temporal-server.ts';
 import type { ServerProcess } from '../../src/dev/temporal-process.ts';
 import { registerSearchAttributes } from '../../src/temporal/registration.ts';
 

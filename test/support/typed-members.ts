@@ -1,7 +1,14 @@
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { API, SignatureKind, SymbolFlags } from 'typescript/unstable/sync';
-import type { Checker, Project, Symbol as TsSymbol, Type } from 'typescript/unstable/sync';
+import {
+  API,
+  SignatureKind,
+  SymbolFlags,
+  type Checker,
+  type Project,
+  type Symbol as TsSymbol,
+  type Type,
+} from 'typescript/unstable/sync';
 
 // Recursive types such as stages would never end.
 const MAX_STEPS = 7;

@@ -1,6 +1,5 @@
 import { once } from 'node:events';
-import { connect, constants, createServer } from 'node:http2';
-import type { IncomingHttpHeaders } from 'node:http2';
+import { connect, constants, createServer, type IncomingHttpHeaders } from 'node:http2';
 import type { AddressInfo } from 'node:net';
 
 export interface RestrictedServer {

@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { govern } from '../../src/tools.ts';
-import type { ContextCall, GovernOptions } from '../../src/tools.ts';
+import { govern, type ContextCall, type GovernOptions } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
-import { catchWarnings, createToolHelpers, errorOf, startServer } from './support.ts';
-import type { Input } from './support.ts';
+import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
 
 const RULES = `
 approvers: [ana]

@@ -6,14 +6,12 @@ import { gunzipSync } from 'node:zlib';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { toTimelineEvents } from '../../src/server/record/timeline-event.ts';
-import { govern, NothingHappened } from '../../src/tools.ts';
-import type { GovernOptions } from '../../src/tools.ts';
+import { govern, NothingHappened, type GovernOptions } from '../../src/tools.ts';
 import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
-import { createToolHelpers, errorOf, startServer } from './support.ts';
-import type { Input } from './support.ts';
+import { createToolHelpers, errorOf, startServer, type Input } from './support.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/tools/', import.meta.url));
 const MORE_RULES = `  - { tool: cancel, when: context.status != "pending" }

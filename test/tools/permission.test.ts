@@ -1,8 +1,6 @@
 import { randomUUID } from 'node:crypto';
-import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
-import type { Mock } from 'vitest';
-import { govern } from '../../src/tools.ts';
-import type { ToolContext } from '../../src/tools.ts';
+import { afterAll, afterEach, beforeAll, expect, it, vi, type Mock } from 'vitest';
+import { govern, type ToolContext } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 

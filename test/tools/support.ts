@@ -1,11 +1,9 @@
 import { randomUUID } from 'node:crypto';
-import { createServer } from 'node:http';
-import type { RequestListener } from 'node:http';
+import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { expect, onTestFinished, vi } from 'vitest';
-import { CallError, govern } from '../../src/tools.ts';
-import type { GovernOptions, ToolContext } from '../../src/tools.ts';
+import { CallError, govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
 import type { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 

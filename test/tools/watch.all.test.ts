@@ -7,8 +7,7 @@ import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { flushReports, govern } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
-import { catchWarnings, createToolHelpers, startServer } from './support.ts';
-import type { Input } from './support.ts';
+import { catchWarnings, createToolHelpers, startServer, type Input } from './support.ts';
 
 const SRC = fileURLToPath(new URL('../../src', import.meta.url));
 const RULES = `

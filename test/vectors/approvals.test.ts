@@ -1,8 +1,12 @@
 import { expect, test } from 'vitest';
 import { advanceRequest } from '../../src/policy/approval/deadline.ts';
-import { cancelRequest, applyDecision, supersedeRequest } from '../../src/policy/approval/decide.ts';
+import {
+  cancelRequest,
+  applyDecision,
+  supersedeRequest,
+  type DecisionResult,
+} from '../../src/policy/approval/decide.ts';
 import { openApproval } from '../../src/policy/approval/opening.ts';
-import type { DecisionResult } from '../../src/policy/approval/decide.ts';
 import type { ApprovalState } from '../../src/policy/approval/state.ts';
 import { casesOf } from './cases.ts';
 

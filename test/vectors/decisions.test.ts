@@ -7,8 +7,7 @@ import {
   recommendIntervention,
 } from '../../src/policy/enforcement/recommendation.ts';
 import { casesOf } from './cases.ts';
-import { answerOf, expected, ladderOf, read, Refused } from './ladders.ts';
-import type { LadderFields } from './ladders.ts';
+import { answerOf, expected, ladderOf, read, Refused, type LadderFields } from './ladders.ts';
 
 interface DecisionCase extends LadderFields {
   readonly policy?: object;

@@ -3,8 +3,7 @@ import { expect, test } from 'vitest';
 import { createHandlers, createPlugInHandler } from '../../src/activities/enforcement/handlers.ts';
 import type { Recommendation } from '../../src/contract/enforcement.ts';
 import { casesOf } from './cases.ts';
-import { ladderOf } from './ladders.ts';
-import type { LadderFields } from './ladders.ts';
+import { ladderOf, type LadderFields } from './ladders.ts';
 
 interface HandlerCase extends LadderFields {
   readonly decision: Recommendation;

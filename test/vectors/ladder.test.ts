@@ -2,8 +2,7 @@ import { expect, test } from 'vitest';
 import * as ladders from '../../src/policy/enforcement/ladder.ts';
 import type { Rung } from '../../src/policy/enforcement/ladder.ts';
 import { casesOf } from './cases.ts';
-import { answerOf, expected, ladderOf, Refused } from './ladders.ts';
-import type { LadderFields } from './ladders.ts';
+import { answerOf, expected, ladderOf, Refused, type LadderFields } from './ladders.ts';
 
 interface Op extends LadderFields {
   readonly op: string;

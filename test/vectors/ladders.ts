@@ -1,8 +1,7 @@
 import { expect } from 'vitest';
 import type { z } from 'zod';
 import { listFaults } from '../../src/contract/issues.ts';
-import { LadderSettings } from '../../src/policy/enforcement/ladder.ts';
-import type { Ladder } from '../../src/policy/enforcement/ladder.ts';
+import { LadderSettings, type Ladder } from '../../src/policy/enforcement/ladder.ts';
 
 /** The fields of a case that define a ladder. */
 export interface LadderFields {

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import type { JsonObject } from '../../src/contract/json.ts';
-import { findUnsupportedIdentifiers } from '../../src/policy/enforcement/provenance.ts';
-import type { SourceText } from '../../src/policy/enforcement/provenance.ts';
+import { findUnsupportedIdentifiers, type SourceText } from '../../src/policy/enforcement/provenance.ts';
 import { casesOf } from './cases.ts';
 
 interface ProvenanceCase {

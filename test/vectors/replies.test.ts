@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { parseMailDecision } from '../../src/policy/reply/reply.ts';
-import type { ReplyType } from '../../src/policy/reply/reply.ts';
+import { parseMailDecision, type ReplyType } from '../../src/policy/reply/reply.ts';
 import { casesOf } from './cases.ts';
 
 interface ReplyCase {

@@ -1,6 +1,5 @@
 import { expect, test } from 'vitest';
-import { judgeReplyAuthenticity } from '../../src/policy/reply/sender.ts';
-import type { ReceivedMessage, SentMessage } from '../../src/policy/reply/sender.ts';
+import { judgeReplyAuthenticity, type ReceivedMessage, type SentMessage } from '../../src/policy/reply/sender.ts';
 import { casesOf } from './cases.ts';
 
 interface SenderCase {

@@ -1,7 +1,6 @@
 import { expect, test } from 'vitest';
 import { ErrorBudget } from '../../src/contract/run/pipeline.ts';
-import { INITIAL_CONDUCT, applyFactToConduct } from '../../src/policy/agent/conduct.ts';
-import type { Conduct, ConductFact } from '../../src/policy/agent/conduct.ts';
+import { INITIAL_CONDUCT, applyFactToConduct, type Conduct, type ConductFact } from '../../src/policy/agent/conduct.ts';
 import { UnknownViolation } from '../../src/policy/agent/violation.ts';
 import { casesOf } from './cases.ts';
 

@@ -3,8 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import { digestOf } from '../../src/contract/canonical.ts';
 import { createActionChecker, createLocalChecker } from '../../src/worker/check-action.ts';
 import { describeOnSqlite, openFresh } from '../support/databases.ts';
-import { openDesk } from '../support/desk.ts';
-import type { Desk } from '../support/desk.ts';
+import { openDesk, type Desk } from '../support/desk.ts';
 
 const action = { kind: 'ledger_done', target: { item: 'licences' }, payload: {} };
 const [createdAt, expiresAt] = ['2020-01-01T00:00:00.000Z', '2020-01-02T00:00:00.000Z'];

@@ -5,8 +5,7 @@ import { afterAll, beforeAll, expect, inject, it, vi } from 'vitest';
 import { checkSetUp } from '../../src/cli/setup/doctor-checks.ts';
 import { openStore } from '../../src/store/open.ts';
 import { runWorkerProcess } from '../../src/worker/process.ts';
-import { startServerWith } from '../support/impatient-server.ts';
-import type { OwnServer } from '../support/impatient-server.ts';
+import { startServerWith, type OwnServer } from '../support/impatient-server.ts';
 
 let server: OwnServer;
 let folder: string;

@@ -5,8 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createNtfyChannel } from '../../src/activities/notification/ntfy-channel.ts';
-import { createPhoneAddress, formatPhoneAddress } from '../../src/activities/notification/phone-address.ts';
-import type { PhoneAddress } from '../../src/activities/notification/phone-address.ts';
+import {
+  createPhoneAddress,
+  formatPhoneAddress,
+  type PhoneAddress,
+} from '../../src/activities/notification/phone-address.ts';
 import { createMandate } from '../../src/client.ts';
 import { lookUpRequest } from '../../src/client/approval/look-up-request.ts';
 import type { ApprovalRequestInput } from '../../src/contract/approval/request.ts';
@@ -15,12 +18,9 @@ import { anAgentCall } from '../support/agent-call-request.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { ask } from '../support/ask.ts';
 import { editAs } from '../support/edit-as.ts';
-import { startFakeSlack } from '../support/fake-slack.ts';
-import type { FakeSlack } from '../support/fake-slack.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
-import { startNtfy } from '../support/ntfy.ts';
-import type { Ntfy, PhoneMessage } from '../support/ntfy.ts';
+import { startFakeSlack, type FakeSlack } from '../support/fake-slack.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
+import { startNtfy, type Ntfy, type PhoneMessage } from '../support/ntfy.ts';
 import { until } from '../support/until.ts';
 import { createCallsOn } from '../support/call-deps.ts';
 

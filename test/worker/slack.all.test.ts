@@ -7,10 +7,8 @@ import { createIncomingOptions } from '../../src/server/incoming.ts';
 import { startPageServer } from '../../src/server/server.ts';
 import { ask } from '../support/ask.ts';
 import { editAs } from '../support/edit-as.ts';
-import { SIGNING_SECRET, startFakeSlack } from '../support/fake-slack.ts';
-import type { FakeSlack, SlackMessage } from '../support/fake-slack.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { SIGNING_SECRET, startFakeSlack, type FakeSlack, type SlackMessage } from '../support/fake-slack.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
 const CHANGER = { by: 'gus', time: '2026-01-01T00:00:00.000Z' };

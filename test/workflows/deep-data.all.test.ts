@@ -6,8 +6,7 @@ import { createMandate } from '../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../src/contract/ids.ts';
 import { aRequest, ask, eventsOf } from '../support/ask.ts';
 import { aDispatch, startDispatch } from '../support/dispatches.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aRunRequest } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';
 

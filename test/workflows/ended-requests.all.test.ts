@@ -1,6 +1,5 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as MandateClient } from '../../src/client.ts';
+import { createMandate, type Mandate as MandateClient } from '../../src/client.ts';
 import { newId } from '../../src/lib/new-id.ts';
 import { actionWorkflowId, requestIdOf, TASK_QUEUES } from '../../src/contract/ids.ts';
 import { AgentLifecycle } from '../../src/policy/agent/agent-lifecycle.ts';
@@ -9,8 +8,7 @@ import { requestText } from '../../src/policy/approval/request-text.ts';
 import { anAgentInput, closesItem, openedAgent } from '../support/agent-record.ts';
 import { ask } from '../support/ask.ts';
 import { until } from '../support/until.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 
 let mandate: Mandate;
 let client: MandateClient;

@@ -1,14 +1,16 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { newId } from '../../src/lib/new-id.ts';
-import { createMandate } from '../../src/client.ts';
-import type { GrantRequest, Mandate as MandateClient, StartedGrant } from '../../src/client.ts';
+import {
+  createMandate,
+  type GrantRequest,
+  type Mandate as MandateClient,
+  type StartedGrant,
+} from '../../src/client.ts';
 import { cancelStandingRequest } from '../../src/client/standing-approval.ts';
 import { aDispatch } from '../support/dispatches.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aMandate } from '../support/mandates.ts';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
 
 // The tests of the activities cover the requirements of standing approvals and their approvers.
 

@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as MandateClient } from '../../src/client.ts';
+import { createMandate, type Mandate as MandateClient } from '../../src/client.ts';
 import { aRequest, eventsOf } from '../support/ask.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { until } from '../support/until.ts';
 
 // The tests of the store cover the content and the order of inboxes.

@@ -1,10 +1,8 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { aDispatch, becomes, outcomeOf, reconcile, startDispatch } from '../support/dispatches.ts';
 import { aMandate, grantIn, withdraw } from '../support/mandates.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { reset, resetPoints } from '../support/resets.ts';
 import { startChildWorker } from '../support/start-child-worker.ts';
 import { until } from '../support/until.ts';

@@ -7,11 +7,9 @@ import type { NewNotification } from '../../src/contract/notification.ts';
 import { createNotificationSweep } from '../../src/worker/start-notifications.ts';
 import { decideUpdate } from '../../src/workflows/messages.ts';
 import { ask } from '../support/ask.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aNotice, note } from '../support/notifications.ts';
-import { startOperator } from '../support/operator.ts';
-import type { Operator } from '../support/operator.ts';
+import { startOperator, type Operator } from '../support/operator.ts';
 import { until } from '../support/until.ts';
 
 let operator: Operator;

@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aNotice, note } from '../support/notifications.ts';
-import { startOperator } from '../support/operator.ts';
-import type { Operator } from '../support/operator.ts';
+import { startOperator, type Operator } from '../support/operator.ts';
 import { startChildWorker } from '../support/start-child-worker.ts';
 import { until } from '../support/until.ts';
 

@@ -2,10 +2,8 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import type { RunReport, RunRequest } from '../../src/contract/run/run.ts';
 import { aDispatch, startDispatch } from '../support/dispatches.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
-import { startReceiver } from '../support/receiver.ts';
-import type { Receiver } from '../support/receiver.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
+import { startReceiver, type Receiver } from '../support/receiver.ts';
 import { until } from '../support/until.ts';
 
 // Nothing of Mandate's own client is used here: names as strings, inputs as data, as any other program has them.

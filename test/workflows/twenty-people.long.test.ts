@@ -1,14 +1,17 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { DecisionOutcome, DecisionRequest, Mandate as MandateClient } from '../../src/client.ts';
+import {
+  createMandate,
+  type DecisionOutcome,
+  type DecisionRequest,
+  type Mandate as MandateClient,
+} from '../../src/client.ts';
 import { sendDecision } from '../../src/client/approval/decide.ts';
 import { proveDecision } from '../../src/client/approval/prove-decision.ts';
 import { approvalWorkflowId } from '../../src/contract/ids.ts';
 import type { LedgerEntry } from '../../src/contract/ledger.ts';
 import { aRequest } from '../support/ask.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { tokenFor } from '../support/tokens.ts';
 import { until } from '../support/until.ts';
 

@@ -4,13 +4,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { WorkflowNotFoundError } from '@temporalio/client';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../src/client.ts';
-import type { Mandate as Client } from '../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../src/client.ts';
 import { getCacheFolder } from '../../src/config/cache-folder.ts';
 import { ensureTemporal } from '../../src/dev/temporal-binary.ts';
 import { aRequest, ask } from '../support/ask.ts';
-import { startMandate } from '../support/mandate.ts';
-import type { Mandate } from '../support/mandate.ts';
+import { startMandate, type Mandate } from '../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../support/pipelines.ts';
 import { until } from '../support/until.ts';
 

@@ -1,6 +1,5 @@
 import type { NextAgentStep, PreparedAgent } from '../../contract/agent/next.ts';
-import { hasAgentEnded } from '../../policy/agent/record.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import { hasAgentEnded, type AgentRecord } from '../../policy/agent/record.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { newId } from '../../lib/new-id.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
@@ -11,10 +10,8 @@ import { getNextAgentStep, ensureAgent } from './agent-record.ts';
 import { runPreflight } from './preflight.ts';
 import { forgetShell, withShell } from './shell.ts';
 import { withTaskLock } from './task-lock.ts';
-import { runAgentActivity } from './turn/agent-work.ts';
-import type { AgentWork } from './turn/agent-work.ts';
-import { takeTurn } from './turn/turn.ts';
-import type { TurnInput } from './turn/turn.ts';
+import { runAgentActivity, type AgentWork } from './turn/agent-work.ts';
+import { takeTurn, type TurnInput } from './turn/turn.ts';
 
 /** Activities of the role `agents`, which runs agents' programs and never has the draft key. */
 export interface AgentActivities {

@@ -2,8 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { chown, mkdir } from 'node:fs/promises';
 import path from 'node:path';
-import { isReservedVariableName, RESERVED_NAMES_MESSAGE } from '../../contract/agent/agent.ts';
-import type { AgentRunInput } from '../../contract/agent/agent.ts';
+import { isReservedVariableName, RESERVED_NAMES_MESSAGE, type AgentRunInput } from '../../contract/agent/agent.ts';
 
 /** The user for agents' programs, if it differs from the worker's. */
 export interface AgentUser {

@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ChaosCondition } from '../../contract/run/chaos.ts';
 import type { AgentLifecycle } from '../../policy/agent/agent-lifecycle.ts';
-import { PHASES } from '../../policy/agent/phase.ts';
-import type { Phase } from '../../policy/agent/phase.ts';
-import { isAgentWorking } from '../../policy/agent/record.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import { PHASES, type Phase } from '../../policy/agent/phase.ts';
+import { isAgentWorking, type AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 
 const NETWORK_DELAY_MS = 3_000;

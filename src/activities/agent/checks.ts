@@ -10,14 +10,11 @@ import { listDeclaredHosts } from '../../policy/sandbox-access.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { excerptLog } from './command/error-in-log.ts';
 import { readEventLine } from './command/event-line.ts';
-import { waitForExit, startProgram } from './command/process.ts';
-import type { ProcessExit, Program } from './command/process.ts';
-import { keepLogTail } from './command/streams.ts';
-import type { LogTail } from './command/streams.ts';
+import { waitForExit, startProgram, type ProcessExit, type Program } from './command/process.ts';
+import { keepLogTail, type LogTail } from './command/streams.ts';
 import { getWorkspacePath, selectAgentEnvironment } from './agent-user.ts';
 import { listLatestStageArtifacts } from './package.ts';
-import { confineTo, isSandboxed, withSandbox } from './sandbox.ts';
-import type { ProgramLaunch } from './sandbox.ts';
+import { confineTo, isSandboxed, withSandbox, type ProgramLaunch } from './sandbox.ts';
 import { explainRefusals } from './sandbox-refusals.ts';
 import type { Confinement } from './sandbox-settings.ts';
 

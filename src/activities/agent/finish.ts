@@ -1,6 +1,5 @@
 import { describeDeath } from '../../policy/agent/program.ts';
-import { isAgentClosed, isAgentWorking } from '../../policy/agent/record.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import { isAgentClosed, isAgentWorking, type AgentRecord } from '../../policy/agent/record.ts';
 import { applyVerification } from '../../policy/agent/rounds.ts';
 import { buildReport } from '../../policy/run/report.ts';
 import { OutputChecksumMismatch } from '../../store/run/outputs.ts';
@@ -8,8 +7,7 @@ import type { AgentDeps } from './agent-deps.ts';
 import type { AgentWork } from './turn/agent-work.ts';
 import { injectDueFault } from './chaos.ts';
 import { runPhaseChecks } from './checks.ts';
-import { finishChange } from './coding/finish.ts';
-import type { FinishInput } from './coding/finish.ts';
+import { finishChange, type FinishInput } from './coding/finish.ts';
 import { waitUntilDraftsSettled } from './turn/drafts.ts';
 import { wouldTimeoutCancelRun, expiredDraftIds, NOBODY_DECIDED, requireAgentRecord } from './agent-record.ts';
 import { findDamagedOutputs, saveOutputManifest } from './package.ts';

@@ -1,7 +1,6 @@
 import { once } from 'node:events';
 import { readdir, readlink } from 'node:fs/promises';
-import { connect, createServer } from 'node:net';
-import type { Socket } from 'node:net';
+import { connect, createServer, type Socket } from 'node:net';
 import path from 'node:path';
 import { readOptionalText } from '../../files/read-file.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';

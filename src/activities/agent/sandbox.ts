@@ -5,8 +5,7 @@ import { homedir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
-import { listLoginFiles, listMovedPaths } from '../../files/client-places.ts';
-import type { Env } from '../../files/client-places.ts';
+import { listLoginFiles, listMovedPaths, type Env } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
@@ -18,10 +17,8 @@ import { findProgram } from '../../lib/find-program.ts';
 import { createSocketFolder } from '../../lib/socket-folder.ts';
 import { ensureHome } from './sandbox-home.ts';
 import { cacheVariables } from './sandbox-lists.ts';
-import { isRelayable, listOwnHosts, relayPorts } from './sandbox-ports.ts';
-import type { OwnAddresses } from './sandbox-ports.ts';
-import { createSettings, resolveExisting } from './sandbox-settings.ts';
-import type { Confinement } from './sandbox-settings.ts';
+import { isRelayable, listOwnHosts, relayPorts, type OwnAddresses } from './sandbox-ports.ts';
+import { createSettings, resolveExisting, type Confinement } from './sandbox-settings.ts';
 
 /** How a program is started, with or without the sandbox. */
 export type ProgramLaunch = Pick<StartOptions, 'command' | 'cwd' | 'env' | 'ownsDescendants'>;

@@ -1,15 +1,13 @@
 import { mkdir, rm } from 'node:fs/promises';
 import path from 'node:path';
 import { z } from 'zod';
-import { isReservedVariableName } from '../../contract/agent/agent.ts';
-import type { AgentRunInput } from '../../contract/agent/agent.ts';
+import { isReservedVariableName, type AgentRunInput } from '../../contract/agent/agent.ts';
 import { replaceFile } from '../../files/replace-file.ts';
 import { readOptionalFile } from '../../lib/durable-file.ts';
 import { listPassedSecrets } from '../../policy/passed-secrets.ts';
 import type { AgentDeps } from './agent-deps.ts';
 import { getWorkspacePath } from './agent-user.ts';
-import { removeCopy } from './coding/copies.ts';
-import type { Copies } from './coding/copies.ts';
+import { removeCopy, type Copies } from './coding/copies.ts';
 
 /** What a task takes from the shell that started it. */
 const Shell = z.object({ searchPath: z.string().optional(), variables: z.record(z.string(), z.string()) });

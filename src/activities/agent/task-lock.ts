@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ApplicationFailure } from '@temporalio/common';
-import { isAgentClosed } from '../../policy/agent/record.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import { isAgentClosed, type AgentRecord } from '../../policy/agent/record.ts';
 import type { Store } from '../../store/open.ts';
 import { retryWhileUnavailable } from '../retry-while-unavailable.ts';
 import type { AgentWork } from './turn/agent-work.ts';

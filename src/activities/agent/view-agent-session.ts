@@ -1,5 +1,4 @@
-import { AgentSessionCall } from '../../contract/agent/session.ts';
-import type { AgentSessionView } from '../../contract/agent/session.ts';
+import { AgentSessionCall, type AgentSessionView } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';

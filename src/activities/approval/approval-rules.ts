@@ -1,7 +1,6 @@
 import type { Action } from '../../contract/action.ts';
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
-import { EscalationLevelInput } from '../../contract/approval/terms.ts';
-import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import { EscalationLevelInput, type ApprovalTerms } from '../../contract/approval/terms.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { isFullyReversible, listKindNames, getReversibility } from '../../contract/dispatch/kinds.ts';
 import { isToolSubject, toToolSubject } from '../../contract/dispatch/subject.ts';
@@ -13,8 +12,9 @@ import {
   minimumRuleForCall,
   isConfidenceTooLow,
   findRuleViolation,
+  type MinimumApprovalRule,
+  type MinimumApprovalRules,
 } from '../../policy/approval/approval-rules.ts';
-import type { MinimumApprovalRule, MinimumApprovalRules } from '../../policy/approval/approval-rules.ts';
 import type { Store } from '../../store/open.ts';
 
 export interface ApprovalRulesDeps {

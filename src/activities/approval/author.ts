@@ -1,9 +1,13 @@
-import { INVITATION_LABEL } from '../../contract/approval/principal.ts';
-import type { Principal } from '../../contract/approval/principal.ts';
+import { INVITATION_LABEL, type Principal } from '../../contract/approval/principal.ts';
 import type { ProvenBy } from '../../contract/approval/proof.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { validateProofTime, PROOF_RULE, parseTokenProof } from '../../policy/approval/token.ts';
-import type { Proven, Times } from '../../policy/approval/token.ts';
+import {
+  validateProofTime,
+  PROOF_RULE,
+  parseTokenProof,
+  type Proven,
+  type Times,
+} from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
 import type { StoredToken } from '../../store/approval/tokens.ts';
 import { isValidProof } from './decision-proof.ts';

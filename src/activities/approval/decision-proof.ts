@@ -1,7 +1,13 @@
-import { createHash, randomBytes } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
-import { AGENT_KEY_PREFIX, formatPersonalToken, formatTokenProof, textToSign } from '../../policy/approval/token.ts';
-import type { PersonalToken, Proven, TokenProof } from '../../policy/approval/token.ts';
+import { createHash, randomBytes, type KeyObject } from 'node:crypto';
+import {
+  AGENT_KEY_PREFIX,
+  formatPersonalToken,
+  formatTokenProof,
+  textToSign,
+  type PersonalToken,
+  type Proven,
+  type TokenProof,
+} from '../../policy/approval/token.ts';
 import {
   isTextSignedBy,
   createPrivateKeyFromSeed,

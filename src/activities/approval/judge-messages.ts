@@ -11,26 +11,26 @@ import { preventDueAutoApproval } from '../../policy/approval/deadline.ts';
 import type { DecisionResult } from '../../policy/approval/decide.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
-import { appendChanges, createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
-import { isEnded } from '../../policy/approval/state.ts';
-import type { ApprovalState } from '../../policy/approval/state.ts';
+import {
+  appendChanges,
+  createEmptyChanges,
+  type RequestChanges,
+  type RequestState,
+} from '../../policy/approval/request-state.ts';
+import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
 import { refuseCallEdit } from './call-path.ts';
-import { requireOwnWorkflow } from './activity-call.ts';
-import type { ActivityCall } from './activity-call.ts';
+import { requireOwnWorkflow, type ActivityCall } from './activity-call.ts';
 import { findEntitled } from './current-rights.ts';
 import { buildRequestUpdate } from './request-change.ts';
-import { findEarlierRejections } from './earlier-rejections.ts';
-import type { EarlierRejections } from './earlier-rejections.ts';
+import { findEarlierRejections, type EarlierRejections } from './earlier-rejections.ts';
 import { dependsOnArrivalTimes, replaceWithArrivalTimes } from './arrival-times.ts';
 import { findPathForUncoveredDraft, applyApprovalPath } from './approval-path.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';
-import { prepareMessage } from './prepare-message.ts';
-import type { PreparedMessage } from './prepare-message.ts';
+import { prepareMessage, type PreparedMessage } from './prepare-message.ts';
 import {
   endRestoredRequest,
   readRequesterFromHistory,

@@ -9,8 +9,12 @@ import { createFailure, parseExternalInput } from '../../failures.ts';
 import { preparePromotionRequest } from '../../policy/agent/promotion.ts';
 import { isAgentClosed } from '../../policy/agent/record.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
-import { createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { RequestChanges, ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
+import {
+  createEmptyChanges,
+  type RequestChanges,
+  type ApprovalQuestion,
+  type RequestState,
+} from '../../policy/approval/request-state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { holdDraft, createDraft } from '../../policy/dispatch/draft-state.ts';
 import { prepareStandingRequest } from '../../policy/standing-approval/admission.ts';
@@ -20,8 +24,12 @@ import type { ActivityCall } from './activity-call.ts';
 import { applyTimingRules } from './approval-rules.ts';
 import { GIVES_RIGHTS } from './current-rights.ts';
 import { findRejection } from './earlier-rejections.ts';
-import { isRunRequesterTrusted, setRequesterFromOptionalProof, explainUnprovenRightsRequest } from './requester.ts';
-import type { ResolvedRequest } from './requester.ts';
+import {
+  isRunRequesterTrusted,
+  setRequesterFromOptionalProof,
+  explainUnprovenRightsRequest,
+  type ResolvedRequest,
+} from './requester.ts';
 import { cancelUnstartedParts, isRequestClosed, buildRequestUpdate } from './request-change.ts';
 import { validateApproverLetterCase } from './prepare-request.ts';
 import type { ApprovalPath, RequestDeps } from './request-deps.ts';

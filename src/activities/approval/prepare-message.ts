@@ -1,6 +1,5 @@
 import { log } from '@temporalio/activity';
-import { parseDecision } from '../../contract/approval/decision.ts';
-import type { IncomingDecision } from '../../contract/approval/decision.ts';
+import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import type { RequestMessage } from '../../contract/approval/request-progress.ts';
 import type { AuthorVerification } from '../../contract/approval/proof.ts';
 import { Supersession } from '../../contract/approval/request.ts';

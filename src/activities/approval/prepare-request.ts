@@ -1,9 +1,7 @@
 import type { ApprovalRequest, PreparedRequest } from '../../contract/approval/request.ts';
-import { MAX_APPROVERS } from '../../contract/approval/terms.ts';
-import type { Approver, ApproverList } from '../../contract/approval/terms.ts';
+import { MAX_APPROVERS, type Approver, type ApproverList } from '../../contract/approval/terms.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
-import { createFault } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import type { PossibleApproval } from '../../policy/run/approvals.ts';
 import { validateApprovalRequest } from '../../policy/approval/opening.ts';
 import { mergeApprovers } from '../../policy/approval/state.ts';

@@ -1,6 +1,5 @@
 import type { RequestProgress, JudgedMessages, JudgeInput } from '../../contract/approval/request-progress.ts';
-import { Reconciliation } from '../../contract/dispatch/dispatch.ts';
-import type { ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
+import { Reconciliation, type ReconcileAnswer } from '../../contract/dispatch/dispatch.ts';
 import { requestIdOf } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -10,8 +9,7 @@ import { createRefusedOrderFact } from '../run/refused-order.ts';
 import { verifyOperator } from '../run/verify-order.ts';
 import { recordOutcome } from '../dispatch/settle-outcome.ts';
 import type { ExecutionResult } from '../kinds/define-kind.ts';
-import { requireCallFromWorkflow } from './activity-call.ts';
-import type { ActivityCall } from './activity-call.ts';
+import { requireCallFromWorkflow, type ActivityCall } from './activity-call.ts';
 import { endDuplicateRequests } from './earlier-rejections.ts';
 import { judgeMessages } from './judge-messages.ts';
 import { buildRequestUpdate } from './request-change.ts';

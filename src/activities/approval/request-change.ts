@@ -1,7 +1,6 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
+import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { nextRequestStep } from '../../policy/approval/next.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { isEnded } from '../../policy/approval/state.ts';

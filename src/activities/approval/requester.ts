@@ -5,8 +5,7 @@ import { parseTokenProof } from '../../policy/approval/token.ts';
 import { GITHUB_ISSUER, readLogin, toGithubName } from '../../contract/github-login.ts';
 import type { Store } from '../../store/open.ts';
 import type { GithubRun } from '../../store/run/github-runs.ts';
-import { authenticateAuthor } from './author.ts';
-import type { AuthorDeps } from './author.ts';
+import { authenticateAuthor, type AuthorDeps } from './author.ts';
 
 type RequesterDeps = AuthorDeps & { readonly store: Pick<Store, 'requesters' | 'runs'> };
 

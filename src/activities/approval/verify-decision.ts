@@ -2,10 +2,8 @@ import { MAIL_PROOF_PREFIX } from '../../contract/approval/decision.ts';
 import type { AuthorVerification, VerifyInput } from '../../contract/approval/proof.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { validateTokenProofFormat, toSignableDecision } from '../../policy/approval/token.ts';
-import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { Roles } from '../../policy/roles.ts';
-import { authenticateAuthor } from './author.ts';
-import type { AuthorDeps } from './author.ts';
+import { missingPermissionText, roleOf, toTrustedUnregisteredPerson, type Roles } from '../../policy/roles.ts';
+import { authenticateAuthor, type AuthorDeps } from './author.ts';
 
 export interface VerifyDeps extends AuthorDeps, Pick<Roles, 'auditors'> {
   /** Verifies proofs that begin with `mail.`. Without it, they are refused. */

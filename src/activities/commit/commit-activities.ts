@@ -1,6 +1,5 @@
 import { ApplicationFailure, Context, log } from '@temporalio/activity';
-import { WorkflowNotFoundError } from '@temporalio/client';
-import type { WorkflowClient } from '@temporalio/client';
+import { WorkflowNotFoundError, type WorkflowClient } from '@temporalio/client';
 import { runWorkflowId } from '../../contract/ids.ts';
 import { CommitStatus, RunCommit } from '../../contract/run/commit.ts';
 import type { RunStatus } from '../../contract/run/run.ts';

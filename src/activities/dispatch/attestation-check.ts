@@ -1,9 +1,7 @@
-import { Attestation } from '../../contract/dispatch/non-delegable.ts';
-import type { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
+import { Attestation, type AttestationStatement, type NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { judgeVerifiedAttestation } from '../../policy/dispatch/non-delegable.ts';
 import type { Store } from '../../store/open.ts';
-import { isSignedByFounder } from './founder-keys.ts';
-import type { FounderKeys } from './founder-keys.ts';
+import { isSignedByFounder, type FounderKeys } from './founder-keys.ts';
 
 // Longer than an attestation is valid, so that the error can mention an expired one.
 const LOOK_BACK_MS = 3_600_000;

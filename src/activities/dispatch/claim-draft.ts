@@ -8,9 +8,8 @@ import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
 import type { LimitAnswer } from '../../contract/dispatch/limits.ts';
 import { createFailure } from '../../failures.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { currentAction, currentDigest } from '../../policy/dispatch/draft-state.ts';
+import { currentAction, currentDigest, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
-import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { signDraft } from '../../policy/dispatch/draft.ts';
 import type { ClaimRequest } from '../../store/dispatch/claim.ts';
 import type { ClaimResult } from '../../store/dispatch/claims.ts';
@@ -22,8 +21,7 @@ import { buildDraftUpdate, buildRequestUpdate } from '../approval/request-change
 import { GitError } from '../../git/git.ts';
 import type { ReadyAction } from '../kinds/table.ts';
 import type { ExecutorDeps } from './executor-deps.ts';
-import { judgeDraft, explainRevocation } from './judge-draft.ts';
-import type { ExecutableDraft, DraftRefusal } from './judge-draft.ts';
+import { judgeDraft, explainRevocation, type ExecutableDraft, type DraftRefusal } from './judge-draft.ts';
 import { lookUpHeldDraft } from './held-draft.ts';
 import type { WrittenClaim } from './settle-outcome.ts';
 

@@ -1,14 +1,11 @@
 import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
-import { findScopeViolation, pickLowerTier } from '../../policy/agent/tier.ts';
-import type { TierRules } from '../../policy/agent/tier.ts';
+import { findScopeViolation, pickLowerTier, type TierRules } from '../../policy/agent/tier.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import type { ClaimFacts } from '../../policy/dispatch/obstacle.ts';
 import type { Store } from '../../store/open.ts';
-import { explainApprovalRuleViolation } from '../approval/approval-rules.ts';
-import type { ApprovalRulesDeps } from '../approval/approval-rules.ts';
-import { checkDraftCoverage } from '../standing-approval.ts';
-import type { DraftToCover } from '../standing-approval.ts';
+import { explainApprovalRuleViolation, type ApprovalRulesDeps } from '../approval/approval-rules.ts';
+import { checkDraftCoverage, type DraftToCover } from '../standing-approval.ts';
 
 export interface ApprovedAction extends DraftToCover {
   readonly expiresAtMs: number;

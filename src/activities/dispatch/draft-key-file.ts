@@ -5,8 +5,7 @@ import path from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
 import { parseJsonWithUniqueNames } from '../../contract/strict-json.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
-import { DraftKeySet } from './draft-keys.ts';
-import type { DraftKeys } from './draft-keys.ts';
+import { DraftKeySet, type DraftKeys } from './draft-keys.ts';
 
 /** Thrown for a key file that is unsafe or unreadable. The message says what to do and contains no key. */
 export class BadKeyFile extends Error {

@@ -1,7 +1,6 @@
 import type { KeyObject } from 'node:crypto';
 import { canonicalize } from '../../contract/canonical.ts';
-import { Founder } from '../../contract/dispatch/non-delegable.ts';
-import type { Attestation, AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
+import { Founder, type Attestation, type AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
 import { isTextSignedBy, parsePublicKey, exportPublicKey, signText } from '../../lib/ed25519.ts';
 
 /** The public keys of the founders. A founder may have several. */

@@ -1,7 +1,6 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
-import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
-import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { draftIdentity, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { buildDraftUpdate } from '../approval/request-change.ts';

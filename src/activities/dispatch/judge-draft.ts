@@ -4,12 +4,10 @@ import type { AttestationStatement, NonDelegable } from '../../contract/dispatch
 import type { Draft, SignedDraft } from '../../contract/dispatch/draft.ts';
 import { earlierRejectionText } from '../../policy/approval/earlier-rejection.ts';
 import { verifySignedDraft } from '../../policy/dispatch/draft.ts';
-import { findObstacle } from '../../policy/dispatch/obstacle.ts';
-import type { ClaimFacts, Obstacle } from '../../policy/dispatch/obstacle.ts';
+import { findObstacle, type ClaimFacts, type Obstacle } from '../../policy/dispatch/obstacle.ts';
 import { findRejection } from '../approval/earlier-rejections.ts';
 import { mergeNonDelegableClasses } from '../kinds/non-delegable.ts';
-import { parseActionWithItsKind } from '../kinds/table.ts';
-import type { ReadyAction } from '../kinds/table.ts';
+import { parseActionWithItsKind, type ReadyAction } from '../kinds/table.ts';
 import { findRequiredAttestations } from './attestation-check.ts';
 import { readClaimFacts } from './claim-facts.ts';
 import type { ExecutorDeps } from './executor-deps.ts';

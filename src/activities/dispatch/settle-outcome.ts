@@ -1,8 +1,7 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
 import type { DraftIdentity } from '../../contract/dispatch/draft.ts';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
-import type { Outcome } from '../../policy/dispatch/draft-state.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { isFinalStatus, type Outcome } from '../../policy/dispatch/draft-state.ts';
 import type { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { ClaimCopy } from '../../store/approval/requests.ts';
 import type { StandingApprovalUse } from '../../store/standing-approvals.ts';

@@ -4,19 +4,24 @@ import { digestOf } from '../../contract/canonical.ts';
 import type { Detection } from '../../contract/enforcement.ts';
 import { isDelivery } from '../../policy/agent/delivery.ts';
 import { findClaimsOfFinishedWork, judgeUnsupportedClaims } from '../../policy/enforcement/claims.ts';
-import { applyHandlerAnswer, toJudgedAction } from '../../policy/enforcement/handling.ts';
-import type { Enforced, JudgedAction } from '../../policy/enforcement/handling.ts';
-import { OBSERVE } from '../../policy/enforcement/ladder.ts';
-import type { Ladder } from '../../policy/enforcement/ladder.ts';
+import {
+  applyHandlerAnswer,
+  toJudgedAction,
+  type Enforced,
+  type JudgedAction,
+} from '../../policy/enforcement/handling.ts';
+import { OBSERVE, type Ladder } from '../../policy/enforcement/ladder.ts';
 import { judgeIdentifierOrigin, listScalars } from '../../policy/enforcement/provenance.ts';
-import { findHighestConfidence, recommendIntervention } from '../../policy/enforcement/recommendation.ts';
-import type { EnforcementPolicy, Recommended } from '../../policy/enforcement/recommendation.ts';
+import {
+  findHighestConfidence,
+  recommendIntervention,
+  type EnforcementPolicy,
+  type Recommended,
+} from '../../policy/enforcement/recommendation.ts';
 import { judgeRepetition } from '../../policy/enforcement/repetition.ts';
 import { StoreUnavailable } from '../../store/database/unavailable.ts';
-import { findMissingEvidence } from './evidence.ts';
-import type { EvidenceDeps } from './evidence.ts';
-import { UnknownHandler } from './handlers.ts';
-import type { Handlers } from './handlers.ts';
+import { findMissingEvidence, type EvidenceDeps } from './evidence.ts';
+import { UnknownHandler, type Handlers } from './handlers.ts';
 import { readTextsAvailableToAgent } from './sources.ts';
 
 export interface EnforcementDeps extends EvidenceDeps {

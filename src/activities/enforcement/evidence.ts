@@ -5,8 +5,7 @@ import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { WorkClaim } from '../../policy/enforcement/claims.ts';
 import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
-import type { AgentUser } from '../agent/agent-user.ts';
-import { selectAgentEnvironment, getWorkspacePath } from '../agent/agent-user.ts';
+import { selectAgentEnvironment, getWorkspacePath, type AgentUser } from '../agent/agent-user.ts';
 import { askGit } from '../../git/git.ts';
 
 /** Dependencies for checking an agent's claims with the permissions of the agents' user. */

@@ -1,8 +1,7 @@
 import { Worker } from 'node:worker_threads';
 import { CODE_FOLDER } from '../../code-folder.ts';
 import type { Recommendation } from '../../contract/enforcement.ts';
-import { BUILT_IN, applyHandlerAnswer } from '../../policy/enforcement/handling.ts';
-import type { HandlerAnswer, Enforced } from '../../policy/enforcement/handling.ts';
+import { BUILT_IN, applyHandlerAnswer, type HandlerAnswer, type Enforced } from '../../policy/enforcement/handling.ts';
 import type { Ladder } from '../../policy/enforcement/ladder.ts';
 import type { PlugIn } from '../../policy/enforcement/settings.ts';
 import { setAwakeTimeout } from '../../lib/awake.ts';

@@ -2,8 +2,7 @@ import { open, opendir, stat } from 'node:fs/promises';
 import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { containsBlockedMark } from '../../policy/enforcement/corrective-result.ts';
-import { listScalars } from '../../policy/enforcement/provenance.ts';
-import type { SourceText } from '../../policy/enforcement/provenance.ts';
+import { listScalars, type SourceText } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 
 /**

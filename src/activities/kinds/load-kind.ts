@@ -1,5 +1,4 @@
-import { parseReversibility } from '../../contract/dispatch/kinds.ts';
-import type { Kind, Reversibility } from '../../contract/dispatch/kinds.ts';
+import { parseReversibility, type Kind, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { importUserModule } from '../own-package.ts';
 import type { KindContext, KindDefinition } from './define-kind.ts';

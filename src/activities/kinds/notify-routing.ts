@@ -1,8 +1,14 @@
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
 import type { JsonObject } from '../../contract/json.ts';
-import { ChannelName, isForApprovers, LOG_CHANNEL, RouteName } from '../../contract/notification.ts';
-import type { NotificationClass, Priority } from '../../contract/notification.ts';
+import {
+  ChannelName,
+  isForApprovers,
+  LOG_CHANNEL,
+  RouteName,
+  type NotificationClass,
+  type Priority,
+} from '../../contract/notification.ts';
 import { restriction } from '../../policy/classify/restriction.ts';
 import type { Store } from '../../store/open.ts';
 import type { Route } from '../../store/notification/routes.ts';

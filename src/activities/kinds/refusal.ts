@@ -1,5 +1,4 @@
-import { readHoldSeconds } from '../../lib/http/answer.ts';
-import type { ProviderAnswer } from '../../lib/http/answer.ts';
+import { readHoldSeconds, type ProviderAnswer } from '../../lib/http/answer.ts';
 import { findNotSentCode } from '../../lib/http/not-sent.ts';
 import type { ExecutionResult } from './define-kind.ts';
 

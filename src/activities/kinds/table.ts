@@ -1,10 +1,8 @@
 import type { Action } from '../../contract/action.ts';
-import { findBuiltIn, listKindNames, setConfiguredKinds } from '../../contract/dispatch/kinds.ts';
-import type { BuiltInKind } from '../../contract/dispatch/kinds.ts';
+import { findBuiltIn, listKindNames, setConfiguredKinds, type BuiltInKind } from '../../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { listRestrictedClasses } from '../../policy/classify/restriction.ts';
-import type { Restriction } from '../../policy/classify/restriction.ts';
+import { listRestrictedClasses, type Restriction } from '../../policy/classify/restriction.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { offloadReceipt, normalizeResult, toRecordableReceipt } from './execution-result.ts';
 import type { ExecutionResult, KindContext, KindDefinition, LookUpResult } from './define-kind.ts';

@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { BUILT_IN_UNDO } from '../../contract/dispatch/kinds.ts';
-import { JsonObject } from '../../contract/json.ts';
-import type { Json } from '../../contract/json.ts';
+import { JsonObject, type Json } from '../../contract/json.ts';
 import { truncate, toValidTitle } from '../../contract/text.ts';
 import { redactSecretsIn } from '../../policy/secrets.ts';
 import type { BuiltInDefinition } from './kind.ts';

@@ -1,11 +1,16 @@
-import { LOG_CHANNEL, MAIL_CHANNEL, PHONE_CHANNEL, SLACK_CHANNEL } from '../../contract/notification.ts';
-import type { ConfiguredRoutes, Priority } from '../../contract/notification.ts';
+import {
+  LOG_CHANNEL,
+  MAIL_CHANNEL,
+  PHONE_CHANNEL,
+  SLACK_CHANNEL,
+  type ConfiguredRoutes,
+  type Priority,
+} from '../../contract/notification.ts';
 import type { Channel } from './channel.ts';
 import { createMailChannel } from './mail-channel.ts';
 import type { MailCodeDeriver } from './mail-secret.ts';
 import type { MailServer } from './mailer.ts';
-import { createNtfyChannel } from './ntfy-channel.ts';
-import type { NtfySetting } from './ntfy-channel.ts';
+import { createNtfyChannel, type NtfySetting } from './ntfy-channel.ts';
 import type { SlackSetting } from './slack/web-api.ts';
 import { createSlackChannel } from './slack/channel.ts';
 import { createWebhookChannel } from './webhook-channel.ts';

@@ -1,23 +1,26 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { mayBeIrreversible } from '../../policy/approval/request-undo.ts';
 import { sha256Hex } from '../../contract/canonical.ts';
-import { isForApprovers, isDecisionNeeded, MAIL_CHANNEL } from '../../contract/notification.ts';
-import type { Delivery, Notification } from '../../contract/notification.ts';
+import {
+  isForApprovers,
+  isDecisionNeeded,
+  MAIL_CHANNEL,
+  type Delivery,
+  type Notification,
+} from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { hasDiff } from '../../policy/approval/request-files.ts';
 import {
   operatorAlertMail,
   requestMailWithoutReplyCode,
   requestEndedMail,
+  type MailText,
 } from '../../policy/notification/mail-text.ts';
-import type { MailText } from '../../policy/notification/mail-text.ts';
-import { filesText, hiddenText } from '../../policy/notification/shown.ts';
-import type { Hidden } from '../../policy/notification/shown.ts';
+import { filesText, hiddenText, type Hidden } from '../../policy/notification/shown.ts';
 import { findActivePersonEmail } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
-import { usesLinkedAddresses, Undeliverable } from './channel.ts';
-import type { Channel, Message } from './channel.ts';
+import { usesLinkedAddresses, Undeliverable, type Channel, type Message } from './channel.ts';
 import type { MessageSettings } from './channels.ts';
 import { hashReplyToken } from './mail-secret.ts';
 import { readShownFiles } from './shown-files.ts';

@@ -7,8 +7,7 @@ import { runLoggedAttempt } from '../retry.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
 import { TryLater, Undeliverable } from './channel.ts';
 import type { Channels } from './channels.ts';
-import { prepareDeliveryMessage } from './compose-message.ts';
-import type { ComposeDeps } from './compose-message.ts';
+import { prepareDeliveryMessage, type ComposeDeps } from './compose-message.ts';
 
 export interface DeliverDeps extends ComposeDeps {
   readonly store: ComposeDeps['store'] & Pick<Store, 'calls'>;

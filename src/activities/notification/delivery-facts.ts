@@ -1,11 +1,8 @@
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { isDecisionNeeded } from '../../contract/notification.ts';
-import type { EndedDelivery, Notification } from '../../contract/notification.ts';
-import { unreachedApproversWarning } from '../../policy/notification/undelivered.ts';
-import type { NoticeProgress } from '../../policy/notification/undelivered.ts';
-import { countIndependentChannels } from './channels.ts';
-import type { Channels } from './channels.ts';
+import { isDecisionNeeded, type EndedDelivery, type Notification } from '../../contract/notification.ts';
+import { unreachedApproversWarning, type NoticeProgress } from '../../policy/notification/undelivered.ts';
+import { countIndependentChannels, type Channels } from './channels.ts';
 import type { findRoute } from './route.ts';
 
 /** Returns the ledger entry for the end of a delivery, or none if a later message replaced it. */

@@ -1,5 +1,4 @@
-import { truncateWithNote } from './webhook-format.ts';
-import type { WebhookFormat } from './webhook-format.ts';
+import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
 
 // Discord's limit for the description of an embed, in characters.
 const MAX_DESCRIPTION = 4_096;

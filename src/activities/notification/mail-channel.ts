@@ -1,8 +1,7 @@
 import { MAIL_CHANNEL } from '../../contract/notification.ts';
 import { answerableRequestMailText } from '../../policy/notification/mail-text.ts';
 import type { Channel } from './channel.ts';
-import { createMailer } from './mailer.ts';
-import type { MailServer } from './mailer.ts';
+import { createMailer, type MailServer } from './mailer.ts';
 
 /** Sends mail to each person: approval requests, which can be answered, and notifications to operators. */
 export function createMailChannel(server: MailServer): Channel {

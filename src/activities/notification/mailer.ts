@@ -3,8 +3,7 @@ import type { Transporter } from 'nodemailer';
 import pLimit from 'p-limit';
 import type { MailText } from '../../policy/notification/mail-text.ts';
 import { Undeliverable } from './channel.ts';
-import { createAccessTokenProvider } from './mail-oauth.ts';
-import type { MailOauth } from './mail-oauth.ts';
+import { createAccessTokenProvider, type MailOauth } from './mail-oauth.ts';
 
 export interface MailServer {
   /** `smtp://[user:password@]host[:port]` or `smtps://...`. */

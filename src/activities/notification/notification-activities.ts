@@ -1,7 +1,14 @@
 import { ApplicationFailure } from '@temporalio/activity';
 import pLimit from 'p-limit';
-import { isForApprovers, isDecisionNeeded, LOG_CHANNEL } from '../../contract/notification.ts';
-import type { Delivery, EndedDelivery, Notification, PendingDelivery } from '../../contract/notification.ts';
+import {
+  isForApprovers,
+  isDecisionNeeded,
+  LOG_CHANNEL,
+  type Delivery,
+  type EndedDelivery,
+  type Notification,
+  type PendingDelivery,
+} from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findReasonToStopRetrying } from '../../policy/notification/retry.ts';
 import type { StoredNotification } from '../../store/notification/notifications.ts';
@@ -12,8 +19,13 @@ import { runWithHeartbeats } from '../heartbeats.ts';
 import { attemptDelivery, hasSameDestination } from './deliver.ts';
 import { deliveryFacts, undeliveredFacts } from './delivery-facts.ts';
 import { isOutdated } from './outdated.ts';
-import { createRouteDeliveries, approverDeliveries, runEndDeliveries, addRecipients } from './recipients.ts';
-import type { RecipientDeps } from './recipients.ts';
+import {
+  createRouteDeliveries,
+  approverDeliveries,
+  runEndDeliveries,
+  addRecipients,
+  type RecipientDeps,
+} from './recipients.ts';
 import { findRoute } from './route.ts';
 import { attachRunReport } from './run-report.ts';
 

@@ -7,10 +7,8 @@ import { createAllowForSessionEdit } from '../../policy/approval/agent-call-requ
 import { phoneText } from '../../policy/notification/phone-text.ts';
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
-import { TryLater, Undeliverable } from './channel.ts';
-import type { Answer, Channel, AnswerListener, Message } from './channel.ts';
-import { parsePhoneAddress } from './phone-address.ts';
-import type { PhoneAddress } from './phone-address.ts';
+import { TryLater, Undeliverable, type Answer, type Channel, type AnswerListener, type Message } from './channel.ts';
+import { parsePhoneAddress, type PhoneAddress } from './phone-address.ts';
 import { reconnectUntilAborted } from './reconnect.ts';
 
 export interface NtfySetting {

@@ -1,6 +1,11 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
-import { isForApprovers, isDecisionNeeded, LOG_CHANNEL } from '../../contract/notification.ts';
-import type { Delivery, Notification } from '../../contract/notification.ts';
+import {
+  isForApprovers,
+  isDecisionNeeded,
+  LOG_CHANNEL,
+  type Delivery,
+  type Notification,
+} from '../../contract/notification.ts';
 import type { Operators } from '../../contract/run/order.ts';
 import { findActivePersonEmail } from '../../store/approval/principals.ts';
 import type { Store } from '../../store/open.ts';

@@ -1,5 +1,11 @@
-import { isForApprovers, LOG_CHANNEL } from '../../contract/notification.ts';
-import type { ConfiguredRoutes, NewNotification, NotificationClass, RouteName } from '../../contract/notification.ts';
+import {
+  isForApprovers,
+  LOG_CHANNEL,
+  type ConfiguredRoutes,
+  type NewNotification,
+  type NotificationClass,
+  type RouteName,
+} from '../../contract/notification.ts';
 import type { Store } from '../../store/open.ts';
 import type { Route } from '../../store/notification/routes.ts';
 import type { Channels } from './channels.ts';

@@ -1,7 +1,6 @@
 import { truncate } from '../../contract/text.ts';
 import type { Message } from './channel.ts';
-import { truncateWithNote } from './webhook-format.ts';
-import type { WebhookFormat } from './webhook-format.ts';
+import { truncateWithNote, type WebhookFormat } from './webhook-format.ts';
 
 // Slack's limits for a header and a section, in characters.
 const MAX_HEADER = 150;

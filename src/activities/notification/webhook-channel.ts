@@ -1,7 +1,6 @@
 import { parseRetryAfterSeconds } from '../../lib/http/answer.ts';
 import { sendHttpRequest } from '../../lib/http/api.ts';
-import { TryLater, Undeliverable } from './channel.ts';
-import type { Channel, Message } from './channel.ts';
+import { TryLater, Undeliverable, type Channel, type Message } from './channel.ts';
 import type { WebhookSetting } from './webhook-setting.ts';
 import { signWebhook } from '../../lib/sign-webhook.ts';
 

@@ -1,10 +1,8 @@
 import { summarizeIssues } from '../../contract/issues.ts';
-import { orderSchema, provenFields, unappliedAnswer } from '../../contract/orders.ts';
-import type { OrderAnswer, OrderName } from '../../contract/orders.ts';
+import { orderSchema, provenFields, unappliedAnswer, type OrderAnswer, type OrderName } from '../../contract/orders.ts';
 import type { Store } from '../../store/open.ts';
 import { createRefusedOrderFact } from '../run/refused-order.ts';
-import { verifyOperator } from '../run/verify-order.ts';
-import type { OperatorDeps, OrderRefusal } from '../run/verify-order.ts';
+import { verifyOperator, type OperatorDeps, type OrderRefusal } from '../run/verify-order.ts';
 import type { Verified } from './handler.ts';
 import { HANDLERS } from './handlers.ts';
 

@@ -1,16 +1,21 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { takeBack } from '../../calls/take-back.ts';
-import type { Order, OrderName, OrderResult, OrderSender, RunOrderResult } from '../../contract/orders.ts';
-import { isTaken, orderSchema, provenFields } from '../../contract/orders.ts';
-import { IncomingOrder } from '../../contract/run/order.ts';
-import type { RunOrderAnswer } from '../../contract/run/order.ts';
+import {
+  isTaken,
+  orderSchema,
+  provenFields,
+  type Order,
+  type OrderName,
+  type OrderResult,
+  type OrderSender,
+  type RunOrderResult,
+} from '../../contract/orders.ts';
+import { IncomingOrder, type RunOrderAnswer } from '../../contract/run/order.ts';
 import { newId } from '../../lib/new-id.ts';
 import { findRunningWork, NO_REASON } from '../../policy/pause.ts';
 import { describePauseResult } from '../../policy/run/run-lifecycle.ts';
-import { verifyOperator, verifyOperatorOfRunOrder } from '../run/verify-order.ts';
-import type { OrderVerification } from '../run/verify-order.ts';
-import { applyOrder } from './apply-order.ts';
-import type { OrderDeps } from './apply-order.ts';
+import { verifyOperator, verifyOperatorOfRunOrder, type OrderVerification } from '../run/verify-order.ts';
+import { applyOrder, type OrderDeps } from './apply-order.ts';
 import { HANDLERS } from './handlers.ts';
 
 /** The way to the workers. It is opened only if an order needs it. */

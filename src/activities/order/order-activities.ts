@@ -1,8 +1,6 @@
 import { Context } from '@temporalio/activity';
-import { mapOrders } from '../../contract/orders.ts';
-import type { OrderName } from '../../contract/orders.ts';
-import { applyOrder } from './apply-order.ts';
-import type { OrderDeps } from './apply-order.ts';
+import { mapOrders, type OrderName } from '../../contract/orders.ts';
+import { applyOrder, type OrderDeps } from './apply-order.ts';
 
 /** One activity for each order. Anyone may start them, because each order proves its author. */
 export type OrderActivities = Readonly<Record<OrderName, (given: unknown) => Promise<object>>>;

@@ -1,7 +1,13 @@
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { OrderAnswer } from '../../contract/orders.ts';
-import { describeTarget, findRunningWork, resumeCommand, toPauseTarget } from '../../policy/pause.ts';
-import type { CallsTarget, Pause } from '../../policy/pause.ts';
+import {
+  describeTarget,
+  findRunningWork,
+  resumeCommand,
+  toPauseTarget,
+  type CallsTarget,
+  type Pause,
+} from '../../policy/pause.ts';
 import type { Store } from '../../store/open.ts';
 import { signalRunWorkflowToContinue } from '../run/continue-run.ts';
 import type { Verified } from './handler.ts';

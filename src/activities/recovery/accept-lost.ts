@@ -3,8 +3,7 @@ import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 import { checkGap } from './check-gap.ts';
 import { restoreCall } from './lost-calls.ts';
-import { tryRecordingWorkflowEnd } from './record-end.ts';
-import type { RecoveryDeps } from './record-end.ts';
+import { tryRecordingWorkflowEnd, type RecoveryDeps } from './record-end.ts';
 
 export interface AcceptedWorkflow extends LostWorkflow {
   /** The reason why its outcome could not be written. */

@@ -1,5 +1,4 @@
-import { isGrpcServiceError } from '@temporalio/client';
-import type { WorkflowClient, WorkflowExecutionInfo } from '@temporalio/client';
+import { isGrpcServiceError, type WorkflowClient, type WorkflowExecutionInfo } from '@temporalio/client';
 import { TASK_QUEUES } from '../../contract/ids.ts';
 import type { LostWorkflowType } from '../../store/database/tables.ts';
 import type { Store } from '../../store/open.ts';

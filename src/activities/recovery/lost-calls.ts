@@ -1,9 +1,7 @@
-import { ActivityNotFoundError, Client } from '@temporalio/client';
-import type { ActivityExecutionInfo, WorkflowClient } from '@temporalio/client';
+import { ActivityNotFoundError, Client, type ActivityExecutionInfo, type WorkflowClient } from '@temporalio/client';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { callActivityId } from '../../contract/ids.ts';
-import { isCall } from '../../policy/call/call-request.ts';
-import type { CallDraft } from '../../policy/call/call-request.ts';
+import { isCall, type CallDraft } from '../../policy/call/call-request.ts';
 import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
 import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';

@@ -1,5 +1,4 @@
-import { isGrpcServiceError } from '@temporalio/client';
-import type { WorkflowClient } from '@temporalio/client';
+import { isGrpcServiceError, type WorkflowClient } from '@temporalio/client';
 import { z } from 'zod';
 import { CALLS_QUEUE, MARKS_WORKFLOW } from '../../contract/ids.ts';
 import { readPayload } from '../../lib/read-payload.ts';

@@ -6,8 +6,7 @@ import { requestIdOf, runIdOf } from '../../contract/ids.ts';
 import { RunReport } from '../../contract/run/run.ts';
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
-import { createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
+import { createEmptyChanges, type RequestChanges, type RequestState } from '../../policy/approval/request-state.ts';
 import { parseRejectionReasons } from '../../policy/approval/state.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createDraft, isEndedAfterExecution } from '../../policy/dispatch/draft-state.ts';
@@ -19,8 +18,7 @@ import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import { isRequestClosed } from '../approval/request-change.ts';
 import { newId } from '../../lib/new-id.ts';
-import { readWorkflowStart } from './workflow-history.ts';
-import type { WorkflowBeginning } from './workflow-history.ts';
+import { readWorkflowStart, type WorkflowBeginning } from './workflow-history.ts';
 
 export interface RecoveryDeps {
   readonly workflows: WorkflowClient;

@@ -1,12 +1,9 @@
-import { AnswerInput } from '../../contract/answer.ts';
-import type { ChannelReply } from '../../contract/answer.ts';
+import { AnswerInput, type ChannelReply } from '../../contract/answer.ts';
 import { decisionReplyText } from '../../policy/notification/answer-text.ts';
 import type { Store } from '../../store/open.ts';
-import { usesLinkedAddresses } from '../notification/channel.ts';
-import type { Channel } from '../notification/channel.ts';
+import { usesLinkedAddresses, type Channel } from '../notification/channel.ts';
 import type { Channels } from '../notification/channels.ts';
-import { recordAnswer } from './judge-answer.ts';
-import type { JudgedAnswer } from './judge-answer.ts';
+import { recordAnswer, type JudgedAnswer } from './judge-answer.ts';
 import type { ReplySource } from './reply-source.ts';
 
 const SENT_WITHIN_MS = 30_000;

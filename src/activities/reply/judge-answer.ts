@@ -1,5 +1,4 @@
-import { toAnswerDecisionId } from '../../contract/answer.ts';
-import type { AnswerEvidence } from '../../contract/answer.ts';
+import { toAnswerDecisionId, type AnswerEvidence } from '../../contract/answer.ts';
 import type { Edits } from '../../contract/approval/terms.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ReplyRefusal } from '../../contract/reply.ts';

@@ -1,16 +1,13 @@
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
-import { ReplyInput } from '../../contract/reply.ts';
-import type { AnswerToSender, MailEvidence } from '../../contract/reply.ts';
+import { ReplyInput, type AnswerToSender, type MailEvidence } from '../../contract/reply.ts';
 import { parseExternalInput } from '../../failures.ts';
 import { decisionResultMail, refusedReplyMail } from '../../policy/notification/mail-text.ts';
 import { parseMessageIds } from '../../policy/reply/sender.ts';
 import type { Store } from '../../store/open.ts';
 import type { MailOauth } from '../notification/mail-oauth.ts';
-import { createMailCodeDeriver } from '../notification/mail-secret.ts';
-import type { MailCodeDeriver } from '../notification/mail-secret.ts';
+import { createMailCodeDeriver, type MailCodeDeriver } from '../notification/mail-secret.ts';
 import { createMailer } from '../notification/mailer.ts';
-import { judgeMail } from './judge-mail.ts';
-import type { MailJudgement } from './judge-mail.ts';
+import { judgeMail, type MailJudgement } from './judge-mail.ts';
 import type { ReplySource } from './reply-source.ts';
 
 /** All undefined without mail. */

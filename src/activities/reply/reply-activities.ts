@@ -14,8 +14,7 @@ import type { Store } from '../../store/open.ts';
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import type { Channels } from '../notification/channels.ts';
 import { createButtonReplies } from './button-replies.ts';
-import { createMailReplies } from './mail-replies.ts';
-import type { MailReplySettings } from './mail-replies.ts';
+import { createMailReplies, type MailReplySettings } from './mail-replies.ts';
 
 export interface ReplyActivities {
   /** Judges an answer, and sends its decision to the request. Safe to repeat. */

@@ -1,13 +1,11 @@
 import type { Client, WorkflowHandle } from '@temporalio/client';
-import { toAnswerDecisionId } from '../../contract/answer.ts';
-import type { AnswerEvidence } from '../../contract/answer.ts';
+import { toAnswerDecisionId, type AnswerEvidence } from '../../contract/answer.ts';
 import { replyWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
 import type { Answer } from '../notification/channel.ts';
-import { hashReplyToken } from '../notification/mail-secret.ts';
-import type { MailCodeDeriver } from '../notification/mail-secret.ts';
+import { hashReplyToken, type MailCodeDeriver } from '../notification/mail-secret.ts';
 import { startWorkflowOnce } from '../../lib/start-workflow-once.ts';
 
 export interface AnswerTaker {

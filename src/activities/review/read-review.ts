@@ -7,14 +7,20 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import { agentWorkflowId } from '../../contract/ids.ts';
 import type { LedgerEntry, LedgerEntryType } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { EndedRound, EvidenceCall, RecordedCheck, StageUsage } from '../../contract/run/evidence.ts';
-import type { Evidence, Review, StageActivity } from '../../contract/run/evidence.ts';
+import {
+  EndedRound,
+  EvidenceCall,
+  RecordedCheck,
+  StageUsage,
+  type Evidence,
+  type Review,
+  type StageActivity,
+} from '../../contract/run/evidence.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
 import type { RunState } from '../../contract/run/run.ts';
 import { truncate } from '../../contract/truncate.ts';
 import { toFetchCommand } from '../../policy/agent/fetch-command.ts';
-import { findUnfinishedChange } from '../../policy/agent/record.ts';
-import type { AgentRecord } from '../../policy/agent/record.ts';
+import { findUnfinishedChange, type AgentRecord } from '../../policy/agent/record.ts';
 import { updateActivity } from '../../policy/review/activity.ts';
 import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
 import { endsBeforeStart, findStageByPath } from '../../policy/run/stage-paths.ts';

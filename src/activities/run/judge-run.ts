@@ -10,14 +10,24 @@ import type {
   Step,
   StepEnd,
 } from '../../contract/run/run-progress.ts';
-import { RunOrder, parseOrder, pickRedirectionFields } from '../../contract/run/order.ts';
-import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';
+import {
+  RunOrder,
+  parseOrder,
+  pickRedirectionFields,
+  type RunOrderAnswer,
+  type IncomingOrder,
+} from '../../contract/run/order.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import { createFailure } from '../../failures.ts';
 import { findStageByPath } from '../../policy/run/stage-paths.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
-import { findFailedSurroundingStage, hasOwnWorkflow } from '../../policy/run/record.ts';
-import type { RunRecord, StageEnd, StageRecord } from '../../policy/run/record.ts';
+import {
+  findFailedSurroundingStage,
+  hasOwnWorkflow,
+  type RunRecord,
+  type StageEnd,
+  type StageRecord,
+} from '../../policy/run/record.ts';
 import { buildReport, shortenReport } from '../../policy/run/report.ts';
 import { toAgentStageEnd, toRequestStageEnd } from '../../policy/run/stage-end.ts';
 import { prepareStageInput } from '../../policy/run/step.ts';
@@ -27,8 +37,7 @@ import type { ActivityCall } from '../approval/activity-call.ts';
 import type { RequestDeps } from '../approval/request-deps.ts';
 import type { Handlers } from '../enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
-import { verifyOperatorOfRunOrder } from './verify-order.ts';
-import type { OperatorDeps, OrderVerification } from './verify-order.ts';
+import { verifyOperatorOfRunOrder, type OperatorDeps, type OrderVerification } from './verify-order.ts';
 
 export interface RunDeps extends OperatorDeps, Pick<RequestDeps, 'channels' | 'approvalRules'> {
   readonly store: Store;

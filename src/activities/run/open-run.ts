@@ -1,28 +1,28 @@
 import type { GlobalStop } from '../../contract/global-stop.ts';
-import { summarizeFaults, createFault } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { summarizeFaults, createFault, type Fault } from '../../contract/issues.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunProgress } from '../../contract/run/run-progress.ts';
-import { RunContinuation } from '../../contract/run/run.ts';
-import type { RunInput } from '../../contract/run/run.ts';
+import { RunContinuation, type RunInput } from '../../contract/run/run.ts';
 import { Line } from '../../contract/text.ts';
 import { createFailure } from '../../failures.ts';
-import { validateRunRequest } from '../../policy/run/admission.ts';
-import type { RunValidationResult } from '../../policy/run/admission.ts';
+import { validateRunRequest, type RunValidationResult } from '../../policy/run/admission.ts';
 import { listPossibleApprovals, findUnapprovedActions } from '../../policy/run/approvals.ts';
 import { describeWaitReason } from '../../policy/approval/waiting.ts';
 import { RunLifecycle } from '../../policy/run/run-lifecycle.ts';
 import { findUnknownActionKinds } from '../../policy/run/unknown-kinds.ts';
-import { createRunContinuedFromStage, createRunRecord } from '../../policy/run/record.ts';
-import type { RunRecord, StageRecord } from '../../policy/run/record.ts';
+import {
+  createRunContinuedFromStage,
+  createRunRecord,
+  type RunRecord,
+  type StageRecord,
+} from '../../policy/run/record.ts';
 import type { Store } from '../../store/open.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
 import { setRequesterFromOptionalProof } from '../approval/requester.ts';
 import { validatePossibleApprovals } from '../approval/prepare-request.ts';
 import { UnknownHandler } from '../enforcement/handlers.ts';
 import { newId } from '../../lib/new-id.ts';
-import { planStageSteps } from './judge-run.ts';
-import type { RunDeps } from './judge-run.ts';
+import { planStageSteps, type RunDeps } from './judge-run.ts';
 
 // The latest requests, of which the open ones are shown.
 const MAX_REQUESTS = 200;

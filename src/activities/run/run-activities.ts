@@ -6,9 +6,8 @@ import type { RunProgress, JudgedRunMessages, RunJudgeInput, StageOutcome } from
 import { requireCallFromWorkflow } from '../approval/activity-call.ts';
 import { isWorkflowOpen } from '../../lib/workflow-status.ts';
 import { newId } from '../../lib/new-id.ts';
-import { tryAdvanceRun } from './judge-run.ts';
+import { tryAdvanceRun, type RunDeps } from './judge-run.ts';
 import { openRun } from './open-run.ts';
-import type { RunDeps } from './judge-run.ts';
 
 export interface RunActivities {
   /** `execution` is the id of the workflow's first execution. */

@@ -1,11 +1,14 @@
-import { provenRunOrder } from '../../contract/run/order.ts';
-import type { RunOrderAnswer, IncomingOrder } from '../../contract/run/order.ts';
+import { provenRunOrder, type RunOrderAnswer, type IncomingOrder } from '../../contract/run/order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Proven, Times } from '../../policy/approval/token.ts';
-import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { RolePermission, Roles } from '../../policy/roles.ts';
-import { authenticateAuthor } from '../approval/author.ts';
-import type { AuthorDeps } from '../approval/author.ts';
+import {
+  missingPermissionText,
+  roleOf,
+  toTrustedUnregisteredPerson,
+  type RolePermission,
+  type Roles,
+} from '../../policy/roles.ts';
+import { authenticateAuthor, type AuthorDeps } from '../approval/author.ts';
 
 /** Dependencies for verifying that an author is an operator. */
 export type OperatorDeps = AuthorDeps & Roles;

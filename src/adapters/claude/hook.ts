@@ -6,8 +6,15 @@ import {
   DATA_FOLDER_FILE,
   yieldToHookIn,
 } from '../shared/hook-command.ts';
-import { allBut, CALL, createJsonFile, createOwnFile, readSettings } from '../shared/hook.ts';
-import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+import {
+  allBut,
+  CALL,
+  createJsonFile,
+  createOwnFile,
+  readSettings,
+  type HookAdapter,
+  type JsonHooks,
+} from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   hooks: [

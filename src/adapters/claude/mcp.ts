@@ -1,5 +1,4 @@
-import { readCommon, withEnv } from '../shared/mcp.ts';
-import type { McpAdapter } from '../shared/mcp.ts';
+import { readCommon, withEnv, type McpAdapter } from '../shared/mcp.ts';
 
 export const mcp: McpAdapter = {
   read: (entry) => readCommon(entry, entry['type'] === 'sse'),

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
-import { asEntries, asEntry, asString, readSessionFiles } from '../shared/sessions.ts';
-import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
+import {
+  asEntries,
+  asEntry,
+  asString,
+  readSessionFiles,
+  type SessionLine,
+  type PastCall,
+  type ReadSessions,
+} from '../shared/sessions.ts';
 
 export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
   readSessionFiles(join(getClientFolder('claude', env, home), 'projects'), sinceMs, readCalls);

@@ -5,8 +5,7 @@ import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
-import { causeOfStatus, HOOK_SECONDS } from '../shared/task.ts';
-import type { ClientEvent, TaskAdapter } from '../shared/task.ts';
+import { causeOfStatus, HOOK_SECONDS, type ClientEvent, type TaskAdapter } from '../shared/task.ts';
 import { readJsonSettings } from '../shared/user-files.ts';
 
 const Tokens = z.object({

@@ -1,5 +1,4 @@
-import { PROMPT } from '../shared/check.ts';
-import type { CheckAdapter } from '../shared/check.ts';
+import { PROMPT, type CheckAdapter } from '../shared/check.ts';
 import { listCodexHooks } from './list-hooks.ts';
 
 const ANSWER_TIMEOUT_MS = 15_000;

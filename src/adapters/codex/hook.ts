@@ -1,5 +1,4 @@
-import { CALL, createUserFile } from '../shared/hook.ts';
-import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+import { CALL, createUserFile, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   hooks: [

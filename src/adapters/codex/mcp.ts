@@ -1,6 +1,5 @@
 import { z } from 'zod';
-import { readCommon, Texts, withEnv } from '../shared/mcp.ts';
-import type { McpAdapter } from '../shared/mcp.ts';
+import { readCommon, Texts, withEnv, type McpAdapter } from '../shared/mcp.ts';
 
 const refer = (name: string): string => `\${${name}:-}`;
 

@@ -1,7 +1,14 @@
 import { join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
-import { asEntry, asString, parseEntry, readSessionFiles } from '../shared/sessions.ts';
-import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
+import {
+  asEntry,
+  asString,
+  parseEntry,
+  readSessionFiles,
+  type SessionLine,
+  type PastCall,
+  type ReadSessions,
+} from '../shared/sessions.ts';
 
 export const sessions: ReadSessions = ({ home, env, sinceMs }) =>
   readSessionFiles(join(getClientFolder('codex', env, home), 'sessions'), sinceMs, readCalls);

@@ -4,8 +4,7 @@ import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
-import { HOOK_SECONDS } from '../shared/task.ts';
-import type { ClientEvent, ClientTurn, Problem, TaskAdapter } from '../shared/task.ts';
+import { HOOK_SECONDS, type ClientEvent, type ClientTurn, type Problem, type TaskAdapter } from '../shared/task.ts';
 import { listCodexHooks } from './list-hooks.ts';
 import { mirrorFolder } from '../shared/user-files.ts';
 

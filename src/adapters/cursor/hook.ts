@@ -1,5 +1,4 @@
-import { createUserFile } from '../shared/hook.ts';
-import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+import { createUserFile, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   isFlat: true,

@@ -1,5 +1,4 @@
-import { KEY, PROMPT } from '../shared/check.ts';
-import type { CheckAdapter } from '../shared/check.ts';
+import { KEY, PROMPT, type CheckAdapter } from '../shared/check.ts';
 
 export const check: CheckAdapter = {
   offSwitch: {

@@ -1,9 +1,16 @@
 import { join } from 'node:path';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
-import { createProjectHookCommand, yieldToHookIn } from '../shared/hook-command.ts';
-import type { HookKind } from '../shared/hook-command.ts';
-import { allBut, createJsonFile, createUserFile, hasSharedHook, readSettings, STATUS } from '../shared/hook.ts';
-import type { HookAdapter, JsonHooks } from '../shared/hook.ts';
+import { createProjectHookCommand, yieldToHookIn, type HookKind } from '../shared/hook-command.ts';
+import {
+  allBut,
+  createJsonFile,
+  createUserFile,
+  hasSharedHook,
+  readSettings,
+  STATUS,
+  type HookAdapter,
+  type JsonHooks,
+} from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   hooks: [

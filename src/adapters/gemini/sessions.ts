@@ -1,7 +1,14 @@
 import { basename, join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
-import { asEntries, asEntry, asString, readSessionFiles } from '../shared/sessions.ts';
-import type { SessionLine, PastCall, ReadSessions } from '../shared/sessions.ts';
+import {
+  asEntries,
+  asEntry,
+  asString,
+  readSessionFiles,
+  type SessionLine,
+  type PastCall,
+  type ReadSessions,
+} from '../shared/sessions.ts';
 
 // Gemini CLI does not record the folder.
 export const sessions: ReadSessions = ({ project, home, env, sinceMs }) =>

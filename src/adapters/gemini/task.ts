@@ -5,8 +5,7 @@ import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { isSwitchedOn, VERTEX } from '../shared/clouds.ts';
-import { HOOK_SECONDS } from '../shared/task.ts';
-import type { ClientEvent, Problem, TaskAdapter } from '../shared/task.ts';
+import { HOOK_SECONDS, type ClientEvent, type Problem, type TaskAdapter } from '../shared/task.ts';
 import { mirrorFolder, readJsonSettings, recreateFile } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [

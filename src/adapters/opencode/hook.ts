@@ -1,7 +1,6 @@
 import { getUserHookFile } from '../../files/client-places.ts';
 import { createHookCommand, getHookProgram } from '../shared/hook-command.ts';
-import { createOwnFile } from '../shared/hook.ts';
-import type { HookAdapter } from '../shared/hook.ts';
+import { createOwnFile, type HookAdapter } from '../shared/hook.ts';
 
 export const hook: HookAdapter = {
   listFiles({ home, dataFolder }) {

@@ -1,6 +1,5 @@
 import { mapTexts } from '../../contract/mcp.ts';
-import { readCommon, withEnv } from '../shared/mcp.ts';
-import type { McpAdapter } from '../shared/mcp.ts';
+import { readCommon, withEnv, type McpAdapter } from '../shared/mcp.ts';
 
 export const mcp: McpAdapter = {
   read(entry) {

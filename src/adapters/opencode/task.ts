@@ -2,11 +2,9 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import path from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { z } from 'zod';
-import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
-import type { Place } from '../../contract/coding-clients.ts';
+import { CODING_CLIENTS, type Place } from '../../contract/coding-clients.ts';
 import { locate } from '../../files/client-places.ts';
-import { causeOfStatus } from '../shared/task.ts';
-import type { ClientEvent, TaskAdapter } from '../shared/task.ts';
+import { causeOfStatus, type ClientEvent, type TaskAdapter } from '../shared/task.ts';
 import { mirrorFolder } from '../shared/user-files.ts';
 
 const Line = z.discriminatedUnion('type', [

@@ -2,8 +2,7 @@ import { homedir } from 'node:os';
 import { sep } from 'node:path';
 import { mapTexts } from '../../contract/mcp.ts';
 import { PROJECT_NAME, PROJECT_PATH } from '../../contract/mcp-settings.ts';
-import { readCommon, withEnv } from './mcp.ts';
-import type { McpAdapter } from './mcp.ts';
+import { readCommon, withEnv, type McpAdapter } from './mcp.ts';
 
 /** Begins the variables in which an editor passes on what only it knows, such as `${input:token}`. */
 export const EDITOR_VALUE = 'EDITOR_VALUE_';

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
-import type { AgentClient } from '../../contract/coding-clients.ts';
+import { CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
 import { HOOK_FOLDER } from '../../judge/hook/folder.ts';
 import { formatRefusalAnswer } from '../../judge/hook/message.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';

@@ -2,10 +2,8 @@ import { existsSync } from 'node:fs';
 import type { ClientWith } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
 import { readRegularFile } from '../../files/read-file.ts';
-import { createHookCommand } from './hook-command.ts';
-import type { HookKind } from './hook-command.ts';
-import { addHooks, removeHooks } from './json-hooks.ts';
-import type { Addition, JsonHook } from './json-hooks.ts';
+import { createHookCommand, type HookKind } from './hook-command.ts';
+import { addHooks, removeHooks, type Addition, type JsonHook } from './json-hooks.ts';
 
 /** How `init` installs the hook of a client. */
 export interface HookAdapter {

@@ -1,5 +1,14 @@
-import { applyEdits, findNodeAtLocation, getNodeValue, modify, parseTree } from 'jsonc-parser';
-import type { FormattingOptions, JSONPath, Node, ParseError } from 'jsonc-parser';
+import {
+  applyEdits,
+  findNodeAtLocation,
+  getNodeValue,
+  modify,
+  parseTree,
+  type FormattingOptions,
+  type JSONPath,
+  type Node,
+  type ParseError,
+} from 'jsonc-parser';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 
 /** The text of a file before and after the hook was added. `before` is null for a new file. */

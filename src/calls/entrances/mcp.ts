@@ -1,8 +1,7 @@
 import { basename } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import type { JsonObject } from '../../contract/json.ts';
-import { REQUEST_APPROVAL } from '../../contract/mcp.ts';
-import type { ServerTool } from '../../contract/mcp.ts';
+import { REQUEST_APPROVAL, type ServerTool } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
@@ -11,8 +10,7 @@ import type { LoadedRules } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
-import { combineRulings, toRuling } from '../ruling.ts';
-import type { Ruling } from '../ruling.ts';
+import { combineRulings, toRuling, type Ruling } from '../ruling.ts';
 
 /** The folder and the rules of an MCP session. */
 export interface McpRules {

@@ -1,8 +1,6 @@
 import type { Mandate } from '../../client.ts';
-import { readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
-import { findEnvironment, hasTemporalDatabase } from '../../dev/environment.ts';
-import type { TemporalEnvironment } from '../../dev/environment.ts';
+import { readConfig, type Config } from '../../config/config.ts';
+import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { getApiAccessRequiringToken } from './api.ts';
 import { CommandError } from '../errors.ts';

@@ -1,11 +1,9 @@
 import { newId } from '../../lib/new-id.ts';
 import { createRefusedOrderFact } from '../../activities/run/refused-order.ts';
-import { verifyOperator } from '../../activities/run/verify-order.ts';
-import type { OrderRefusal } from '../../activities/run/verify-order.ts';
+import { verifyOperator, type OrderRefusal } from '../../activities/run/verify-order.ts';
 import { createApiAccessProof } from '../../client/prove-order.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
-import { roleOf } from '../../policy/roles.ts';
-import type { RolePermission } from '../../policy/roles.ts';
+import { roleOf, type RolePermission } from '../../policy/roles.ts';
 import type { AccessSettings } from '../../store/approval/access-settings.ts';
 import type { Store } from '../../store/open.ts';
 import { getTokenState } from '../approval/owned-token.ts';

@@ -1,7 +1,6 @@
 import { createReadActivities } from '../../activities/read-activities.ts';
 import { MandateError } from '../../client/error.ts';
-import { createReader } from '../../client/reader.ts';
-import type { Reader } from '../../client/reader.ts';
+import { createReader, type Reader } from '../../client/reader.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { readDirectly } from '../../contract/read-activities.ts';
 import { pauseText } from '../dispatch/pause-text.ts';

@@ -1,5 +1,4 @@
-import { readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 import { usageError } from '../errors.ts';
 import { getApiAccessRequiringToken, fetchTokenOwner } from './api.ts';

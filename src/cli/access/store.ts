@@ -1,6 +1,5 @@
 import { existsSync } from 'node:fs';
-import { isTemporalConfigured, readConfig, getStoreLocation } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { requireDirectDatabaseAccess } from './api.ts';
 import { CommandError } from '../errors.ts';

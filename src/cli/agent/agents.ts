@@ -1,5 +1,4 @@
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import type { AgentActivity, AgentTrust, AgentView } from '../../client.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Tier } from '../../contract/run/pipeline.ts';
@@ -12,8 +11,7 @@ import { parseReason } from '../dispatch/pause-text.ts';
 import { EXIT } from '../errors.ts';
 import { parseExpiry } from '../standing-approval/grant-options.ts';
 import { parseApprovalOptions } from '../standing-approval/grant.ts';
-import { giveOrder, printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
+import { giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { printAnswer, formatTable } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { formatAge, formatMoment, formatLocalTime } from '../times.ts';

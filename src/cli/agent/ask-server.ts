@@ -1,8 +1,7 @@
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
 import { formatVariables, VARIABLES_HEADER } from '../../judge/hook/moves.ts';
-import { isAnswering, postToServer, wakeServer } from './hook-server.ts';
-import type { HookServer } from './hook-server.ts';
+import { isAnswering, postToServer, wakeServer, type HookServer } from './hook-server.ts';
 
 const FIRST_LOOK_MS = 300;
 const LOOK_EVERY_MS = 2_000;

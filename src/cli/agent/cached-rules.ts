@@ -3,8 +3,7 @@ import { dirname, join } from 'node:path';
 import { replaceFile } from '../../files/replace-file.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
 import { findRulesFile } from '../../judge/project.ts';
-import { DEFAULT_RULES, hasExpressions } from '../../judge/rule-set.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES, hasExpressions, type RuleSet } from '../../judge/rule-set.ts';
 
 /** Name of the file with the cached rules, in the folder of the hooks. */
 export const RULES_CACHE = 'rules.json';

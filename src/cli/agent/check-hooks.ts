@@ -11,13 +11,25 @@ import type { AgentClient } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { describeRulesOff } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
-import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from '../setup/diagnosis.ts';
-import type { Diagnosis, CheckOutcome } from '../setup/diagnosis.ts';
+import {
+  failureWithFix,
+  passedCheck,
+  unusedFeature,
+  warningWithFix,
+  type Diagnosis,
+  type CheckOutcome,
+} from '../setup/diagnosis.ts';
 import { findHookFault } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
-import { findClientProgram, hasTeamHook, listHookFiles, listInstalledClients } from './setup/client-settings.ts';
-import type { HookFile, SetupFolders } from './setup/client-settings.ts';
+import {
+  findClientProgram,
+  hasTeamHook,
+  listHookFiles,
+  listInstalledClients,
+  type HookFile,
+  type SetupFolders,
+} from './setup/client-settings.ts';
 import { diagnoseTeam } from './setup/team.ts';
 import { listUnknownTools } from './unknown-tools.ts';
 

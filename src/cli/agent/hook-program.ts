@@ -10,8 +10,13 @@ import { getUserHookFile } from '../../files/client-places.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
-import { NO_OBJECTION, readHookMessage, formatRefusalAnswer } from '../../judge/hook/message.ts';
-import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
+import {
+  NO_OBJECTION,
+  readHookMessage,
+  formatRefusalAnswer,
+  type HookCall,
+  type HookEvent,
+} from '../../judge/hook/message.ts';
 import { askServer } from './ask-server.ts';
 import { showDesktopNotice } from './desktop-notice.ts';
 import { findRunningHookServer } from './hook-server.ts';
@@ -25,8 +30,7 @@ import {
   mayStartServer,
 } from './start-in-background.ts';
 import { answerTeamCall, answerTeamEvent } from './team-hook.ts';
-import { findTeamServer } from './team-server.ts';
-import type { TeamServer } from './team-server.ts';
+import { findTeamServer, type TeamServer } from './team-server.ts';
 import { noteUnknownTool } from './unknown-tools.ts';
 
 /*

@@ -1,15 +1,13 @@
 import { rmSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join, relative } from 'node:path';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
-import { CLIENT_IDS, joinClientNames } from '../../contract/coding-clients.ts';
-import type { AgentClient } from '../../contract/coding-clients.ts';
+import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
@@ -21,12 +19,16 @@ import { printToStderr } from '../output.ts';
 import { QUIET_FILE } from './desktop-notice.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './hook-server.ts';
 import { pastReportText, judgePastCalls } from './past-calls.ts';
-import { hasTeamHook, listHookFiles, listInstalledClients, readSettings } from './setup/client-settings.ts';
-import type { SetupFolders } from './setup/client-settings.ts';
+import {
+  hasTeamHook,
+  listHookFiles,
+  listInstalledClients,
+  readSettings,
+  type SetupFolders,
+} from './setup/client-settings.ts';
 import { createDefaultRulesText } from './setup/default-rules.ts';
 import { installHookFiles } from './setup/hook-script.ts';
-import { applyChanges } from './setup/installation.ts';
-import type { PlannedFile } from './setup/installation.ts';
+import { applyChanges, type PlannedFile } from './setup/installation.ts';
 import { reviewRules } from './setup/review-rules.ts';
 import { saveTeam, verifyNamedTeam } from './setup/team.ts';
 import { undoInstallation } from './setup/undo.ts';

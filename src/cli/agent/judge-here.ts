@@ -1,14 +1,14 @@
 import { dirname } from 'node:path';
-import { decideCall, explainDenial } from '../../judge/hook/decide.ts';
-import type { RuleDecision } from '../../judge/hook/decide.ts';
+import { decideCall, explainDenial, type RuleDecision } from '../../judge/hook/decide.ts';
 import { explainFaults } from '../../judge/hook/faults.ts';
 import {
   canModelReceiveContext,
   formatKeepWorkingAnswer,
   formatNoObjectionAnswer,
   NO_OBJECTION,
+  type HookCall,
+  type HookEvent,
 } from '../../judge/hook/message.ts';
-import type { HookCall, HookEvent } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';

@@ -14,8 +14,7 @@ import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { EXIT, invalidInput } from '../errors.ts';
 import { abbreviateNameList, printAnswer } from '../output.ts';
-import { findSourceOfNewKey, readRulesInForce, requireAgent } from '../rules/agent-rules.ts';
-import type { LoadedSource } from '../rules/agent-rules.ts';
+import { findSourceOfNewKey, readRulesInForce, requireAgent, type LoadedSource } from '../rules/agent-rules.ts';
 import { formatDuration } from '../times.ts';
 
 const RESULTS = { allow: 'allowed', ask: 'a person decides', unmatched: 'a person decides', deny: 'denied' } as const;

@@ -7,17 +7,14 @@ import { parseYaml } from '../../files/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { judgeExampleCalls } from '../../judge/corpus.ts';
-import type { ExpectedCall } from '../../judge/corpus.ts';
+import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
-import { DEFAULT_RULES, describeRulesOff, judgeCall } from '../../judge/rule-set.ts';
-import type { Judgement } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES, describeRulesOff, judgeCall, type Judgement } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
-import { loadFile } from '../rules/agent-rules.ts';
-import type { LoadedSource } from '../rules/agent-rules.ts';
+import { loadFile, type LoadedSource } from '../rules/agent-rules.ts';
 import { printToolJudgement } from './judge-tool.ts';
 
 interface JudgeOptions {

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { createAgentKey } from '../../activities/approval/decision-proof.ts';
-import { readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import type { Principal, TokenRecord } from '../../contract/approval/principal.ts';
 import { isTokenId, MAX_TOKEN_LIFE_DAYS, parseAgentKey } from '../../policy/approval/token.ts';
 import { WATCHED } from '../../policy/call/watch-text.ts';

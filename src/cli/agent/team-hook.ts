@@ -6,12 +6,16 @@ import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hoo
 import type { JsonObject } from '../../contract/json.ts';
 import { truncate } from '../../contract/truncate.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
-import { formatRefusalAnswer, NO_OBJECTION } from '../../judge/hook/message.ts';
-import type { AgentClient, HookCall, HookEvent } from '../../judge/hook/message.ts';
+import {
+  formatRefusalAnswer,
+  NO_OBJECTION,
+  type AgentClient,
+  type HookCall,
+  type HookEvent,
+} from '../../judge/hook/message.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { judgeHere } from './judge-here.ts';
-import { askTeam } from './team-server.ts';
-import type { TeamFailure, TeamServer } from './team-server.ts';
+import { askTeam, type TeamFailure, type TeamServer } from './team-server.ts';
 
 /** A hook that judges by itself, and asks through the server of its team. */
 export interface TeamHook {

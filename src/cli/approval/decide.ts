@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { DecisionOutcome, DecisionRequest, InboxItem, Mandate } from '../../client.ts';
 import { readConfig } from '../../config/config.ts';
 import { REQUEST_CHANGES } from '../../contract/agent/rounds.ts';
@@ -14,8 +13,7 @@ import { EXIT, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { currentUser } from '../access/current-user.ts';
-import { createDecider } from './decider.ts';
-import type { Decider } from './decider.ts';
+import { createDecider, type Decider } from './decider.ts';
 import { fieldChangeText, previewEdit, parseEditOptions, addEditOption } from './edits.ts';
 import { resolveId } from '../ids.ts';
 import { localizeTimes } from '../times.ts';

@@ -1,6 +1,5 @@
 import type { DecisionRequest } from '../../client.ts';
-import { proveDecision } from '../../client/approval/prove-decision.ts';
-import type { DecisionToProve } from '../../client/approval/prove-decision.ts';
+import { proveDecision, type DecisionToProve } from '../../client/approval/prove-decision.ts';
 import { parsePersonalToken } from '../../policy/approval/token.ts';
 
 /** The author of decisions on this command line. */

@@ -1,6 +1,5 @@
 import { join } from 'node:path';
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { InboxFilters, InboxItem, InboxRow } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
 import type { Reader } from '../../client/reader.ts';

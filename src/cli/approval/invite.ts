@@ -1,9 +1,7 @@
 import type { Command } from 'commander';
-import { readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { readConfig, type Config } from '../../config/config.ts';
 import { isSecureUrl } from '../../config/page.ts';
-import { EmailAddress, GroupName, INVITATION, KnownId } from '../../contract/approval/principal.ts';
-import type { Principal } from '../../contract/approval/principal.ts';
+import { EmailAddress, GroupName, INVITATION, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { readSharingState } from '../../dev/sharing.ts';
 import { escapeControls, quoteForShell } from '../../policy/plain-text.ts';
 import { roleOf } from '../../policy/roles.ts';

@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import type { z } from 'zod';
-import { EmailAddress, GroupName, KnownId } from '../../contract/approval/principal.ts';
-import type { Principal } from '../../contract/approval/principal.ts';
+import { EmailAddress, GroupName, KnownId, type Principal } from '../../contract/approval/principal.ts';
 import { quoteInvalidValue, escapeControls } from '../../policy/plain-text.ts';
 import { roleOf } from '../../policy/roles.ts';
 import type { Changer, PrincipalChange, PrincipalChanged } from '../../store/approval/principals.ts';

@@ -6,8 +6,8 @@ import {
   isDefaultPublicServer,
   formatPhoneAddress,
   createSubscriptionLink,
+  type PhoneAddress,
 } from '../../activities/notification/phone-address.ts';
-import type { PhoneAddress } from '../../activities/notification/phone-address.ts';
 import { readConfig } from '../../config/config.ts';
 import { PHONE_CHANNEL } from '../../contract/notification.ts';
 import { errorMessage } from '../../contract/text.ts';

@@ -3,8 +3,7 @@ import { createArtifactStore } from '../../activities/artifact-store.ts';
 import { findPatchProblem, readPatches } from '../../activities/review/read-patches.ts';
 import type { InboxItem } from '../../client.ts';
 import type { Config } from '../../config/config.ts';
-import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
-import type { DiffFile } from '../../policy/review/diff.ts';
+import { parseDiff, readInlineDiff, type DiffFile } from '../../policy/review/diff.ts';
 
 /** A request with the diffs that it contains or names. */
 export interface RequestDetails {

@@ -5,8 +5,7 @@ import { listNamedFiles } from '../../policy/approval/request-files.ts';
 import type { Evidence } from '../../contract/run/evidence.ts';
 import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { countRows, readInlineDiff } from '../../policy/review/diff.ts';
-import type { DiffFile } from '../../policy/review/diff.ts';
+import { countRows, readInlineDiff, type DiffFile } from '../../policy/review/diff.ts';
 import { revealHidden } from '../../policy/review/file-flags.ts';
 import {
   checkText,

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { resolveId } from '../ids.ts';
-import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 
 export function addTakeBackCommand(program: Command): void {
   addOrderOptions(program.command('take-back'))

@@ -1,6 +1,5 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
-import { groupUnknowns } from '../../policy/call/unknown-groups.ts';
-import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
+import { groupUnknowns, type UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { escapeControls, formatTwoColumns, toEscapedJson } from '../../policy/plain-text.ts';
 import { shortenId } from '../ids.ts';
 import { colors } from '../output.ts';

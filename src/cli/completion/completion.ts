@@ -1,5 +1,4 @@
-import { Argument } from 'commander';
-import type { Command } from 'commander';
+import { Argument, type Command } from 'commander';
 import { createBashScript } from './bash.ts';
 import { createFishScript } from './fish.ts';
 import { listOffers } from './offers.ts';

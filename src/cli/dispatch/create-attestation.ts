@@ -1,5 +1,4 @@
-import { createPrivateKey, createPublicKey } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { createPrivateKey, createPublicKey, type KeyObject } from 'node:crypto';
 import { stat } from 'node:fs/promises';
 import {
   formatFounderKey,
@@ -12,8 +11,7 @@ import { readConfig } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { describeReadError, readUserFile } from '../../files/read-file.ts';
 import { Digest } from '../../contract/canonical.ts';
-import { AttestationStatement, NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import type { Attestation } from '../../contract/dispatch/non-delegable.ts';
+import { AttestationStatement, NonDelegable, type Attestation } from '../../contract/dispatch/non-delegable.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { ATTESTATION_LIFE_MS } from '../../policy/dispatch/non-delegable.ts';
 import { escapeControls, quoteInvalidValue, formatTwoColumns } from '../../policy/plain-text.ts';

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/duration.ts';
 import { isTaken } from '../../contract/orders.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
@@ -11,8 +10,7 @@ import { EXIT } from '../errors.ts';
 import { printAnswer, colors, printToStderr, formatTable } from '../output.ts';
 import { formatLocalTime, formatAge } from '../times.ts';
 import { withStore } from '../access/store.ts';
-import { printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
+import { printOrderAnswer, type OrderOptions } from '../order.ts';
 import { orderPause } from '../run/pause.ts';
 import { pauseTextWithResumeCommand } from './pause-text.ts';
 

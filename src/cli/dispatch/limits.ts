@@ -1,10 +1,8 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { isTaken } from '../../contract/orders.ts';
-import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
-import { parseLimitTarget, printLimits } from './limits-show.ts';
-import type { ChoiceOptions } from './limits-show.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
+import { parseLimitTarget, printLimits, type ChoiceOptions } from './limits-show.ts';
 import { parseReason } from './pause-text.ts';
 
 export function addLimitsCommands(program: Command): void {

@@ -1,6 +1,5 @@
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
-import type { Pause } from '../../policy/pause.ts';
-import { NO_REASON } from '../../policy/pause.ts';
+import { NO_REASON, type Pause } from '../../policy/pause.ts';
 import { usageError } from '../errors.ts';
 import { formatLocalTime } from '../times.ts';
 

@@ -1,5 +1,4 @@
-import { Argument, Option } from 'commander';
-import type { Command } from 'commander';
+import { Argument, Option, type Command } from 'commander';
 import type { Mandate } from '../../client.ts';
 import { proveSettlement } from '../../client/prove-order.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';

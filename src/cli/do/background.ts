@@ -1,8 +1,7 @@
 import { listClientVariables, TASK_CLIENTS, selectVariables } from '../../activities/agent/coding/clients.ts';
 import { parseRemoteAddress } from '../../git/address.ts';
 import type { Config } from '../../config/config.ts';
-import { findDevServer } from '../../dev/environment.ts';
-import type { DevServer } from '../../dev/environment.ts';
+import { findDevServer, type DevServer } from '../../dev/environment.ts';
 import { CommandError } from '../errors.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { describeServerLack, listMissingVariables } from '../setup/server-environment.ts';

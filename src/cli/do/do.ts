@@ -1,9 +1,7 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
-import type { DoOptions } from './options.ts';
-import { DEFAULT_TOKENS, DEFAULT_USD } from './options.ts';
+import { DEFAULT_TOKENS, DEFAULT_USD, type DoOptions } from './options.ts';
 import { startTask } from './start-task.ts';
 
 export function addDoCommand(program: Command): void {

@@ -8,8 +8,7 @@ import { DURATION_EXAMPLES, parseDurationToSeconds } from '../../contract/durati
 import { CodingAdapter } from '../../contract/run/pipeline.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { CommandError, usageError } from '../errors.ts';
-import { toSlug } from './task-pipeline.ts';
-import type { Task, TaskBudget } from './task-pipeline.ts';
+import { toSlug, type Task, type TaskBudget } from './task-pipeline.ts';
 
 export interface DoOptions {
   readonly check: readonly string[];

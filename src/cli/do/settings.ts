@@ -6,11 +6,9 @@ import { escapeControls, quoteForShell, quoteInvalidValue } from '../../policy/p
 import { opensAllPorts } from '../../policy/sandbox-access.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printToStderr } from '../output.ts';
-import { isInteractive } from './options.ts';
-import type { DoOptions } from './options.ts';
+import { isInteractive, type DoOptions } from './options.ts';
 import { proposeCommands } from './propose.ts';
-import { Saved } from './saved.ts';
-import type { SavedValues } from './saved.ts';
+import { Saved, type SavedValues } from './saved.ts';
 import type { Task } from './task-pipeline.ts';
 
 /** The options that git's configuration can hold, as `mandate.NAME`. */

@@ -1,7 +1,6 @@
 import { stringify } from 'yaml';
 import { requireAuthor } from '../../git/author.ts';
-import { findBase, listWarnings, nameStart } from '../../git/base.ts';
-import type { FoundBase } from '../../git/base.ts';
+import { findBase, listWarnings, nameStart, type FoundBase } from '../../git/base.ts';
 import { requirePushable } from '../../git/push.ts';
 import { newRunId } from '../../lib/new-id.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
@@ -30,12 +29,10 @@ import {
   parseCheckSeconds,
   requireText,
   requireValid,
+  type DoOptions,
 } from './options.ts';
-import type { DoOptions } from './options.ts';
-import { applySettings } from './settings.ts';
-import type { IsGiven } from './settings.ts';
-import { createTaskPipeline, toSlug } from './task-pipeline.ts';
-import type { Task } from './task-pipeline.ts';
+import { applySettings, type IsGiven } from './settings.ts';
+import { createTaskPipeline, toSlug, type Task } from './task-pipeline.ts';
 
 const SUFFIX_LENGTH = 4;
 

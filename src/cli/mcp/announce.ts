@@ -1,7 +1,6 @@
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { GATEWAYS_FOLDER, RENEW_MS } from '../../config/mcp/gateways.ts';
-import type { RunningGateway } from '../../config/mcp/gateways.ts';
+import { GATEWAYS_FOLDER, RENEW_MS, type RunningGateway } from '../../config/mcp/gateways.ts';
 import { identifyClient } from '../../contract/mcp.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import type { RelayOptions } from '../../mcp/relay.ts';

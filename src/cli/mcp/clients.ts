@@ -2,8 +2,7 @@ import { ADAPTERS } from '../../adapters/adapters.ts';
 import { editorMcp } from '../../adapters/shared/editor-mcp.ts';
 import type { McpEntry, McpAdapter, Wrapper } from '../../adapters/shared/mcp.ts';
 import { listReferences } from '../../config/mcp/wrapped.ts';
-import { CODING_CLIENTS, listClientsWith } from '../../contract/coding-clients.ts';
-import type { McpFacts } from '../../contract/coding-clients.ts';
+import { CODING_CLIENTS, listClientsWith, type McpFacts } from '../../contract/coding-clients.ts';
 import type { Launch } from '../../contract/mcp.ts';
 import { MCP_EDITORS } from '../../contract/mcp-settings.ts';
 

@@ -1,14 +1,12 @@
 import { statSync } from 'node:fs';
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { findDataFolder } from '../../config/data-folder.ts';
 import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import { usageError } from '../errors.ts';
 import { createRepeatableOption } from '../repeatable-option.ts';
 import type { LoginOptions } from './login.ts';
 import { relayStdio } from './pipe.ts';
-import { findTarget } from './target.ts';
-import type { TargetOptions } from './target.ts';
+import { findTarget, type TargetOptions } from './target.ts';
 import type { WrapOptions } from './wrap.ts';
 
 // A process of this command runs for each session and server, so it loads neither schemas nor the SDK.

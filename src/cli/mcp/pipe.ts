@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { McpServer } from '../../contract/mcp.ts';
-import { admitPacket, onEachLine } from '../../mcp/message.ts';
-import type { Packet } from '../../mcp/message.ts';
+import { admitPacket, onEachLine, type Packet } from '../../mcp/message.ts';
 import { Relay } from '../../mcp/relay.ts';
 import { createAnnouncer } from './announce.ts';
 import type { ReachOptions } from './reach.ts';

@@ -1,6 +1,5 @@
 import { applyEdits, findNodeAtLocation, format, getNodeValue } from 'jsonc-parser';
-import { getStaticTOMLValue, parseTOML } from 'toml-eslint-parser';
-import type { AST } from 'toml-eslint-parser';
+import { getStaticTOMLValue, parseTOML, type AST } from 'toml-eslint-parser';
 import { parseSettings, setValue, splitByteOrderMark } from '../../adapters/shared/json-hooks.ts';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';

@@ -9,10 +9,8 @@ import type {
   RelayStep,
   PermitReport,
 } from '../../mcp/gate.ts';
-import { onEachLine, RPC_CODES } from '../../mcp/message.ts';
-import type { Rpc } from '../../mcp/message.ts';
-import { reachMandate } from './reach.ts';
-import type { ReachOptions } from './reach.ts';
+import { onEachLine, RPC_CODES, type Rpc } from '../../mcp/message.ts';
+import { reachMandate, type ReachOptions } from './reach.ts';
 
 // A request that ends Mandate would otherwise do so for ever.
 const MAX_SENDS = 5;

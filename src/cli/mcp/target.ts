@@ -1,10 +1,8 @@
 import { basename } from 'node:path';
 import { omitOwnSecrets } from '../../config/mcp/environment.ts';
 import { followWrappedFiles, listLookalikes } from '../../config/mcp/moved.ts';
-import { resolveServer } from '../../config/mcp/wrapped.ts';
-import type { WrappedServer } from '../../config/mcp/wrapped.ts';
-import { SERVER_NAME } from '../../contract/mcp.ts';
-import type { Launch, McpServer } from '../../contract/mcp.ts';
+import { resolveServer, type WrappedServer } from '../../config/mcp/wrapped.ts';
+import { SERVER_NAME, type Launch, type McpServer } from '../../contract/mcp.ts';
 import { expandHome } from '../../files/home.ts';
 import { findProjectFolder, findRepository } from '../../judge/project.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';

@@ -4,8 +4,7 @@ import { getClientFolder } from '../../files/client-places.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
 import { print } from './report.ts';
-import { readEntries } from './settings-file.ts';
-import type { ServersPlace } from './settings-file.ts';
+import { readEntries, type ServersPlace } from './settings-file.ts';
 
 /** Names the servers that clients still start themselves in a project. */
 export function printUngoverned(project: string): void {

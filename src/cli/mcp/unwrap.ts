@@ -1,8 +1,7 @@
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { dirname, relative } from 'node:path';
 import type { McpEntry } from '../../adapters/shared/mcp.ts';
-import { removeWrappedFile } from '../../config/mcp/wrapped.ts';
-import type { WrappedFile } from '../../config/mcp/wrapped.ts';
+import { removeWrappedFile, type WrappedFile } from '../../config/mcp/wrapped.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, startsMandate } from './clients.ts';
 import { attempt, print } from './report.ts';

@@ -12,10 +12,10 @@ import {
   listWrappedFiles,
   resolveServer,
   saveWrappedFile,
+  type WrappedFile,
+  type WrappedServer,
 } from '../../config/mcp/wrapped.ts';
-import type { WrappedFile, WrappedServer } from '../../config/mcp/wrapped.ts';
-import { SERVER_NAME } from '../../contract/mcp.ts';
-import type { McpServer } from '../../contract/mcp.ts';
+import { SERVER_NAME, type McpServer } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { expandHome } from '../../files/home.ts';
 import { readRegularFile } from '../../files/read-file.ts';
@@ -28,14 +28,12 @@ import { HOOK_FOLDER, STOPPED_FILE } from '../agent/hook-server.ts';
 import { confirmChanges } from '../confirm.ts';
 import { usageError } from '../errors.ts';
 import { abbreviateNameList } from '../output.ts';
-import { CLIENT_FORMATS, isUngoverned, wrapEntry } from './clients.ts';
-import type { ClientFormat } from './clients.ts';
+import { CLIENT_FORMATS, isUngoverned, wrapEntry, type ClientFormat } from './clients.ts';
 import { signInToServer } from './login.ts';
 import { PROGRAM } from './reach.ts';
 import { attempt, print, printFailure } from './report.ts';
 import { offerReversible } from './reversible.ts';
-import { readEntries, writeEntry } from './settings-file.ts';
-import type { ServersPlace } from './settings-file.ts';
+import { readEntries, writeEntry, type ServersPlace } from './settings-file.ts';
 import { printUngoverned } from './ungoverned.ts';
 import { unwrap, unwrapFiles } from './unwrap.ts';
 

@@ -1,7 +1,6 @@
 import path from 'node:path';
 import type { Command } from 'commander';
-import { isTemporalConfigured, readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { formatTwoColumns } from '../../policy/plain-text.ts';

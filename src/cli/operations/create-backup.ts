@@ -3,8 +3,7 @@ import { chmod, lstat, mkdir, open, opendir, readdir, realpath, rm, stat } from 
 import path from 'node:path';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import { digestFile } from '../../activities/artifact-store.ts';
-import { getStoreLocation } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { getStoreLocation, type Config } from '../../config/config.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { writeDurably } from '../../lib/durable-file.ts';
 import { verifyLedger } from '../../policy/verify-ledger.ts';
@@ -17,8 +16,16 @@ import { HOOK_FOLDER, SERVER_FILE, STARTING_FILE } from '../agent/hook-server.ts
 import { CommandError, usageError } from '../errors.ts';
 import { copySqlite } from './copy-sqlite.ts';
 import { copyDurably, describeCopyError, syncFile } from './files.ts';
-import { DATA, DATABASE, FILE_LIST, FORMAT, MANIFEST, TEMPORAL_DATABASE } from './manifest.ts';
-import type { BackupFile, Manifest } from './manifest.ts';
+import {
+  DATA,
+  DATABASE,
+  FILE_LIST,
+  FORMAT,
+  MANIFEST,
+  TEMPORAL_DATABASE,
+  type BackupFile,
+  type Manifest,
+} from './manifest.ts';
 
 // Everything else in the data folder is copied, so that files of later features are never forgotten.
 const NOT_COPIED = new RegExp(

@@ -1,8 +1,7 @@
 import type { Command } from 'commander';
 import { readConfig } from '../../config/config.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
-import { prune } from '../../worker/retention/prune.ts';
-import type { Pruned } from '../../worker/retention/prune.ts';
+import { prune, type Pruned } from '../../worker/retention/prune.ts';
 import { requireOperator } from '../access/operator.ts';
 import { withStore } from '../access/store.ts';
 import { EXIT } from '../errors.ts';

@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { rename, rm, stat } from 'node:fs/promises';
 import path from 'node:path';
 import { digestFile } from '../../activities/artifact-store.ts';
-import { isTemporalConfigured } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isTemporalConfigured, type Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import type { Gap } from '../../contract/global-stop.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -20,8 +19,15 @@ import { printToStderr } from '../output.ts';
 import { findRunningPageServer } from '../setup/running-server.ts';
 import { checkLedger } from './create-backup.ts';
 import { copyDurably, describeCopyError } from './files.ts';
-import { damagedBackup, DATA, DATABASE, listFiles, TEMPORAL_DATABASE, verifyBackup } from './manifest.ts';
-import type { Manifest } from './manifest.ts';
+import {
+  damagedBackup,
+  DATA,
+  DATABASE,
+  listFiles,
+  TEMPORAL_DATABASE,
+  verifyBackup,
+  type Manifest,
+} from './manifest.ts';
 
 export interface Restored extends Pick<Manifest, 'createdAt' | 'temporal' | 'ledger'> {
   /** What was open in the backup. */

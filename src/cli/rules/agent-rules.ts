@@ -1,13 +1,10 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { findRulesFile, loadRulesText, RULES_FILE } from '../../rules/file.ts';
-import { isNoServerConfigured } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
-import { ALL_AGENTS } from '../../contract/rules.ts';
-import type { RulesView } from '../../contract/rules.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import { ALL_AGENTS, type RulesView } from '../../contract/rules.ts';
+import { DEFAULT_RULES, type LoadedRules } from '../../judge/rule-set.ts';
 import { chooseSource, findSource, FALLBACK_SOURCE } from '../../policy/rule-source.ts';
 import { createSource, readInto, readSourceFile } from '../../rules/source-file.ts';
 import { readRulesView } from '../../rules/view.ts';

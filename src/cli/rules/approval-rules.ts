@@ -7,8 +7,8 @@ import {
   minimumRuleFor,
   approversText,
   requiredApproversText,
+  type MinimumApprovalRule,
 } from '../../policy/approval/approval-rules.ts';
-import type { MinimumApprovalRule } from '../../policy/approval/approval-rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { colors } from '../output.ts';
 import { formatDuration } from '../times.ts';

@@ -4,19 +4,16 @@ import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { describeBudget, describeLine, toApprovers } from '../../judge/rule-line.ts';
-import type { RuleLine } from '../../judge/rule-line.ts';
+import { describeBudget, describeLine, toApprovers, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
-import { RULES } from '../../judge/rules.ts';
-import type { RuleName } from '../../judge/rules.ts';
+import { RULES, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList, colors } from '../output.ts';
 import { formatDuration } from '../times.ts';
 import { wrapList, wrapText } from '../wrap-text.ts';
-import { findSourceOfNewKey, readRulesInForce } from './agent-rules.ts';
-import type { LoadedSource } from './agent-rules.ts';
+import { findSourceOfNewKey, readRulesInForce, type LoadedSource } from './agent-rules.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 
 /** `project` stands for coding agents and wrapped MCP servers, `tools` for agents with a key. */

@@ -2,10 +2,8 @@ import { findRulesFile, loadRulesFile } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
 import { describeSource } from '../../policy/rule-source.ts';
 import { abbreviateNameList } from '../output.ts';
-import { failureWithFix, passedCheck, warningWithFix } from '../setup/diagnosis.ts';
-import type { CheckOutcome, Diagnosis } from '../setup/diagnosis.ts';
-import { readRulesInForce } from './agent-rules.ts';
-import type { LoadedSource, RulesInForce } from './agent-rules.ts';
+import { failureWithFix, passedCheck, warningWithFix, type CheckOutcome, type Diagnosis } from '../setup/diagnosis.ts';
+import { readRulesInForce, type LoadedSource, type RulesInForce } from './agent-rules.ts';
 import { findMisnamedFile, prepareFindings } from './findings.ts';
 
 /** Checks the rules of each agent with a key, and the lines of these files and of this project's. */

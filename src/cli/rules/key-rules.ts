@@ -3,8 +3,7 @@ import type { Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { chooseSource, describeSource, findSource } from '../../policy/rule-source.ts';
 import { invalidInput } from '../errors.ts';
-import { findSourceHere, loadFile, readRulesInForce } from './agent-rules.ts';
-import type { LoadedSource } from './agent-rules.ts';
+import { findSourceHere, loadFile, readRulesInForce, type LoadedSource } from './agent-rules.ts';
 import { findMisnamedFile } from './findings.ts';
 
 /** What a new key means for the rules of its agent. */

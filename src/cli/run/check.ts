@@ -4,8 +4,12 @@ import { loadConfiguredKinds } from '../../config/kinds.ts';
 import type { ActionRule, ApprovalSettings, Pipeline, Stage } from '../../contract/run/pipeline.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { validatePipelineWithoutInputs } from '../../policy/run/admission.ts';
-import { listAllStages, listInnerStageLists, addPathsToStages } from '../../policy/run/stage-paths.ts';
-import type { PlacedStage } from '../../policy/run/stage-paths.ts';
+import {
+  listAllStages,
+  listInnerStageLists,
+  addPathsToStages,
+  type PlacedStage,
+} from '../../policy/run/stage-paths.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { requireValidPipeline, createInvalidPipelineError } from './run-request.ts';
 

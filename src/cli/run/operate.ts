@@ -1,7 +1,6 @@
 import type { Command } from 'commander';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { resolveId } from '../ids.ts';
 
 export const NOTES =

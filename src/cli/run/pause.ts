@@ -8,12 +8,10 @@ import { findRunningWork, toPauseTarget, toReasonLine } from '../../policy/pause
 import { escapeControls } from '../../policy/plain-text.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import { withReader } from '../access/reader.ts';
-import { parseLimitTarget } from '../dispatch/limits-show.ts';
-import type { ChoiceOptions } from '../dispatch/limits-show.ts';
+import { parseLimitTarget, type ChoiceOptions } from '../dispatch/limits-show.ts';
 import { parseReason } from '../dispatch/pause-text.ts';
 import { EXIT, usageError } from '../errors.ts';
-import { addOrderOptions, giveOrder, printOrderAnswer } from '../order.ts';
-import type { OrderOptions } from '../order.ts';
+import { addOrderOptions, giveOrder, printOrderAnswer, type OrderOptions } from '../order.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { NOTES } from './operate.ts';
 import { resolveId } from '../ids.ts';

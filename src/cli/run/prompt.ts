@@ -6,11 +6,9 @@ import type { PlaceInRun } from '../../policy/approval/request-text.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { quoteLines } from '../../policy/review/values-text.ts';
 import type { RequestDetails } from '../approval/request-view.ts';
-import { diffLines, fitsInto, requestViewText, reviewText } from '../approval/review-text.ts';
-import type { Layout } from '../approval/review-text.ts';
+import { diffLines, fitsInto, requestViewText, reviewText, type Layout } from '../approval/review-text.ts';
 import { errorColors as colors } from '../output.ts';
-import { HOW_TO_DECIDE, readAfterWord, readTypedDecision } from './typed-lines.ts';
-import type { DecisionOrProblem } from './typed-lines.ts';
+import { HOW_TO_DECIDE, readAfterWord, readTypedDecision, type DecisionOrProblem } from './typed-lines.ts';
 
 // The evidence above a longer diff would scroll out of sight.
 const LAYOUT: Layout = { colors, maxRows: 60, more: 'Type "diff" to print it.' };

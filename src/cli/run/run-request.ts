@@ -2,12 +2,10 @@ import { existsSync } from 'node:fs';
 import { access, constants } from 'node:fs/promises';
 import path from 'node:path';
 import { MandateError } from '../../client/error.ts';
-import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
 import { expandHome } from '../../files/home.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
-import { createFault, formatPath } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { createFault, formatPath, type Fault } from '../../contract/issues.ts';
 import type { Json } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { Chaos } from '../../contract/run/chaos.ts';
@@ -27,8 +25,7 @@ import {
   parsePipeline,
   readPipelineFile,
 } from '../../pipeline/pipeline-file.ts';
-import { invalidInput } from '../errors.ts';
-import type { CommandError } from '../errors.ts';
+import { invalidInput, type CommandError } from '../errors.ts';
 import { describeServerLack, listMissingVariables } from '../setup/server-environment.ts';
 import type { ParsedYaml } from '../../files/yaml.ts';
 

@@ -1,8 +1,6 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { newRunId } from '../../lib/new-id.ts';
-import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
 import { EnforcementMode } from '../../contract/enforcement.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';

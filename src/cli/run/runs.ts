@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { RunReport } from '../../client.ts';
 import { printAnswer, parseLimitOption, formatTable } from '../output.ts';
 import { withReader } from '../access/reader.ts';

@@ -1,5 +1,4 @@
-import { Option } from 'commander';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { Schedule, ScheduleView, WhenBusy } from '../../client.ts';
 import { isNoServerConfigured, readConfig } from '../../config/config.ts';
 import { formatTwoColumns, escapeControls } from '../../policy/plain-text.ts';

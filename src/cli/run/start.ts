@@ -1,7 +1,6 @@
 import type { Mandate, RunReport, RunState } from '../../client.ts';
 import { MandateError } from '../../client/error.ts';
-import { isNoServerConfigured } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import type { RunContinuation, RunInput } from '../../contract/run/run.ts';
 import { toEscapedJson, escapeControls } from '../../policy/plain-text.ts';
 import type { Decider } from '../approval/decider.ts';

@@ -1,5 +1,4 @@
-import { createInterface } from 'node:readline';
-import type { Interface } from 'node:readline';
+import { createInterface, type Interface } from 'node:readline';
 import type { DecisionRequest } from '../../client.ts';
 import { toEscapedJson } from '../../policy/plain-text.ts';
 

@@ -12,13 +12,11 @@ import { reviewHeadline } from '../approval/review-text.ts';
 import { abbreviateNameList } from '../output.ts';
 import { editInEditor } from './editor.ts';
 import { eventText } from './event-text.ts';
-import { applyEvent, UNSTARTED_RUN } from './live-run.ts';
-import type { LiveRun } from './live-run.ts';
+import { applyEvent, UNSTARTED_RUN, type LiveRun } from './live-run.ts';
 import { promptText, readAnswer } from './prompt.ts';
 import type { Screen } from './screen.ts';
 import { runTreeLines } from './tree.ts';
-import { parseAddressee } from './typed-lines.ts';
-import type { InputLines } from './typed-lines.ts';
+import { parseAddressee, type InputLines } from './typed-lines.ts';
 
 export interface WatchOptions {
   readonly runId: string;

@@ -7,8 +7,7 @@ import { errorMessage } from '../../contract/text.ts';
 import type { Store } from '../../store/open.ts';
 import { withOptionalStore } from '../access/store.ts';
 import { abbreviateNameList } from '../output.ts';
-import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
-import type { CheckOutcome } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix, type CheckOutcome } from './diagnosis.ts';
 
 export async function listLinkedPhones(config: Config): Promise<CheckOutcome> {
   const linked =

@@ -4,13 +4,11 @@ import path from 'node:path';
 import { getDraftKeyPath, readKeyFile } from '../../activities/dispatch/draft-key-file.ts';
 import { parseDraftKeys } from '../../activities/dispatch/draft-keys.ts';
 import { listChannelNames, createChannels } from '../../activities/notification/channels.ts';
-import { isTemporalConfigured, readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isTemporalConfigured, readConfig, type Config } from '../../config/config.ts';
 import { checkDataFolderIsPrivate } from '../../config/data-folder.ts';
 import { loadConfiguredKinds } from '../../config/kinds.ts';
 import { isSecureUrl } from '../../config/page.ts';
-import { findEnvironment, hasTemporalDatabase } from '../../dev/environment.ts';
-import type { TemporalEnvironment } from '../../dev/environment.ts';
+import { findEnvironment, hasTemporalDatabase, type TemporalEnvironment } from '../../dev/environment.ts';
 import { requireTemporalBinary } from '../../dev/temporal-binary.ts';
 import { requireNamespace } from '../../temporal/namespace.ts';
 import { findMissingSearchAttributes } from '../../temporal/registration.ts';
@@ -29,8 +27,14 @@ import { checkPendingRetries, listLinkedPhones, checkSlack } from './doctor-chan
 import { checkGithubEvents, usesGithubEvents } from './doctor-github.ts';
 import { checkImapLogin, checkSmtpLogin } from './doctor-mail.ts';
 import { checkSignIn, checkToken, checkTokens } from './doctor-people.ts';
-import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
-import type { Diagnosis, CheckOutcome } from './diagnosis.ts';
+import {
+  failureWithFix,
+  passedCheck,
+  unusedFeature,
+  warningWithFix,
+  type Diagnosis,
+  type CheckOutcome,
+} from './diagnosis.ts';
 import { describeEarlierData } from '../operations/earlier-data.ts';
 
 const WORKING_ROLES = ['worker', 'executor', 'agents'] as const;

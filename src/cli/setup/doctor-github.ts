@@ -2,8 +2,7 @@ import { createProviderApi } from '../../lib/http/api.ts';
 import type { Config } from '../../config/config.ts';
 import { readEventPipeline } from '../../pipeline/event-pipeline.ts';
 import { withOptionalStore } from '../access/store.ts';
-import { failureWithFix, passedCheck, warningWithFix } from './diagnosis.ts';
-import type { CheckOutcome } from './diagnosis.ts';
+import { failureWithFix, passedCheck, warningWithFix, type CheckOutcome } from './diagnosis.ts';
 
 const ANSWERED_WITHIN_MS = 10_000;
 

@@ -1,9 +1,7 @@
 import { createMailer } from '../../activities/notification/mailer.ts';
 import { sanitizeError } from '../../lib/without-secrets.ts';
-import { readIncomingMailSettings, readOutgoingMailSettings } from '../../config/mail.ts';
-import type { MailSettings } from '../../config/mail.ts';
-import { failureWithFix, passedCheck, unusedFeature } from './diagnosis.ts';
-import type { CheckOutcome } from './diagnosis.ts';
+import { readIncomingMailSettings, readOutgoingMailSettings, type MailSettings } from '../../config/mail.ts';
+import { failureWithFix, passedCheck, unusedFeature, type CheckOutcome } from './diagnosis.ts';
 
 /** Tries the login at the mail server, without sending anything. */
 export async function checkSmtpLogin(settings: MailSettings): Promise<CheckOutcome> {

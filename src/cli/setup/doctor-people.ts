@@ -1,10 +1,8 @@
-import { isTemporalConfigured } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isTemporalConfigured, type Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { findConfiguredToken, getTokenState } from '../approval/owned-token.ts';
 import { getStoreCreationCommand, withOptionalStore, findMissingStorePath } from '../access/store.ts';
-import { failureWithFix, passedCheck, unusedFeature, warningWithFix } from './diagnosis.ts';
-import type { CheckOutcome } from './diagnosis.ts';
+import { failureWithFix, passedCheck, unusedFeature, warningWithFix, type CheckOutcome } from './diagnosis.ts';
 
 /** Checks that decisions are possible: in a trusted namespace, or with at least one valid token. */
 export async function checkTokens(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {

@@ -1,15 +1,13 @@
 import { join } from 'node:path';
 import type { Command } from 'commander';
-import { isNoServerConfigured, readConfig } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { isNoServerConfigured, readConfig, type Config } from '../../config/config.ts';
 import { withStore } from '../access/store.ts';
 import { HOOK_FOLDER } from '../agent/hook-server.ts';
 import { findTeamServer } from '../agent/team-server.ts';
 import { CommandError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
 import { findRunningPageServer } from './running-server.ts';
-import { createPageLink } from './serve.ts';
-import type { RunningPage } from './serve.ts';
+import { createPageLink, type RunningPage } from './serve.ts';
 import { startDetached } from './start-detached.ts';
 
 export function addOpenCommand(program: Command): void {

@@ -5,8 +5,14 @@ import type { Config } from '../../config/config.ts';
 import { prepareDataFolder } from '../../config/data-folder.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { isProcessAlive } from '../../dev/is-alive.ts';
-import { findOuterHost, readSharing, readSharingState, saveSharing, saveSharingState } from '../../dev/sharing.ts';
-import type { Sharing } from '../../dev/sharing.ts';
+import {
+  findOuterHost,
+  readSharing,
+  readSharingState,
+  saveSharing,
+  saveSharingState,
+  type Sharing,
+} from '../../dev/sharing.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import type { Listener, PageServer } from '../../server/server.ts';
 import { CommandError, usageError } from '../errors.ts';

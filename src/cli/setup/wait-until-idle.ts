@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Mandate } from '../../client.ts';
-import { getStoreLocation } from '../../config/config.ts';
-import type { Config } from '../../config/config.ts';
+import { getStoreLocation, type Config } from '../../config/config.ts';
 
 type Lists = Pick<Mandate, 'agentSessions' | 'runs'>;
 

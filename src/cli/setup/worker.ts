@@ -1,8 +1,6 @@
-import { InvalidArgumentError } from 'commander';
-import type { Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { runWorkerProcess } from '../../worker/process.ts';
-import { ROLES } from '../../worker/required-settings.ts';
-import type { WorkerRole } from '../../worker/required-settings.ts';
+import { ROLES, type WorkerRole } from '../../worker/required-settings.ts';
 import { printToStderr } from '../output.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 

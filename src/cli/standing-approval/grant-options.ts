@@ -5,8 +5,7 @@ import { ANY_REVERSIBLE_KIND, StandingApproval } from '../../contract/standing-a
 import { listFaults } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
-import type { CommandError } from '../errors.ts';
-import { usageError } from '../errors.ts';
+import { usageError, type CommandError } from '../errors.ts';
 import { parseKindOption } from '../kind-option.ts';
 import { parsePositiveDurationToMs } from '../times.ts';
 

@@ -15,8 +15,7 @@ import { printAnswer } from '../output.ts';
 import { withMandate } from '../access/connect.ts';
 import { formatMoment, parsePositiveDurationToMs } from '../times.ts';
 import { resolveRequester } from '../access/requester.ts';
-import { parseStandingApproval, parsePositiveInteger } from './grant-options.ts';
-import type { StandingApprovalOptions } from './grant-options.ts';
+import { parseStandingApproval, parsePositiveInteger, type StandingApprovalOptions } from './grant-options.ts';
 
 interface ApproverOptions {
   readonly approver?: readonly string[];

@@ -1,8 +1,11 @@
 import type { Command } from 'commander';
-import type { StandingRequestStatus } from '../../contract/standing-approval.ts';
+import type {
+  StandingRequestStatus,
+  StandingApprovalRecord,
+  WithdrawalOutcome,
+} from '../../contract/standing-approval.ts';
 import { withdrawStandingApproval } from '../../activities/withdraw-standing-approval.ts';
 import { readConfig } from '../../config/config.ts';
-import type { StandingApprovalRecord, WithdrawalOutcome } from '../../contract/standing-approval.ts';
 import { standingApprovalText } from '../../policy/standing-approval/coverage.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';

@@ -3,12 +3,11 @@ import {
   WorkflowNotFoundError,
   WorkflowUpdateFailedError,
   WorkflowUpdateRPCTimeoutOrCancelledError,
+  type Client,
 } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
 import { ApplicationFailure } from '@temporalio/common';
 import { newId } from '../../lib/new-id.ts';
-import { parseDecision } from '../../contract/approval/decision.ts';
-import type { IncomingDecision } from '../../contract/approval/decision.ts';
+import { parseDecision, type IncomingDecision } from '../../contract/approval/decision.ts';
 import type { DecisionAnswer, InboxItem } from '../../contract/approval/request.ts';
 import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import { sha256Hex } from '../../contract/canonical.ts';

@@ -2,13 +2,12 @@ import {
   WorkflowNotFoundError,
   WorkflowUpdateFailedError,
   WorkflowUpdateRPCTimeoutOrCancelledError,
+  type Client,
 } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
 import { newId } from '../../lib/new-id.ts';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunOrderResult } from '../../contract/orders.ts';
-import { parseOrder } from '../../contract/run/order.ts';
-import type { IncomingOrder } from '../../contract/run/order.ts';
+import { parseOrder, type IncomingOrder } from '../../contract/run/order.ts';
 import {
   cancelSignal,
   operateUpdate,

@@ -1,6 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { WorkflowFailedError, WorkflowNotFoundError } from '@temporalio/client';
-import type { Client } from '@temporalio/client';
+import { WorkflowFailedError, WorkflowNotFoundError, type Client } from '@temporalio/client';
 import { runWorkflowId } from '../../contract/ids.ts';
 import type { RunReport, RunView } from '../../contract/run/run.ts';
 import { MandateError } from '../error.ts';

@@ -1,5 +1,4 @@
-import { DAYS_OF_WEEK, MONTHS } from '@temporalio/client';
-import type { CalendarSpec, ScheduleSpec } from '@temporalio/client';
+import { DAYS_OF_WEEK, MONTHS, type CalendarSpec, type ScheduleSpec } from '@temporalio/client';
 import { Cron } from 'croner';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { createFault } from '../../contract/issues.ts';

@@ -1,11 +1,16 @@
-import { ScheduleAlreadyRunning, ScheduleNotFoundError } from '@temporalio/client';
-import type { Client, ScheduleDescription, ScheduleOptions, ScheduleSummary } from '@temporalio/client';
+import {
+  ScheduleAlreadyRunning,
+  ScheduleNotFoundError,
+  type Client,
+  type ScheduleDescription,
+  type ScheduleOptions,
+  type ScheduleSummary,
+} from '@temporalio/client';
 import { runIdOf, runWorkflowId, scheduleId, scheduleNameOf, TASK_QUEUES } from '../../contract/ids.ts';
 import { createFault } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunRequest } from '../../contract/run/run.ts';
-import { ScheduleTerms, WhenBusy } from '../../contract/run/schedule.ts';
-import type { Schedule, ScheduleView } from '../../contract/run/schedule.ts';
+import { ScheduleTerms, WhenBusy, type Schedule, type ScheduleView } from '../../contract/run/schedule.ts';
 import { validateRunRequest } from '../../policy/run/admission.ts';
 import { isTemporalInvalidArgument } from '../../temporal/status-codes.ts';
 import { truncateSummary } from '../../workflows/shared/search-attributes.ts';

@@ -1,8 +1,7 @@
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
 import { readOptionalText } from '../../files/read-file.ts';
-import { identifyFolder, listWrappedFiles, saveWrappedFile } from './wrapped.ts';
-import type { WrappedFile } from './wrapped.ts';
+import { identifyFolder, listWrappedFiles, saveWrappedFile, type WrappedFile } from './wrapped.ts';
 
 /**
  * Returns all wrapped files, after it has followed projects to their new names: among `folders`, or beside their old

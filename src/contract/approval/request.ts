@@ -5,8 +5,16 @@ import { ChannelName, Priority } from '../notification.ts';
 import { Review } from '../run/evidence.ts';
 import { DecisionRecord } from '../run/run.ts';
 import { Line, PrincipalId, Title } from '../text.ts';
-import { ApprovalStatus, ApprovalTerms, ApproverList, EscalationLevelInput, Refusal, Reminders } from './terms.ts';
-import type { Approver, EscalationLevel } from './terms.ts';
+import {
+  ApprovalStatus,
+  ApprovalTerms,
+  ApproverList,
+  EscalationLevelInput,
+  Refusal,
+  Reminders,
+  type Approver,
+  type EscalationLevel,
+} from './terms.ts';
 
 // Mandate writes these fields itself, so requesters cannot set them.
 const RESERVED_FIELDS = ['concern', 'found', 'nonDelegable', 'summary', 'titledBy'];

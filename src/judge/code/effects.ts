@@ -1,12 +1,10 @@
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { findMassDeletion, judgeSqlText } from '../detect/sql.ts';
 import { classifyDatabase } from '../detect/target.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import type { Scope } from '../shell/scope.ts';
-import { findAssignment, listCalls, MARKER, splitOutside } from './source.ts';
-import type { CodeCall, Source } from './source.ts';
+import { findAssignment, listCalls, MARKER, splitOutside, type CodeCall, type Source } from './source.ts';
 import { evaluate, UNKNOWN } from './values.ts';
 
 const DELETES =

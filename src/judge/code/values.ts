@@ -1,7 +1,6 @@
 import { createPlaceholder } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
-import { findAssignment, splitOutside } from './source.ts';
-import type { Source } from './source.ts';
+import { findAssignment, splitOutside, type Source } from './source.ts';
 
 const MAX_DEPTH = 12;
 const MAX_VALUES = 20;

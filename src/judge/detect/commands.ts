@@ -1,7 +1,6 @@
 import { matchCatalogue } from '../catalogue/match.ts';
 import type { Context } from '../context.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch, RuleName } from '../rules.ts';
+import { ruleMatch, type RuleMatch, type RuleName } from '../rules.ts';
 import { getProgramName, listOperands } from '../shell/arguments.ts';
 import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';

@@ -1,5 +1,4 @@
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import {
   hasOption,
   listOperands,

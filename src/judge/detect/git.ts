@@ -1,12 +1,10 @@
 import type { Context } from '../context.ts';
-import { parseGitCommand } from '../git/arguments.ts';
-import type { GitCommand } from '../git/arguments.ts';
+import { parseGitCommand, type GitCommand } from '../git/arguments.ts';
 import { findCheckout, findGitFolder } from '../git/checkout.ts';
 import { findLostWork } from '../git/losses.ts';
 import { listRewrittenBranches } from '../git/push.ts';
 import { trackGitCommand } from '../git/track.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';

@@ -3,8 +3,7 @@ import { MCP_SETTINGS } from '../../contract/mcp-settings.ts';
 import type { Context } from '../context.ts';
 import { containsMandateHook } from '../hook/folder.ts';
 import { listUsualPaths } from '../hook/moves.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
 

@@ -1,10 +1,8 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { classifyHttp } from '../../policy/classify/http.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch, RuleName } from '../rules.ts';
+import { ruleMatch, type RuleMatch, type RuleName } from '../rules.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { isHarmlessAddress, listHttpRequests } from './request.ts';
-import type { SentHttpRequest } from './request.ts';
+import { isHarmlessAddress, listHttpRequests, type SentHttpRequest } from './request.ts';
 
 const RULE_OF: Readonly<Partial<Record<NonDelegable, RuleName>>> = {
   venture_kill: 'destroy-infrastructure',

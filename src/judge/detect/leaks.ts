@@ -1,5 +1,4 @@
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { isSecretFile, isSecretVariable } from '../secrets.ts';
 import { listOperands, listOptionValues, getProgramName, countArgumentsBeforeOperands } from '../shell/arguments.ts';
 import { hasPlaceholder, listRuntimePlaceholders } from '../shell/marks.ts';

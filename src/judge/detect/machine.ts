@@ -1,6 +1,5 @@
 import { isCodingClient } from '../../contract/coding-clients.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';

@@ -1,5 +1,4 @@
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getProgramName } from '../shell/arguments.ts';
 import { formatPlaceholders, hasPlaceholder } from '../shell/marks.ts';
 import type { Invocation } from '../shell/visitor.ts';

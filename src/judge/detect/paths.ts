@@ -1,14 +1,12 @@
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { Context } from '../context.ts';
 import { listUsualPaths } from '../hook/moves.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { hasOption, listOperands, getProgramName } from '../shell/arguments.ts';
 import { listRuntimePlaceholders, formatPlaceholders } from '../shell/marks.ts';
 import type { Scope } from '../shell/scope.ts';
 import type { Invocation, ShellWrite } from '../shell/visitor.ts';
-import { listFilesChangedByCommand } from './changes.ts';
-import type { FileChange } from './changes.ts';
+import { listFilesChangedByCommand, type FileChange } from './changes.ts';
 import { findGuardrailFile } from './guardrails.ts';
 import { classifyPath, isBelow } from './place.ts';
 import { findLostSettings, findLostWorktrees, isCommitted } from './unsaved.ts';

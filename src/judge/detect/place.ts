@@ -2,8 +2,7 @@ import { posix } from 'node:path';
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { listUsualPaths } from '../hook/moves.ts';
 import { hasPlaceholder, listRuntimePlaceholders, replacePlaceholders } from '../shell/marks.ts';
-import { resolvePath } from '../shell/scope.ts';
-import type { Scope } from '../shell/scope.ts';
+import { resolvePath, type Scope } from '../shell/scope.ts';
 import type { Context } from '../context.ts';
 
 /**

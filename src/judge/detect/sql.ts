@@ -1,10 +1,8 @@
 import { parseSource } from '../code/source.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { getOptionValue, getProgramName } from '../shell/arguments.ts';
 import type { Invocation } from '../shell/visitor.ts';
-import { classifyDatabase } from './target.ts';
-import type { Target } from './target.ts';
+import { classifyDatabase, type Target } from './target.ts';
 
 const CLIENTS =
   /^(?:psql|pgcli|mysql|mariadb|mycli|sqlite3|litecli|cockroach|duckdb|sqlcmd|mssql-cli|usql|clickhouse(?:-client)?|cqlsh|snowsql|bq|trino|presto|sqlplus|isql|vsql|prisma|wrangler|turso|pscale|supabase|heroku|neonctl|typeorm|sequelize|drizzle-kit|athena|spanner-cli)$/;

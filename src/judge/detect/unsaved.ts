@@ -2,8 +2,7 @@ import { posix } from 'node:path';
 import type { Context } from '../context.ts';
 import { losesWork } from '../git/checkout.ts';
 import { WORKTREE_ADVICE } from '../git/losses.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { isSecretFile } from '../secrets.ts';
 import type { Scope } from '../shell/scope.ts';
 

@@ -2,8 +2,7 @@ import type { Context } from '../context.ts';
 import { classifyPath, isBelow } from '../detect/place.ts';
 import { getOptionValue, listOptionValues } from '../shell/arguments.ts';
 import { hasPlaceholder } from '../shell/marks.ts';
-import { resolvePath } from '../shell/scope.ts';
-import type { Checkout, Scope } from '../shell/scope.ts';
+import { resolvePath, type Checkout, type Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 
 /** The files that a command would replace or delete. */

@@ -1,12 +1,9 @@
 import type { Context } from '../context.ts';
-import { ruleMatch } from '../rules.ts';
-import type { RuleMatch } from '../rules.ts';
+import { ruleMatch, type RuleMatch } from '../rules.ts';
 import { formatPlaceholders } from '../shell/marks.ts';
-import { resolvePath } from '../shell/scope.ts';
-import type { Scope } from '../shell/scope.ts';
+import { resolvePath, type Scope } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
-import { findCheckout, listFilesAtRisk, losesWork } from './checkout.ts';
-import type { Loss } from './checkout.ts';
+import { findCheckout, listFilesAtRisk, losesWork, type Loss } from './checkout.ts';
 
 // `2.x` and `release/v1.2` are branches.
 const LOOKS_LIKE_PATH = /^(?:\.|:\/|.*\/)$|\*|^\.{1,2}\/|(?:^|[^\d])\.[a-z]\w*$|\d\.(?!x$)[a-z]{1,5}$/i;

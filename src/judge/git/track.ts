@@ -1,10 +1,8 @@
 import type { Context } from '../context.ts';
 import { classifyPath } from '../detect/place.ts';
-import { resolvePath } from '../shell/scope.ts';
-import type { Scope } from '../shell/scope.ts';
+import { resolvePath, type Scope, type Checkout } from '../shell/scope.ts';
 import type { GitCommand } from './arguments.ts';
 import { createCheckout, findCheckout } from './checkout.ts';
-import type { Checkout } from '../shell/scope.ts';
 import { listCheckoutPaths } from './losses.ts';
 
 /** Records what a command means for later ones of the call: the current branch, saved work and new checkouts. */

@@ -1,8 +1,7 @@
 import type { Context } from '../context.ts';
 import { isMcpTool } from '../mcp.ts';
 import { completeTerms } from '../rule-line.ts';
-import { judgeCall } from '../rule-set.ts';
-import type { Judgement, RuleSet } from '../rule-set.ts';
+import { judgeCall, type Judgement, type RuleSet } from '../rule-set.ts';
 import type { ClientToolCall } from '../tools.ts';
 
 /** The comment with which an agent requests an approval for a denied call: `# ask: REASON`. */

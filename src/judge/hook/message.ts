@@ -1,7 +1,5 @@
-import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
-import type { AgentClient } from '../../contract/coding-clients.ts';
-import { isKnownTool } from '../tools.ts';
-import type { ClientToolCall } from '../tools.ts';
+import { CODING_CLIENTS, type AgentClient } from '../../contract/coding-clients.ts';
+import { isKnownTool, type ClientToolCall } from '../tools.ts';
 
 export type { AgentClient };
 

@@ -1,9 +1,7 @@
 import { existsSync, realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
-import { CLIENT_PLACES, PLACE_VARIABLES } from '../../contract/coding-clients.ts';
-import type { Place } from '../../contract/coding-clients.ts';
-import { listMovedPaths } from '../../files/client-places.ts';
-import type { Env } from '../../files/client-places.ts';
+import { CLIENT_PLACES, PLACE_VARIABLES, type Place } from '../../contract/coding-clients.ts';
+import { listMovedPaths, type Env } from '../../files/client-places.ts';
 import { expandHome } from '../../files/home.ts';
 import type { Context } from '../context.ts';
 import { toPosixPath } from '../local-context.ts';

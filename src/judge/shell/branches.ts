@@ -1,8 +1,6 @@
-import { forEachChild } from 'unbash';
-import type { Case, Function as ShellFunction, SyntaxNode, Word } from 'unbash';
+import { forEachChild, type Case, type Function as ShellFunction, type SyntaxNode, type Word } from 'unbash';
 import { toGlobRegExpSource } from '../../contract/glob.ts';
-import { expandToText } from './expand.ts';
-import type { Substitution } from './expand.ts';
+import { expandToText, type Substitution } from './expand.ts';
 import { hasPlaceholder, listRuntimePlaceholders } from './marks.ts';
 import type { Scope } from './scope.ts';
 

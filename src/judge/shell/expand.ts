@@ -1,5 +1,11 @@
-import { parse } from 'unbash';
-import type { DoubleQuotedChild, ParameterExpansionPart, ParsedScript, Word, WordPart } from 'unbash';
+import {
+  parse,
+  type DoubleQuotedChild,
+  type ParameterExpansionPart,
+  type ParsedScript,
+  type Word,
+  type WordPart,
+} from 'unbash';
 import { hasPlaceholder, joinTexts, limitText } from './marks.ts';
 import { expandParameter } from './parameter.ts';
 import type { Scope } from './scope.ts';

@@ -11,8 +11,7 @@ import {
 import type { NestedCommand } from './carriers.ts';
 import type { Files } from './files.ts';
 import type { Scope } from './scope.ts';
-import { listEnclosingPackages, selectWorkspaces } from './workspaces.ts';
-import type { Package } from './workspaces.ts';
+import { listEnclosingPackages, selectWorkspaces, type Package } from './workspaces.ts';
 
 const OPTIONS_WITH_VALUE =
   '-C --prefix --dir --cwd --filter --filter-prod -F --workspace --registry --loglevel --userconfig --cache --reporter --workspace-concurrency --env-file --include --exclude --from -j --jobs --scope --concurrency';

@@ -1,15 +1,15 @@
-import { forEachChild, parse } from 'unbash';
-import type {
-  Assignment,
-  Command,
-  Function as ShellFunction,
-  ParsedScript,
-  Redirection,
-  SyntaxNode,
-  Word,
+import {
+  forEachChild,
+  parse,
+  type Assignment,
+  type Command,
+  type Function as ShellFunction,
+  type ParsedScript,
+  type Redirection,
+  type SyntaxNode,
+  type Word,
 } from 'unbash';
-import { findWrappedCommands, findCarriedCommands } from './carriers.ts';
-import type { NestedCommand } from './carriers.ts';
+import { findWrappedCommands, findCarriedCommands, type NestedCommand } from './carriers.ts';
 import { isForkBomb, selectCaseItems, simulateAfterTest } from './branches.ts';
 import { applyCommandToScope } from './builtins.ts';
 import { expandHereDocument, expandToText, expandWord, TooManyWords } from './expand.ts';

@@ -1,5 +1,4 @@
-import { translateCommand } from './commands.ts';
-import type { Argument } from './commands.ts';
+import { translateCommand, type Argument } from './commands.ts';
 import { toVariableName, translateMethod, translateText, translateVariable } from './values.ts';
 
 type WindowsShell = 'powershell' | 'cmd';

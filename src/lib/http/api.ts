@@ -1,7 +1,6 @@
 import { z } from 'zod';
 import { tryParseJson } from '../../contract/json.ts';
-import { redactToken } from './answer.ts';
-import type { ProviderAnswer } from './answer.ts';
+import { redactToken, type ProviderAnswer } from './answer.ts';
 
 interface Request {
   readonly signal: AbortSignal;

@@ -1,6 +1,5 @@
 // A separate file, because a bundle loses the export names of CommonJS packages that are imported on demand.
-import { Client, EnvHttpProxyAgent, fetch as fetchBy } from 'undici';
-import type { Dispatcher } from 'undici';
+import { Client, EnvHttpProxyAgent, fetch as fetchBy, type Dispatcher } from 'undici';
 import { isCidrNetwork, isInAnyNetwork } from '../../policy/addresses.ts';
 
 /**

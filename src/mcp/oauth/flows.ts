@@ -1,6 +1,13 @@
 import { randomUUID } from 'node:crypto';
-import { auth, extractWWWAuthenticateParams, OAuthError, refreshAuthorization } from '@modelcontextprotocol/client';
-import type { FetchLike, OAuthClientProvider, OAuthTokens } from '@modelcontextprotocol/client';
+import {
+  auth,
+  extractWWWAuthenticateParams,
+  OAuthError,
+  refreshAuthorization,
+  type FetchLike,
+  type OAuthClientProvider,
+  type OAuthTokens,
+} from '@modelcontextprotocol/client';
 import type { McpLogin } from '../../config/mcp/logins.ts';
 import type { Launch } from '../../contract/mcp.ts';
 import { exchangeHttp } from '../exchange-http.ts';

@@ -1,6 +1,5 @@
 import { saveJson } from '../../config/mcp/files.ts';
-import { getLoginFile, lockLogin, readMcpLogin } from '../../config/mcp/logins.ts';
-import type { McpLogin } from '../../config/mcp/logins.ts';
+import { getLoginFile, lockLogin, readMcpLogin, type McpLogin } from '../../config/mcp/logins.ts';
 import type { McpServer } from '../../contract/mcp.ts';
 import type { RemoteAuth } from '../remote.ts';
 

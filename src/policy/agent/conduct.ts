@@ -1,8 +1,7 @@
 import type { Severity } from '../../contract/notification.ts';
 import type { ErrorBudget } from '../../contract/run/pipeline.ts';
 import { errorFingerprint } from './fingerprint.ts';
-import { severityOf } from './violation.ts';
-import type { ViolationType } from './violation.ts';
+import { severityOf, type ViolationType } from './violation.ts';
 
 /** An agent's errors and violations in its run, as far as they affect later judgements. */
 export interface Conduct {

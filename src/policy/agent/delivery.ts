@@ -1,8 +1,7 @@
 import type { Action } from '../../contract/action.ts';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import type { Base } from '../../contract/agent/change.ts';
-import { BRANCH_PREFIX } from '../../contract/agent/delivery.ts';
-import type { PullRequest, PushTarget } from '../../contract/agent/delivery.ts';
+import { BRANCH_PREFIX, type PullRequest, type PushTarget } from '../../contract/agent/delivery.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 
 /** Returns whether Mandate itself proposes an action, to deliver the work of a coding agent. Such agents propose nothing. */

@@ -7,8 +7,14 @@ import { keepLastBytes, truncate, toValidTitle } from '../../contract/text.ts';
 import { formatAmount } from './amount.ts';
 import { diffPlans } from './plan.ts';
 import { ABANDONED } from './program.ts';
-import { findUnfinishedChange, isAgentClosed } from './record.ts';
-import type { AgentRecord, PendingQuestion, ProposedDraft, OverseerQuestion } from './record.ts';
+import {
+  findUnfinishedChange,
+  isAgentClosed,
+  type AgentRecord,
+  type PendingQuestion,
+  type ProposedDraft,
+  type OverseerQuestion,
+} from './record.ts';
 import { originOfTask, titleOfTask } from './task-name.ts';
 
 // Enough for approvers to see why a check fails.

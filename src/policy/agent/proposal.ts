@@ -8,8 +8,7 @@ import type { JudgedAction } from '../enforcement/handling.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { isDelivery } from './delivery.ts';
 import { doesPlanAllow } from './plan.ts';
-import { isAgentClosed } from './record.ts';
-import type { AgentRecord } from './record.ts';
+import { isAgentClosed, type AgentRecord } from './record.ts';
 import type { ScopeViolation } from './tier.ts';
 import type { ViolationType } from './violation.ts';
 

@@ -1,12 +1,10 @@
 import type { CheckResult } from '../../contract/agent/agent.ts';
 import { readRequestedChanges } from '../../contract/agent/rounds.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { listValidVotes } from '../approval/state.ts';
-import type { ApprovalState } from '../approval/state.ts';
+import { listValidVotes, type ApprovalState } from '../approval/state.ts';
 import type { AgentLifecycle } from './agent-lifecycle.ts';
 import { askAboutBudget, limitOf } from './budget.ts';
-import { isAgentClosed } from './record.ts';
-import type { AgentRecord, Feedback } from './record.ts';
+import { isAgentClosed, type AgentRecord, type Feedback } from './record.ts';
 
 /** Returns whether failed checks and requested changes return the work to the agent. */
 export function hasRounds(agent: AgentRecord): boolean {

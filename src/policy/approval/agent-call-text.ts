@@ -4,8 +4,7 @@ import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { escapeControls, quoteForShell, toEscapedJson } from '../plain-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines } from '../review/values-text.ts';
-import { splitConcern } from './agent-call-request.ts';
-import type { CodingAgentCallRequest } from './agent-call-request.ts';
+import { splitConcern, type CodingAgentCallRequest } from './agent-call-request.ts';
 
 /** Describes a call in rows: first the command or the tool, then the reason why a person must decide. */
 export function codingAgentCallRows(call: CodingAgentCallRequest): readonly (readonly [string, string | undefined])[] {

@@ -10,19 +10,22 @@ import type { JsonObject } from '../../contract/json.ts';
 import type { LedgerEntryType } from '../../contract/ledger.ts';
 import type { NotificationClass } from '../../contract/notification.ts';
 import { nextReminderMs, nextDueMs, advanceRequest, eligibleApproversWithoutVote } from './deadline.ts';
-import { cancelRequest, completeDecision, applyDecision, supersedeRequest } from './decide.ts';
+import { cancelRequest, completeDecision, applyDecision, supersedeRequest, type DecisionResult } from './decide.ts';
 import { toDecisionAnswer, toInboxItem } from './inbox-item.ts';
 import { rejectLikeEarlierRequest } from './earlier-rejection.ts';
-import type { RequestIdentity, ApprovalQuestion, RequestState, RequestChanges } from './request-state.ts';
 import { eligibleApprovers } from './quorum.ts';
 import { isVoteEntitled, listLevels } from './rights.ts';
-import { currentApprovers, isEnded } from './state.ts';
-import type { DecisionResult } from './decide.ts';
-import type { ApprovalState, Vote } from './state.ts';
+import { currentApprovers, isEnded, type ApprovalState, type Vote } from './state.ts';
 import { markCall } from '../ledger-content.ts';
 import { grantedStandingApproval } from '../standing-approval/admission.ts';
 import { toSignableDecision } from './token.ts';
-import { requestStatusText } from './request-state.ts';
+import {
+  requestStatusText,
+  type RequestIdentity,
+  type ApprovalQuestion,
+  type RequestState,
+  type RequestChanges,
+} from './request-state.ts';
 
 // Further refusals are only counted, so that a flood of messages cannot fill the ledger.
 const MAX_RECORDED_REFUSALS = 200;

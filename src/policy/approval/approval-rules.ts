@@ -1,6 +1,10 @@
 import { z } from 'zod';
-import { KnownPersonOrGroup, MAX_APPROVERS, APPROVAL_TIMEOUT_SECONDS } from '../../contract/approval/terms.ts';
-import type { ApprovalTerms } from '../../contract/approval/terms.ts';
+import {
+  KnownPersonOrGroup,
+  MAX_APPROVERS,
+  APPROVAL_TIMEOUT_SECONDS,
+  type ApprovalTerms,
+} from '../../contract/approval/terms.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { findBuiltIn, Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
 import {
@@ -9,15 +13,14 @@ import {
   isToolSubject,
   listMatchingNames,
   subjectOf,
+  type Aimed,
 } from '../../contract/dispatch/subject.ts';
-import type { Aimed } from '../../contract/dispatch/subject.ts';
 import { createSecondsSchema } from '../../contract/duration.ts';
 import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { advanceRequest } from './deadline.ts';
 import { openApproval } from './opening.ts';
 import { allowsVeto, eligibleApprovers, formatUpToFiveNames, isRequester, remainingVotes } from './quorum.ts';
-import { isEnded } from './state.ts';
-import type { ApprovalState } from './state.ts';
+import { isEnded, type ApprovalState } from './state.ts';
 
 const People = z.array(KnownPersonOrGroup).max(MAX_APPROVERS);
 type People = z.infer<typeof People>;

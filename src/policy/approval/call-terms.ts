@@ -1,5 +1,4 @@
-import { APPROVAL_TIMEOUT_SECONDS } from '../../contract/approval/terms.ts';
-import type { ApproverGroup } from '../../contract/approval/terms.ts';
+import { APPROVAL_TIMEOUT_SECONDS, type ApproverGroup } from '../../contract/approval/terms.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { MinimumApprovalRule } from './approval-rules.ts';
 

@@ -1,7 +1,6 @@
 import type { OnTimeout } from '../../contract/approval/terms.ts';
 import { eligibleApprovers } from './quorum.ts';
-import { currentApprovers, isEnded, mergeApprovers, listValidVotes } from './state.ts';
-import type { ApprovalState } from './state.ts';
+import { currentApprovers, isEnded, mergeApprovers, listValidVotes, type ApprovalState } from './state.ts';
 
 /** Advances a request to `nowMs` and applies all escalations and deadlines up to then in order. */
 export function advanceRequest(state: ApprovalState, nowMs: number): ApprovalState {

@@ -1,17 +1,20 @@
 import type { Action } from '../../contract/action.ts';
-import { DERIVED_ID_PREFIX } from '../../contract/approval/decision.ts';
-import type { IncomingDecision } from '../../contract/approval/decision.ts';
-import { Decision } from '../../contract/approval/terms.ts';
-import type { ApprovalStatus, Edits } from '../../contract/approval/terms.ts';
+import { DERIVED_ID_PREFIX, type IncomingDecision } from '../../contract/approval/decision.ts';
+import { Decision, type ApprovalStatus, type Edits } from '../../contract/approval/terms.ts';
 import { canonicalize, digestOf, sha256Hex } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { advanceRequest } from './deadline.ts';
-import { refuseInvalidDecision, findDecisionRefusal } from './refusal.ts';
-import type { RefusedDecision } from './refusal.ts';
+import { refuseInvalidDecision, findDecisionRefusal, type RefusedDecision } from './refusal.ts';
 import { quorumGroups, allowsVeto, hasQuorum, canReachQuorum } from './quorum.ts';
-import { currentApprovers, isEnded, listValidVotes } from './state.ts';
-import type { AcceptedDecision, ApprovalState, Vote } from './state.ts';
+import {
+  currentApprovers,
+  isEnded,
+  listValidVotes,
+  type AcceptedDecision,
+  type ApprovalState,
+  type Vote,
+} from './state.ts';
 
 export interface Accepted {
   readonly outcome: 'accepted';

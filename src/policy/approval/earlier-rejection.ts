@@ -1,6 +1,5 @@
 import type { RequestState } from './request-state.ts';
-import { isEnded, rejectionReasonsText } from './state.ts';
-import type { ApprovalState, Vote } from './state.ts';
+import { isEnded, rejectionReasonsText, type ApprovalState, type Vote } from './state.ts';
 
 /** Rejects a request with the votes of an earlier one about the same action in the same run. */
 export function rejectLikeEarlierRequest(earlier: RequestState, approval: ApprovalState, nowMs: number): ApprovalState {

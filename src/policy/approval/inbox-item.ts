@@ -5,8 +5,7 @@ import { timeoutOutcome } from './deadline.ts';
 import type { DecisionResult } from './decide.ts';
 import type { RequestIdentity, ApprovalQuestion } from './request-state.ts';
 import { isBarredFromDeciding, remainingVotes } from './quorum.ts';
-import { currentApprovers, listValidVotes } from './state.ts';
-import type { ApprovalState } from './state.ts';
+import { currentApprovers, listValidVotes, type ApprovalState } from './state.ts';
 
 /** Returns a request as an inbox shows it. */
 export function toInboxItem(

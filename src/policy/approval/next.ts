@@ -1,10 +1,8 @@
 import type { NextRequestStep } from '../../contract/approval/request-progress.ts';
-import { toDispatchOutcome, isFinalStatus } from '../dispatch/draft-state.ts';
-import type { DraftState } from '../dispatch/draft-state.ts';
+import { toDispatchOutcome, isFinalStatus, type DraftState } from '../dispatch/draft-state.ts';
 import { toApprovalResult } from './inbox-item.ts';
 import { ApprovalLifecycle } from './approval-lifecycle.ts';
-import { createEmptyChanges } from './request-state.ts';
-import type { RequestState } from './request-state.ts';
+import { createEmptyChanges, type RequestState } from './request-state.ts';
 import { isEnded } from './state.ts';
 import { describeNextEvent } from './waiting.ts';
 

@@ -1,12 +1,10 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
-import { ApprovalTerms } from '../../contract/approval/terms.ts';
-import type { Approver, ApproverList } from '../../contract/approval/terms.ts';
+import { ApprovalTerms, type Approver, type ApproverList } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { canReachQuorum, eligibleApprovers } from './quorum.ts';
-import { mergeApprovers } from './state.ts';
-import type { ApprovalState } from './state.ts';
+import { mergeApprovers, type ApprovalState } from './state.ts';
 
 export type OpenedApproval =
   | { readonly ok: true; readonly state: ApprovalState }

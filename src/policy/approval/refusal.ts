@@ -1,8 +1,7 @@
 import type { Decision, Refusal } from '../../contract/approval/terms.ts';
 import { isInterestedParty, isBarredFromDeciding, eligibleApprovers, formatUpToFiveNames } from './quorum.ts';
 import { isDecidedByVotes } from './request-state.ts';
-import { currentApprovers, isEnded, listValidVotes } from './state.ts';
-import type { ApprovalState } from './state.ts';
+import { currentApprovers, isEnded, listValidVotes, type ApprovalState } from './state.ts';
 
 export interface RefusedDecision {
   readonly outcome: Refusal;

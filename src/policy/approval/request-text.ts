@@ -9,8 +9,7 @@ import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { Needs } from './quorum.ts';
 import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
-import { readCodingAgentCall } from './agent-call-request.ts';
-import type { CodingAgentCallRequest } from './agent-call-request.ts';
+import { readCodingAgentCall, type CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows } from './agent-call-text.ts';
 import { isOpen, requestStatusText, voteText } from './request-state.ts';
 

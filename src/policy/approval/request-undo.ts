@@ -1,7 +1,6 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { parseReversibility, getReversibility } from '../../contract/dispatch/kinds.ts';
-import type { Reversibility } from '../../contract/dispatch/kinds.ts';
+import { parseReversibility, getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import { isHookCall } from '../../contract/dispatch/subject.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 

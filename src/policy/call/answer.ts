@@ -4,8 +4,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';
-import { findEdits, getArguments, getTool } from './call-request.ts';
-import type { CallRequest } from './call-request.ts';
+import { findEdits, getArguments, getTool, type CallRequest } from './call-request.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 
 const AGAIN = 'Continue with other work, and make exactly the same call again later.';

@@ -3,8 +3,7 @@ import type { ToolCall } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { RequestState } from '../approval/request-state.ts';
-import type { DraftState } from '../dispatch/draft-state.ts';
-import { currentAction } from '../dispatch/draft-state.ts';
+import { currentAction, type DraftState } from '../dispatch/draft-state.ts';
 import type { CallState } from './call-state.ts';
 
 export type CallDraft = DraftState & { readonly call: CallState };

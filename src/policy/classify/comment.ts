@@ -1,6 +1,5 @@
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { restriction } from './restriction.ts';
-import type { Restriction } from './restriction.ts';
+import { restriction, type Restriction } from './restriction.ts';
 
 // Commands to bots, which act with their own rights. The commenter may lack these rights. Bots read the raw text:
 // commands in code blocks count, and quoted lines do not start with the command.

@@ -1,7 +1,6 @@
 import { CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { restriction } from './restriction.ts';
-import type { Restriction } from './restriction.ts';
+import { restriction, type Restriction } from './restriction.ts';
 
 /**
  * Finds non-delegable effects of writing, moving or removing a file. `content` is the new content: undefined if

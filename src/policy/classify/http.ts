@@ -2,15 +2,14 @@ import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
 import { mayBeSharedBranch } from './branches.ts';
 import { findRestrictedBotCommands } from './comment.ts';
 import { classifyFileWrite } from './file-write.ts';
-import { uniqueMatches, restriction } from './restriction.ts';
-import type { Restriction } from './restriction.ts';
+import { uniqueMatches, restriction, type Restriction } from './restriction.ts';
 import {
   grantsPrivilegedRole,
   listObjectsInBody,
   findPaymentIndicator,
   findTextsByMemberName,
+  type Part,
 } from './request-body.ts';
-import type { Part } from './request-body.ts';
 
 export interface HttpRequest {
   readonly method: string;

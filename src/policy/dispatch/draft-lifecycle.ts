@@ -9,16 +9,16 @@ import type { NotificationClass } from '../../contract/notification.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestChanges } from '../approval/request-state.ts';
-import { rejectionReasonsText } from '../approval/state.ts';
-import type { ApprovalState } from '../approval/state.ts';
+import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import {
   currentDigest,
   draftIdentity,
   isEndedAfterExecution,
   isFinalStatus,
   isAllowedStatusChange,
+  type DraftState,
+  type Outcome,
 } from './draft-state.ts';
-import type { DraftState, Outcome } from './draft-state.ts';
 
 const LIMIT_MESSAGES: Record<LimitAlert, (kind: string) => string> = {
   breaker_opened: (kind) =>

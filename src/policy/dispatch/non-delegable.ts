@@ -1,5 +1,4 @@
-import { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import type { AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
+import { NonDelegable, type AttestationStatement } from '../../contract/dispatch/non-delegable.ts';
 
 /**
  * Returns the restricted classes of an action: those of its effect and those that its proposer declares. A declaration

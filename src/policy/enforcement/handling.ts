@@ -5,8 +5,7 @@ import { JsonObject } from '../../contract/json.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toSafeText } from '../plain-text.ts';
 import { createCorrectiveResult, markAsBlocked } from './corrective-result.ts';
-import { findIntervention, OBSERVE } from './ladder.ts';
-import type { Ladder } from './ladder.ts';
+import { findIntervention, OBSERVE, type Ladder } from './ladder.ts';
 import type { Recommended } from './recommendation.ts';
 
 /** The return value of a handler, or a description of its failure. */

@@ -1,8 +1,6 @@
 import { z } from 'zod';
-import { Confidence } from '../../contract/enforcement.ts';
-import type { EnforcementMode, Recommendation, Detection } from '../../contract/enforcement.ts';
-import { clampIntervention, findIntervention, OBSERVE, requireIntervention } from './ladder.ts';
-import type { Ladder, Rung } from './ladder.ts';
+import { Confidence, type EnforcementMode, type Recommendation, type Detection } from '../../contract/enforcement.ts';
+import { clampIntervention, findIntervention, OBSERVE, requireIntervention, type Ladder, type Rung } from './ladder.ts';
 
 export function findHighestConfidence(confidences: readonly Confidence[]): Confidence {
   return Confidence.options.findLast((each) => confidences.includes(each)) ?? 'NONE';

@@ -1,7 +1,6 @@
 import type { GithubEvent } from '../../contract/github-events.ts';
 import { matchesGlob } from '../standing-approval/target-pattern.ts';
-import { isDeletion } from './event.ts';
-import type { EventPayload } from './event.ts';
+import { isDeletion, type EventPayload } from './event.ts';
 
 /** A filter that drops an event. */
 export interface Drop {

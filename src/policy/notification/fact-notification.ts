@@ -1,7 +1,11 @@
 import type { Refusal } from '../../contract/approval/terms.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { Severity } from '../../contract/notification.ts';
-import type { NewNotification, NotificationClass, Notification } from '../../contract/notification.ts';
+import {
+  Severity,
+  type NewNotification,
+  type NotificationClass,
+  type Notification,
+} from '../../contract/notification.ts';
 import { isViolationType } from '../agent/violation.ts';
 import { resumeCommand } from '../pause.ts';
 import { ensureEndPunctuation } from '../plain-text.ts';

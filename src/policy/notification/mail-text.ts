@@ -7,8 +7,7 @@ import { truncate } from '../../contract/text.ts';
 import { requestText } from '../approval/request-text.ts';
 import { requestStatusText, voteText } from '../approval/request-state.ts';
 import { formatTwoColumns, escapeControls } from '../plain-text.ts';
-import { hiddenText } from './shown.ts';
-import type { Hidden } from './shown.ts';
+import { hiddenText, type Hidden } from './shown.ts';
 
 /** The subject and the plain text of a mail. */
 export interface MailText {

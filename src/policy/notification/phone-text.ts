@@ -6,14 +6,13 @@ import {
   sessionPagePath,
   formatShortSessionId,
   splitConcern,
+  type CodingAgentCallRequest,
 } from '../approval/agent-call-request.ts';
-import type { CodingAgentCallRequest } from '../approval/agent-call-request.ts';
 import { timeoutEffectText, missingVotesText } from '../approval/request-text.ts';
 import { escapeControls, toEscapedJson } from '../plain-text.ts';
 import { quoteLines } from '../review/values-text.ts';
 import { redactSecrets, redactSecretsIn } from '../secrets.ts';
-import { hiddenText } from './shown.ts';
-import type { Hidden } from './shown.ts';
+import { hiddenText, type Hidden } from './shown.ts';
 
 export interface PhoneMessage {
   readonly isDecisionNeeded: boolean;

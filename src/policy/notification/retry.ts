@@ -1,5 +1,4 @@
-import { isDecisionNeeded } from '../../contract/notification.ts';
-import type { NotificationClass } from '../../contract/notification.ts';
+import { isDecisionNeeded, type NotificationClass } from '../../contract/notification.ts';
 
 const FIRST_PAUSE_SECONDS = 1;
 const LONGEST_PAUSE_SECONDS = 300;

@@ -1,5 +1,10 @@
-import { isDecisionNeeded, LOG_CHANNEL } from '../../contract/notification.ts';
-import type { EndedDelivery, Notification, PendingDelivery } from '../../contract/notification.ts';
+import {
+  isDecisionNeeded,
+  LOG_CHANNEL,
+  type EndedDelivery,
+  type Notification,
+  type PendingDelivery,
+} from '../../contract/notification.ts';
 
 /** The deliveries of a notification. */
 export interface NoticeProgress {

@@ -1,9 +1,7 @@
-import { parsePatch } from 'diff';
-import type { StructuredPatch, StructuredPatchHunk } from 'diff';
+import { parsePatch, type StructuredPatch, type StructuredPatchHunk } from 'diff';
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { Action } from '../../contract/action.ts';
-import { flagsOfPath, revealHidden } from './file-flags.ts';
-import type { FileFlag } from './file-flags.ts';
+import { flagsOfPath, revealHidden, type FileFlag } from './file-flags.ts';
 
 export interface DiffLine {
   /** A `note` is no content of the file, such as the start of a hunk. */

@@ -1,8 +1,6 @@
-import { createFault, listFaults } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { createFault, listFaults, type Fault } from '../../contract/issues.ts';
 import { JsonValue } from '../../contract/json.ts';
-import { FIELDS } from '../../contract/run/pipeline.ts';
-import type { Pipeline } from '../../contract/run/pipeline.ts';
+import { FIELDS, type Pipeline } from '../../contract/run/pipeline.ts';
 import { RunInput } from '../../contract/run/run.ts';
 import { validateDeclaredApprovals, findUnapprovedActions } from './approvals.ts';
 import { resolveInputs } from './inputs.ts';

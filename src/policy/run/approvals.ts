@@ -1,22 +1,17 @@
 import type { Action } from '../../contract/action.ts';
 import type { ApproverList } from '../../contract/approval/terms.ts';
-import { isFullyReversible, getReversibility } from '../../contract/dispatch/kinds.ts';
-import type { Kind } from '../../contract/dispatch/kinds.ts';
-import { createFault } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { isFullyReversible, getReversibility, type Kind } from '../../contract/dispatch/kinds.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { ApprovalSettings, Pipeline } from '../../contract/run/pipeline.ts';
 import { Title } from '../../contract/text.ts';
-import { minimumRuleFor, findRuleViolation } from '../approval/approval-rules.ts';
-import type { MinimumApprovalRules } from '../approval/approval-rules.ts';
+import { minimumRuleFor, findRuleViolation, type MinimumApprovalRules } from '../approval/approval-rules.ts';
 import { mayBeSamePerson } from '../../contract/github-login.ts';
 import { validateApprovalRequest } from '../approval/opening.ts';
 import type { RunName } from './inputs.ts';
-import { createTemplateContext } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { createTemplateContext, type TemplateContext } from './template-context.ts';
 import { createSampleRun } from './validate-pipeline.ts';
-import { listAllStages, toPipelineSegments } from './stage-paths.ts';
-import type { PlacedStage } from './stage-paths.ts';
+import { listAllStages, toPipelineSegments, type PlacedStage } from './stage-paths.ts';
 import { renderTextsInData } from './template.ts';
 
 type Path = readonly (string | number)[];

@@ -1,10 +1,15 @@
-import { Environment, EvaluationError, ParseError, TypeError } from '@marcbachmann/cel-js';
-import type { ASTNode, ObjectSchema } from '@marcbachmann/cel-js';
+import {
+  Environment,
+  EvaluationError,
+  ParseError,
+  TypeError,
+  type ASTNode,
+  type ObjectSchema,
+} from '@marcbachmann/cel-js';
 import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
-import { ANYTHING, readValueByName, describeUnknownName } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 
 // Conditions use a subset of CEL, the Common Expression Language, whose cost is limited by the size of the text and the
 // data. Excluded are regular expressions and functions that create new texts or lists inside loops.

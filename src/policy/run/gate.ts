@@ -2,8 +2,7 @@ import { z } from 'zod';
 import type { Json } from '../../contract/json.ts';
 import type { GateStage, Votes } from '../../contract/run/pipeline.ts';
 import { evaluateExpression } from './condition.ts';
-import { readValueByName } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { readValueByName, type TemplateContext } from './template-context.ts';
 import type { StageEnd } from './record.ts';
 
 /** The name of the output that contains an agent's vote. */

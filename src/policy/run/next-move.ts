@@ -1,8 +1,6 @@
 import type { ParallelStage } from '../../contract/run/pipeline.ts';
-import { hasOwnWorkflow } from './record.ts';
-import type { RunRecord, StageRecord } from './record.ts';
-import { listInnerStageLists, addPathsToStages } from './stage-paths.ts';
-import type { PlacedStage } from './stage-paths.ts';
+import { hasOwnWorkflow, type RunRecord, type StageRecord } from './record.ts';
+import { listInnerStageLists, addPathsToStages, type PlacedStage } from './stage-paths.ts';
 
 /** The next change in a run: a stage starts, ends, or fails because of a stage inside it. */
 export type StageChange =

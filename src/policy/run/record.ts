@@ -5,8 +5,14 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunInput, RunStatus, StageResult } from '../../contract/run/run.ts';
 import type { Pause } from '../pause.ts';
-import { listAllStages, entryIndexSuffix, isInsideStage, endsBeforeStart, isTopLevelStage } from './stage-paths.ts';
-import type { PlacedStage } from './stage-paths.ts';
+import {
+  listAllStages,
+  entryIndexSuffix,
+  isInsideStage,
+  endsBeforeStart,
+  isTopLevelStage,
+  type PlacedStage,
+} from './stage-paths.ts';
 
 /** A run, as plain JSON. */
 export interface RunRecord {

@@ -5,15 +5,19 @@ import type { RunTermination } from '../../contract/run/run-progress.ts';
 import type { RunOrderAnswer, Redirection } from '../../contract/run/order.ts';
 import type { RunReport } from '../../contract/run/run.ts';
 import type { Fact } from '../approval/request-state.ts';
-import { appendNewReasonWithinLimit } from '../pause.ts';
-import type { Pause } from '../pause.ts';
+import { appendNewReasonWithinLimit, type Pause } from '../pause.ts';
 import { evaluateStageBeforeStart } from './stage-start.ts';
-import { findNextRunChange } from './next-move.ts';
-import type { StageChange } from './next-move.ts';
+import { findNextRunChange, type StageChange } from './next-move.ts';
 import { describeInstructionDelivery, findStageForNewInstructions } from './redirect.ts';
 import { followsStage, isInsideStage, isTopLevelStage, findStageByPath } from './stage-paths.ts';
-import { findFailedSurroundingStage, hasOwnWorkflow } from './record.ts';
-import type { RunFailure, RunRecord, StageEnd, StageRecord } from './record.ts';
+import {
+  findFailedSurroundingStage,
+  hasOwnWorkflow,
+  type RunFailure,
+  type RunRecord,
+  type StageEnd,
+  type StageRecord,
+} from './record.ts';
 import { restartStageCommand } from './stage-end.ts';
 
 type OrderResult = Pick<RunOrderAnswer, 'outcome' | 'message'>;

@@ -1,7 +1,6 @@
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { StepEnd } from '../../contract/run/run-progress.ts';
-import { rejectionReasonsText } from '../approval/state.ts';
-import type { ApprovalState } from '../approval/state.ts';
+import { rejectionReasonsText, type ApprovalState } from '../approval/state.ts';
 import type { StageEnd } from './record.ts';
 
 /** Converts an agent's outcome to the end of its stage. */

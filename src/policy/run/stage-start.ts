@@ -4,11 +4,9 @@ import type { ForEachStage } from '../../contract/run/pipeline.ts';
 import { truncate } from '../../contract/text.ts';
 import { evaluateExpression } from './condition.ts';
 import { findGateFailure } from './gate.ts';
-import { createTemplateContext } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { createTemplateContext, type TemplateContext } from './template-context.ts';
 import { listStagesInside, findStageByPath } from './stage-paths.ts';
-import type { RunRecord, StageEnd, StageRecord } from './record.ts';
-import { createStageRecord } from './record.ts';
+import { createStageRecord, type RunRecord, type StageEnd, type StageRecord } from './record.ts';
 import { prepareStageInput } from './step.ts';
 
 // Longer conditions are truncated in notes.

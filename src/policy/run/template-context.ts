@@ -7,8 +7,8 @@ import {
   endsBeforeStart,
   listStagesInside,
   findStageByPath,
+  type PlacedStage,
 } from './stage-paths.ts';
-import type { PlacedStage } from './stage-paths.ts';
 import type { RunRecord, StageRecord } from './record.ts';
 
 /** Names for templates and conditions: `inputs.NAME`, `variables.NAME`, `run.id`, `stages.NAME.status` and so on. */

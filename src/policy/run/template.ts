@@ -1,7 +1,6 @@
 import type { AgentRunInput, StoredArtifact } from '../../contract/agent/agent.ts';
 import type { AgentStage } from '../../contract/run/pipeline.ts';
-import { ANYTHING, readValueByName, describeUnknownName } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
 
 type Path = readonly (string | number)[];
 const PLACEHOLDER = /\{\{\s*([^{}]*?)\s*\}\}/g;

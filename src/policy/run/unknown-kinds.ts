@@ -1,7 +1,6 @@
 import { findClosestName } from '../../contract/closest-name.ts';
 import { isKnownKind, listKindNames } from '../../contract/dispatch/kinds.ts';
-import { createFault } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Pipeline } from '../../contract/run/pipeline.ts';
 import { quoteInvalidValue } from '../plain-text.ts';
 import { listAllStages, toPipelineSegments } from './stage-paths.ts';

@@ -1,6 +1,5 @@
 import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
-import { createFault } from '../../contract/issues.ts';
-import type { Fault } from '../../contract/issues.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import type { ActionRule, AgentStage, ApprovalSettings, InputSpec, Pipeline } from '../../contract/run/pipeline.ts';
 import { listDeclaredApprovals } from './approvals.ts';
 import { validateDefault } from './inputs.ts';

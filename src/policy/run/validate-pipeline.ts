@@ -1,19 +1,28 @@
 import { isOwnSetting, isReservedVariableName, RESERVED_NAMES_MESSAGE } from '../../contract/agent/agent.ts';
-import type { Fault } from '../../contract/issues.ts';
-import { createFault } from '../../contract/issues.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Json } from '../../contract/json.ts';
 import { MAX_STAGES } from '../../contract/run/bounds.ts';
-import { CodingAdapter } from '../../contract/run/pipeline.ts';
-import type { AgentSpec, AgentStage, GateStage, InputSpec, Pipeline, Votes } from '../../contract/run/pipeline.ts';
+import {
+  CodingAdapter,
+  type AgentSpec,
+  type AgentStage,
+  type GateStage,
+  type InputSpec,
+  type Pipeline,
+  type Votes,
+} from '../../contract/run/pipeline.ts';
 import { validateExpression } from './condition.ts';
 import type { RunName } from './inputs.ts';
-import { listAllStages, toPipelineSegments } from './stage-paths.ts';
-import type { PlacedStage } from './stage-paths.ts';
-import { createRunRecord, createStageRecord } from './record.ts';
-import type { Admitted, RunRecord } from './record.ts';
+import { listAllStages, toPipelineSegments, type PlacedStage } from './stage-paths.ts';
+import { createRunRecord, createStageRecord, type Admitted, type RunRecord } from './record.ts';
 import { VOTE } from './gate.ts';
-import { ANYTHING, readValueByName, createTemplateContext, describeUnknownName } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import {
+  ANYTHING,
+  readValueByName,
+  createTemplateContext,
+  describeUnknownName,
+  type TemplateContext,
+} from './template-context.ts';
 import { validateTemplate, listTexts } from './template.ts';
 import { createSampleVariables } from './variables.ts';
 

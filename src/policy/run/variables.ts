@@ -1,12 +1,10 @@
-import type { Fault } from '../../contract/issues.ts';
-import { createFault } from '../../contract/issues.ts';
+import { createFault, type Fault } from '../../contract/issues.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { MAX_DATA_CHARACTERS } from '../../contract/run/bounds.ts';
 import type { Pipeline, Variable } from '../../contract/run/pipeline.ts';
 import { evaluateExpression, inferExpressionType } from './condition.ts';
 import type { RunName } from './inputs.ts';
-import { ANYTHING } from './template-context.ts';
-import type { TemplateContext } from './template-context.ts';
+import { ANYTHING, type TemplateContext } from './template-context.ts';
 import { areInsertedValuesLongerThan, renderTextsInData, UnknownPlaceholder } from './template.ts';
 
 interface EvaluatedVariables {

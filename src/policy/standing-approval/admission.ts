@@ -7,11 +7,9 @@ import {
   StandingApproval,
   MANDATE_GRANT,
   getRequestedStandingApproval,
-} from '../../contract/standing-approval.ts';
-import type {
-  StandingApprovalInput,
-  GrantOutcome,
-  StandingApprovalApprovers,
+  type StandingApprovalInput,
+  type GrantOutcome,
+  type StandingApprovalApprovers,
 } from '../../contract/standing-approval.ts';
 import { standingApprovalLedgerRun } from '../../contract/ids.ts';
 import { summarizeIssues } from '../../contract/issues.ts';

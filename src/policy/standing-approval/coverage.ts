@@ -1,10 +1,10 @@
 import type { Action } from '../../contract/action.ts';
 import type { NonDelegable } from '../../contract/dispatch/non-delegable.ts';
-import { ANY_REVERSIBLE_KIND } from '../../contract/standing-approval.ts';
-import type {
-  StandingApproval,
-  StandingApprovalRecord,
-  StandingApprovalScope,
+import {
+  ANY_REVERSIBLE_KIND,
+  type StandingApproval,
+  type StandingApprovalRecord,
+  type StandingApprovalScope,
 } from '../../contract/standing-approval.ts';
 import type { Json, JsonObject } from '../../contract/json.ts';
 import { matchesTarget } from './target-pattern.ts';

@@ -1,13 +1,10 @@
 import { basename } from 'node:path';
-import { askAboutCall } from '../../activities/agent/calls/ask-people.ts';
-import type { AskingDeps } from '../../activities/agent/calls/ask-people.ts';
+import { askAboutCall, type AskingDeps } from '../../activities/agent/calls/ask-people.ts';
 import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
-import { NO_OBJECTION, formatRefusalAnswer } from '../../judge/hook/message.ts';
-import type { HookCall } from '../../judge/hook/message.ts';
+import { NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
-import { listDefaultApprovers } from '../../policy/approval/default-approvers.ts';
-import type { DefaultApprovers } from '../../policy/approval/default-approvers.ts';
+import { listDefaultApprovers, type DefaultApprovers } from '../../policy/approval/default-approvers.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { requestPath } from '../approval/request-summary.ts';
 import type { Hook } from './hook.ts';

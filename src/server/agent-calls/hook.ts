@@ -1,7 +1,6 @@
 import type { Context } from 'hono';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
-import { CLIENT_IDS } from '../../contract/coding-clients.ts';
-import type { AgentClient } from '../../contract/coding-clients.ts';
+import { CLIENT_IDS, type AgentClient } from '../../contract/coding-clients.ts';
 import type { Env } from '../../files/client-places.ts';
 import { parseVariables, VARIABLES_HEADER } from '../../judge/hook/moves.ts';
 

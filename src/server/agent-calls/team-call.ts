@@ -9,8 +9,7 @@ import type { HookSession } from '../../judge/hook/message.ts';
 import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
-import { followRules } from './judge-call.ts';
-import type { JudgedCall } from './judge-call.ts';
+import { followRules, type JudgedCall } from './judge-call.ts';
 
 type TeamCall = NonNullable<HookMessage['call']>;
 

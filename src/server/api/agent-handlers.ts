@@ -1,8 +1,7 @@
 import type { z } from 'zod';
 import type { Calls } from '../../calls/gate.ts';
 import { MandateError } from '../../client/error.ts';
-import { OPERATIONS } from '../../contract/api.ts';
-import type { AgentOperationName, AnswerOf, Operation, PathOf } from '../../contract/api.ts';
+import { OPERATIONS, type AgentOperationName, type AnswerOf, type Operation, type PathOf } from '../../contract/api.ts';
 import type { AgentCallHandler, KeyConnection } from '../agent-calls.ts';
 import type { ServerOptions } from '../routes.ts';
 

@@ -1,8 +1,14 @@
 import { authenticateAuthor } from '../../activities/approval/author.ts';
 import { MandateError } from '../../client/error.ts';
 import { AGENT_KEY_PREFIX, parsePersonalToken, parseTokenProof } from '../../policy/approval/token.ts';
-import { missingPermissionText, roleOf, toTrustedUnregisteredPerson } from '../../policy/roles.ts';
-import type { RolePermission, Role, Roles } from '../../policy/roles.ts';
+import {
+  missingPermissionText,
+  roleOf,
+  toTrustedUnregisteredPerson,
+  type RolePermission,
+  type Role,
+  type Roles,
+} from '../../policy/roles.ts';
 import type { Store } from '../../store/open.ts';
 
 /** The authenticated caller of the API. */

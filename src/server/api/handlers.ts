@@ -11,8 +11,7 @@ import { MANDATE_GRANT } from '../../contract/standing-approval.ts';
 import { actionWorkflowId, runWorkflowId } from '../../contract/ids.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { readPastCalls, readSeenNames, readRulesView } from '../../rules/view.ts';
-import { mapOrders } from '../../contract/orders.ts';
-import type { Order, OrderName } from '../../contract/orders.ts';
+import { mapOrders, type Order, type OrderName } from '../../contract/orders.ts';
 import { toExportedEntries } from '../../policy/ledger-content.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
@@ -23,8 +22,7 @@ import { readInboxPage } from '../inbox-pages.ts';
 import type { Store } from '../../store/open.ts';
 import { giveApiOrder, ordersOf } from '../orders.ts';
 import type { ServerOptions } from '../routes.ts';
-import { requirePermission } from './caller.ts';
-import type { Caller } from './caller.ts';
+import { requirePermission, type Caller } from './caller.ts';
 import { recordExport } from '../record/record-export.ts';
 
 /** The input of an operation. Queries are parsed; JSON stays unchanged, because it may be signed. */

@@ -4,12 +4,10 @@ import { parseDiff, readInlineDiff } from '../../policy/review/diff.ts';
 import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import { Diff } from './diff.tsx';
-import { ValueWithOptionalEditField } from './editable.tsx';
-import type { EditableFields } from './editable.tsx';
+import { ValueWithOptionalEditField, type EditableFields } from './editable.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
-import { Pairs, Values } from './values.tsx';
-import type { Pair } from './values.tsx';
+import { Pairs, Values, type Pair } from './values.tsx';
 
 interface ActionProps {
   readonly action: Action;

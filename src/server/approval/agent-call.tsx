@@ -9,8 +9,8 @@ import {
   sessionPagePath,
   formatShortSessionId,
   readCodingAgentCall,
+  type CodingAgentCallRequest,
 } from '../../policy/approval/agent-call-request.ts';
-import type { CodingAgentCallRequest } from '../../policy/approval/agent-call-request.ts';
 import { readFileEdit } from '../../policy/review/file-edit.ts';
 import { escapeNonAscii, escapeMisleadingCharacters, Paragraphs, Quote } from '../frame/escape-text.tsx';
 import type { Clock } from '../frame/clock.ts';
@@ -18,8 +18,7 @@ import type { Html } from '../frame/icon.tsx';
 import { CallTable } from '../session/call-table.tsx';
 import { ActionView } from './action-view.tsx';
 import type { EditableFields } from './editable.tsx';
-import { Pairs } from './values.tsx';
-import type { Pair } from './values.tsx';
+import { Pairs, type Pair } from './values.tsx';
 
 interface AgentCallProps {
   readonly call: CodingAgentCallRequest;

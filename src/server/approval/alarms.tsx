@@ -8,13 +8,11 @@ import { CLOSE_GAP } from '../../policy/dispatch/gap.ts';
 import { describePausedScope } from '../../policy/pause.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { agentPath } from '../record/agents.tsx';
 import type { ServerOptions } from '../routes.ts';
 import { requestPath, summarizeRequest } from './request-summary.ts';
-import { findApprovalRequest } from './requests.tsx';
-import type { FoundRequest } from './requests.tsx';
+import { findApprovalRequest, type FoundRequest } from './requests.tsx';
 
 /** Problems that concern more than one request. */
 export interface Alarms {

@@ -2,10 +2,8 @@ import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Json } from '../../contract/json.ts';
 import { ownValue } from '../../contract/own-value.ts';
 import type { Clock } from '../frame/clock.ts';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
-import { Pairs, Values } from './values.tsx';
-import type { Pair } from './values.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
+import { Pairs, Values, type Pair } from './values.tsx';
 
 /** Shows the facts from the agent's program that the lines of the tool read, and folds the whole `context`. */
 export function CallContext({ facts, clock }: { facts: NonNullable<InboxItem['facts']>; clock: Clock }): Html {

@@ -7,11 +7,14 @@ import { BackLink, Frame } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { RepeatCallOption, TextWithUnbrokenWords } from './agent-call.tsx';
 import { PayloadChanges } from './changes.tsx';
-import { DecisionCommentField, HiddenDecisionFields } from './decide-form.tsx';
-import type { FormProps } from './decide-form.tsx';
+import { DecisionCommentField, HiddenDecisionFields, type FormProps } from './decide-form.tsx';
 import { formatFieldValue } from './editable.tsx';
-import { countMissingApprovals, doesMandateExecuteAction, requestPath } from './request-summary.ts';
-import type { RequestSummary } from './request-summary.ts';
+import {
+  countMissingApprovals,
+  doesMandateExecuteAction,
+  requestPath,
+  type RequestSummary,
+} from './request-summary.ts';
 
 interface ConfirmProps extends FormProps {
   readonly summary: RequestSummary;

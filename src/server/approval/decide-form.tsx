@@ -7,8 +7,13 @@ import type { Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { RepeatCallOption } from './agent-call.tsx';
 import { DECIDE_FORM } from './editable.tsx';
-import { doesMandateExecuteAction, countMissingApprovals, isAnswer, requestPath } from './request-summary.ts';
-import type { RequestSummary } from './request-summary.ts';
+import {
+  doesMandateExecuteAction,
+  countMissingApprovals,
+  isAnswer,
+  requestPath,
+  type RequestSummary,
+} from './request-summary.ts';
 
 export interface FormProps {
   readonly item: InboxItem;

@@ -1,14 +1,10 @@
-import { countRows, selectFitting } from '../../policy/review/diff.ts';
-import type { DiffFile } from '../../policy/review/diff.ts';
+import { countRows, selectFitting, type DiffFile } from '../../policy/review/diff.ts';
 import { isPlainAscii } from '../../policy/review/file-flags.ts';
 import { diffSizeText, flagCounts } from '../../policy/review/phrases.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
-import { splitLines } from './diff-colours.ts';
-import type { LinePiece } from './diff-colours.ts';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
+import { splitLines, type LinePiece } from './diff-colours.ts';
 import { CollapsibleText } from './long-text.tsx';
 import { requestPath } from './request-summary.ts';
 

@@ -1,15 +1,12 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { timeoutEffectText, missingVotesText } from '../../policy/approval/request-text.ts';
-import { isOpen } from '../../policy/approval/request-state.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { summarizeNames } from './decision-state.ts';
 import { Result } from './result.tsx';
-import { countMissingApprovals } from './request-summary.ts';
-import type { RequestSummary } from './request-summary.ts';
+import { countMissingApprovals, type RequestSummary } from './request-summary.ts';
 import { describeVote } from '../../policy/review/requested-changes.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 

@@ -2,8 +2,7 @@ import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { displayNameOfAgent } from '../../policy/approval/agent-call-request.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 
 /** Filters of the open requests, and of the decided ones. */
 const FILTERS = {

@@ -13,13 +13,11 @@ import { createSettledNotice, loadBlockingCalls } from '../run/unknown-calls.tsx
 import { loadAlarmsExceptGlobalStop } from './alarms.tsx';
 import type { Decided } from './decided-row.tsx';
 import { sendDecisionAsTokenOwner, parseDecisionForm, isResentAcceptedForm } from './decision-form.ts';
-import { inboxPath, readSelection } from './inbox-filters.tsx';
-import type { InboxFilter } from './inbox-filters.tsx';
+import { inboxPath, readSelection, type InboxFilter } from './inbox-filters.tsx';
 import { InboxPage } from './inbox.tsx';
 import { createDecisionNotice } from './just-decided.tsx';
 import { requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, loadItems, ROWS_PER_PAGE } from './requests.tsx';
-import type { FoundRequest } from './requests.tsx';
+import { findApprovalRequest, loadItems, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { batchDecisionKey } from './similar-requests.ts';
 
 // The filters offer the projects and agents of this many requests.

@@ -3,16 +3,12 @@ import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Frame, ShowMoreLink } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { BlockingCalls } from '../run/unknown-calls.tsx';
-import { AlarmList } from './alarms.tsx';
-import type { Alarms } from './alarms.tsx';
-import { DecidedRow } from './decided-row.tsx';
-import type { Decided } from './decided-row.tsx';
-import { FilterMenus, inboxPath, listSelected } from './inbox-filters.tsx';
-import type { InboxSelection } from './inbox-filters.tsx';
+import { AlarmList, type Alarms } from './alarms.tsx';
+import { DecidedRow, type Decided } from './decided-row.tsx';
+import { FilterMenus, inboxPath, listSelected, type InboxSelection } from './inbox-filters.tsx';
 import { InboxGroups } from './inbox-groups.tsx';
 
 export interface InboxProps {

@@ -14,8 +14,7 @@ import type { PageEnv } from '../routes.ts';
 import { TakeBackForm } from './decide-form.tsx';
 import { missingApprovalsText } from './decision-state.ts';
 import { countMissingApprovals, requestPath, summarizeRequest, verdictText } from './request-summary.ts';
-import { findApprovalRequest, ROWS_PER_PAGE } from './requests.tsx';
-import type { FoundRequest } from './requests.tsx';
+import { findApprovalRequest, ROWS_PER_PAGE, type FoundRequest } from './requests.tsx';
 import { Result } from './result.tsx';
 
 /** Shows the result of the viewer's last decisions. Reads them from the database, because anyone can write a URL. */

@@ -1,8 +1,7 @@
 import { ownValue } from '../../contract/own-value.ts';
 import { parseActionWithItsKind } from '../../activities/kinds/table.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
-import { getReversibility } from '../../contract/dispatch/kinds.ts';
-import type { Reversibility } from '../../contract/dispatch/kinds.ts';
+import { getReversibility, type Reversibility } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Verdict } from '../../contract/approval/terms.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';

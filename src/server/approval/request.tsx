@@ -1,5 +1,4 @@
-import { findPatchProblem } from '../../activities/review/read-patches.ts';
-import type { Patch } from '../../activities/review/read-patches.ts';
+import { findPatchProblem, type Patch } from '../../activities/review/read-patches.ts';
 import { mayTakeBack } from '../../calls/take-back.ts';
 import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
@@ -8,8 +7,7 @@ import { findBuiltIn } from '../../contract/dispatch/kinds.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { findProject } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
-import { isOpen } from '../../policy/approval/request-state.ts';
+import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
 import { findEdits } from '../../policy/call/call-request.ts';
 import { ActionView } from './action-view.tsx';
@@ -19,19 +17,15 @@ import { PayloadChanges } from './changes.tsx';
 import { Deadline } from './deadline.tsx';
 import { AllowAskingAgainForm, ChangesSheet, DecideForm, RejectSheet, TakeBackForm } from './decide-form.tsx';
 import { cannotDecideReasonText, mayDecide } from './decision-state.ts';
-import { readEditable } from './editable.tsx';
-import type { EditableFields } from './editable.tsx';
+import { readEditable, type EditableFields } from './editable.tsx';
 import { RequestFacts } from './facts.tsx';
-import { RequestFiles } from './files.tsx';
-import type { RequestFile } from './files.tsx';
+import { RequestFiles, type RequestFile } from './files.tsx';
 import { DecisionHistory } from './history.tsx';
 import { CollapsibleText } from './long-text.tsx';
 import { Markdown } from './markdown.tsx';
 import type { Clock } from '../frame/clock.ts';
-import { BackLink, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import {
   findAgentNamedInRequest,
   findAuthor,
@@ -44,8 +38,7 @@ import { RequestTitle } from './request-title.tsx';
 import { Result } from './result.tsx';
 import type { RequestPlace } from './requests.tsx';
 import { EvidenceSections, PatchSections, TryCommand } from './review.tsx';
-import { EarlierWorkSection } from '../record/track-record.tsx';
-import type { EarlierWork } from '../record/track-record.tsx';
+import { EarlierWorkSection, type EarlierWork } from '../record/track-record.tsx';
 import { Warnings } from './warnings.tsx';
 import { escapeNonAscii, Quote, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 

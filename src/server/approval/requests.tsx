@@ -1,10 +1,8 @@
-import { toInboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { toInboxRow, type InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { mayStillDecide, isOpen } from '../../policy/approval/request-state.ts';
-import type { RequestState } from '../../policy/approval/request-state.ts';
+import { mayStillDecide, isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import type { Store } from '../../store/open.ts';
 
 /** Number of rows on a page. */

@@ -1,5 +1,4 @@
-import { toInboxRow } from '../../contract/approval/inbox-row.ts';
-import type { InboxRow } from '../../contract/approval/inbox-row.ts';
+import { toInboxRow, type InboxRow } from '../../contract/approval/inbox-row.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
 import type { Action } from '../../contract/action.ts';
 import { canonicalize } from '../../contract/canonical.ts';

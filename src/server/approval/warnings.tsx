@@ -5,8 +5,7 @@ import { splitConcern } from '../../policy/approval/agent-call-request.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';
 import { parseDiff } from '../../policy/review/diff.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { Diff } from './diff.tsx';
 
 /** Shows findings, missing attestations and failed notifications in a red box. */

@@ -1,6 +1,5 @@
 import type { PropsWithChildren } from 'hono/jsx';
-import { Icon } from './icon.tsx';
-import type { Html, IconName } from './icon.tsx';
+import { Icon, type Html, type IconName } from './icon.tsx';
 
 interface EmptyProps {
   readonly icon: IconName;

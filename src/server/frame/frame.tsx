@@ -2,8 +2,7 @@ import { raw } from 'hono/html';
 import type { PropsWithChildren } from 'hono/jsx';
 import { ICONS } from '../assets.ts';
 import type { Clock } from './clock.ts';
-import { Icon } from './icon.tsx';
-import type { Html, IconName } from './icon.tsx';
+import { Icon, type Html, type IconName } from './icon.tsx';
 
 /** The person who views a page, and the data of its frame. */
 export interface Viewer {

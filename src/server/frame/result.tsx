@@ -1,6 +1,5 @@
 import type { OutcomeGroup } from '../record/outcome.ts';
-import { Icon } from './icon.tsx';
-import type { Html, IconName } from './icon.tsx';
+import { Icon, type Html, type IconName } from './icon.tsx';
 
 /** How a run, stage, action or call stands. `open` waits for people; `idle` is skipped, withdrawn or not started. */
 export type ResultKind = OutcomeGroup | 'running' | 'idle';

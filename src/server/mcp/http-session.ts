@@ -10,8 +10,9 @@ import {
   isRequest,
   isRpcObject,
   META,
+  type Packet,
+  type Rpc,
 } from '../../mcp/message.ts';
-import type { Packet, Rpc } from '../../mcp/message.ts';
 import { parseMarked } from '../../mcp/json.ts';
 import { Relay } from '../../mcp/relay.ts';
 import { createRelayGate } from './decide.ts';

@@ -2,13 +2,19 @@ import { randomUUID } from 'node:crypto';
 import { classifyInboundRequest } from '@modelcontextprotocol/server';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { resolveServer } from '../../config/mcp/wrapped.ts';
-import { identifyClient } from '../../contract/mcp.ts';
-import type { McpServer } from '../../contract/mcp.ts';
+import { identifyClient, type McpServer } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { findHeaderMismatch } from '../../mcp/headers.ts';
-import { admitPacket, answerWith, createPacket, getStatedVersion, isRequest } from '../../mcp/message.ts';
-import type { Packet, RpcFields } from '../../mcp/message.ts';
+import {
+  admitPacket,
+  answerWith,
+  createPacket,
+  getStatedVersion,
+  isRequest,
+  type Packet,
+  type RpcFields,
+} from '../../mcp/message.ts';
 import { refuseHeader } from '../../mcp/tool-calls.ts';
 import { loadCodingAgentRules } from '../../rules/file.ts';
 import { checkAgentKey } from '../api/agent-key.ts';

@@ -3,8 +3,7 @@ import type { Socket } from 'node:net';
 import { MAX_MESSAGE_BYTES } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { AskedCall, PermitReport, RelayGate, RunPermit } from '../../mcp/gate.ts';
-import { onEachLine, parsePacket, RPC_CODES } from '../../mcp/message.ts';
-import type { Rpc } from '../../mcp/message.ts';
+import { onEachLine, parsePacket, RPC_CODES, type Rpc } from '../../mcp/message.ts';
 
 const OUTDATED = 'Mandate was upgraded during this session. Tell the person who runs you to restart the client.';
 const LEFT = 'The client has ended during the call.';

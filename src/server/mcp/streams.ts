@@ -1,5 +1,4 @@
-import { getStatedVersion, RPC_CODES } from '../../mcp/message.ts';
-import type { Packet } from '../../mcp/message.ts';
+import { getStatedVersion, RPC_CODES, type Packet } from '../../mcp/message.ts';
 
 // Until then, an answer can still choose its status. Clients and proxies give up a connection that stays silent.
 const KEEP_ALIVE_MS = 15_000;

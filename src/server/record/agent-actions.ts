@@ -3,8 +3,7 @@ import type { AgentTotals, Period } from '../../store/agent/actions.ts';
 import type { Store } from '../../store/open.ts';
 import { runPath } from '../run/run-text.ts';
 import { actionTitle } from './action-title.ts';
-import { decisionSourceText, getDraftOutcome, getRequestOutcome, outcomeText } from './outcome.ts';
-import type { OutcomeGroup } from './outcome.ts';
+import { decisionSourceText, getDraftOutcome, getRequestOutcome, outcomeText, type OutcomeGroup } from './outcome.ts';
 import type { ResultCount } from './result-counts.tsx';
 
 const PAGE = 500;

@@ -1,7 +1,6 @@
 import type { Context } from 'hono';
 import { createCursor, splitCursor, TIMELINE_ORDER } from '../cursor.ts';
-import { INCOMPLETE, runOrderWithNotice, readReason } from '../frame/message.tsx';
-import type { PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, runOrderWithNotice, readReason, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { CSV_HEAD, listActionCsvRows } from './agent-actions.ts';

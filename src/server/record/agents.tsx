@@ -7,11 +7,9 @@ import { requestPath } from '../approval/request-summary.ts';
 import type { Clock } from '../frame/clock.ts';
 import { Empty, FIRST_COMMANDS } from '../frame/empty.tsx';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
-import { Frame, ShowMoreLink } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
-import { ResultIcon } from '../frame/result.tsx';
-import type { ResultKind } from '../frame/result.tsx';
+import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { runPath } from '../run/run-text.ts';
 import { listCallCounts, ResultCounts } from './result-counts.tsx';
 

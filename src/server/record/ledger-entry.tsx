@@ -1,9 +1,7 @@
-import { computeLedgerHash, LEDGER_START } from '../../contract/ledger.ts';
-import type { LedgerEntry } from '../../contract/ledger.ts';
+import { computeLedgerHash, LEDGER_START, type LedgerEntry } from '../../contract/ledger.ts';
 import { validateContent } from '../../policy/ledger-content.ts';
 import { Values } from '../approval/values.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { escapeNonAscii } from '../frame/escape-text.tsx';

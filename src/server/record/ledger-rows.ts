@@ -1,10 +1,7 @@
-import type { LedgerEntry } from '../../contract/ledger.ts';
-import { LedgerEntryType } from '../../contract/ledger.ts';
-import { CALL_RESULTS } from '../../store/ledger-search.ts';
-import type { LedgerSearchQuery } from '../../store/ledger-search.ts';
+import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
+import { CALL_RESULTS, type LedgerSearchQuery } from '../../store/ledger-search.ts';
 import type { Store } from '../../store/open.ts';
-import { approvedRequestOf, describeEntry, findTitles } from './entry-sentence.tsx';
-import type { EntryNames } from './entry-sentence.tsx';
+import { approvedRequestOf, describeEntry, findTitles, type EntryNames } from './entry-sentence.tsx';
 import type { ShownPeriod } from './period.tsx';
 
 /** The search fields of the page. Empty ones match everything. With `technical`, it shows every entry. */

@@ -1,21 +1,15 @@
-import { LedgerEntryType } from '../../contract/ledger.ts';
-import type { LedgerEntry } from '../../contract/ledger.ts';
+import { LedgerEntryType, type LedgerEntry } from '../../contract/ledger.ts';
 import { Values } from '../approval/values.tsx';
 import type { Clock } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
-import { Frame, ShowMoreButton } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Frame, ShowMoreButton, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
-import { describeEntry, entryTitle, findTitles } from './entry-sentence.tsx';
-import type { EntryNames } from './entry-sentence.tsx';
-import { showsEveryEntry } from './ledger-rows.ts';
-import type { LedgerSearch } from './ledger-rows.ts';
-import { DateFields, PeriodTabs } from './period.tsx';
-import type { ShownPeriod } from './period.tsx';
+import { describeEntry, entryTitle, findTitles, type EntryNames } from './entry-sentence.tsx';
+import { showsEveryEntry, type LedgerSearch } from './ledger-rows.ts';
+import { DateFields, PeriodTabs, type ShownPeriod } from './period.tsx';
 import type { VerificationProgress } from './verification.ts';
 
 interface LedgerProps {

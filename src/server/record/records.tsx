@@ -4,12 +4,9 @@ import { standingApprovalText } from '../../policy/standing-approval/coverage.ts
 import { permissionNeededToWithdraw } from '../../policy/roles.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
-import { Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
-import { ResultIcon } from '../frame/result.tsx';
-import type { ResultKind } from '../frame/result.tsx';
+import { Frame, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
+import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 
 interface ListProps<Row> {

@@ -1,7 +1,6 @@
 import type { AgentActivity } from '../../contract/agent/roster.ts';
 import type { Html } from '../frame/icon.tsx';
-import { ResultIcon } from '../frame/result.tsx';
-import type { ResultKind } from '../frame/result.tsx';
+import { ResultIcon, type ResultKind } from '../frame/result.tsx';
 
 export type ResultCount = readonly [kind: ResultKind, count: number, label: string];
 

@@ -1,8 +1,7 @@
 import { setImmediate, setTimeout as sleep } from 'node:timers/promises';
 import { LedgerProofs } from '../../activities/approval/ledger-proofs.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { verifyLedger } from '../../policy/verify-ledger.ts';
-import type { Verification } from '../../policy/verify-ledger.ts';
+import { verifyLedger, type Verification } from '../../policy/verify-ledger.ts';
 import type { Store } from '../../store/open.ts';
 
 export interface VerificationProgress {

@@ -2,8 +2,7 @@ import { structuredPatch } from 'diff';
 import { shortenVersion } from '../../policy/rule-source.ts';
 import type { Clock } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import type { RulesChange } from './rule-record.ts';
 
 // Comparing two long files that share nothing takes seconds.

@@ -1,7 +1,5 @@
-import { describeBudget } from '../../judge/rule-line.ts';
-import type { Budget, RuleLine } from '../../judge/rule-line.ts';
-import { RULES } from '../../judge/rules.ts';
-import type { Permission, RuleName } from '../../judge/rules.ts';
+import { describeBudget, type Budget, type RuleLine } from '../../judge/rule-line.ts';
+import { RULES, type Permission, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import type { Spending } from '../../store/overview/rule-figures.ts';

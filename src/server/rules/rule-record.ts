@@ -1,15 +1,13 @@
 import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { describeLine, measureBudget } from '../../judge/rule-line.ts';
-import type { RuleLine } from '../../judge/rule-line.ts';
+import { describeLine, measureBudget, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import { listAgentsWithKeys } from '../../rules/view.ts';
 import type { Store } from '../../store/open.ts';
 import type { LineCount, Spending } from '../../store/overview/rule-figures.ts';
-import { loadVersion } from './rule-sets.ts';
-import type { ShownRules } from './rule-sets.ts';
+import { loadVersion, type ShownRules } from './rule-sets.ts';
 
 /** A line with what it has done. */
 export interface LineRecord {

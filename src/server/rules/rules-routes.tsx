@@ -5,8 +5,7 @@ import type { Page, PageEnv, ServerOptions } from '../routes.ts';
 import { readRulesRecord } from './rule-record.ts';
 import { listShownRules } from './rule-sets.ts';
 import { RuleSetPage, RulesPage } from './rules.tsx';
-import { tryCall } from './try-call.ts';
-import type { TrialCall } from './try-call.ts';
+import { tryCall, type TrialCall } from './try-call.ts';
 
 /** Adds the list of the rules in force, and a page for each set, where people can try a call. */
 export function addRulesRoutes(app: Page, options: ServerOptions): void {

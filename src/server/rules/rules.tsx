@@ -1,19 +1,14 @@
 import { countText } from '../../policy/review/phrases.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html, IconName } from '../frame/icon.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html, type IconName } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
-import { PeriodTabs } from '../record/period.tsx';
-import type { ShownPeriod } from '../record/period.tsx';
+import { PeriodTabs, type ShownPeriod } from '../record/period.tsx';
 import { RulesHistory } from './rule-history.tsx';
 import { RuleLines } from './rule-lines.tsx';
 import type { RulesRecord } from './rule-record.ts';
-import { rulesPath } from './rule-sets.ts';
-import type { ShownRules } from './rule-sets.ts';
-import { TrialForm } from './trial-form.tsx';
-import type { Tried } from './trial-form.tsx';
+import { rulesPath, type ShownRules } from './rule-sets.ts';
+import { TrialForm, type Tried } from './trial-form.tsx';
 
 const GROUPS: readonly (readonly [title: string, icon: IconName, sorts: readonly ShownRules['sort'][]])[] = [
   ['Agents with a key', 'agent', ['agent']],

@@ -4,8 +4,7 @@ import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { VerdictBadge } from './rule-lines.tsx';
-import { rulesPath } from './rule-sets.ts';
-import type { ShownRules } from './rule-sets.ts';
+import { rulesPath, type ShownRules } from './rule-sets.ts';
 import type { TrialCall, TrialResult } from './try-call.ts';
 
 export interface Tried {

@@ -8,8 +8,7 @@ import { createLocalContext } from '../../judge/local-context.ts';
 import { judgeCall } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
-import { judgeTool } from '../../judge/tool-rules.ts';
-import type { ToolJudgement } from '../../judge/tool-rules.ts';
+import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
 import type { ShownRules } from './rule-sets.ts';
 

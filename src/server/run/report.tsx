@@ -4,15 +4,18 @@ import { describeVote } from '../../policy/review/requested-changes.ts';
 import { createReportTables } from '../../policy/run/report-tables.ts';
 import { Values } from '../approval/values.tsx';
 import { requestPath } from '../approval/request-summary.ts';
-import { formatRoughDuration } from '../frame/clock.ts';
-import type { Clock } from '../frame/clock.ts';
+import { formatRoughDuration, type Clock } from '../frame/clock.ts';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { BackLink, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultBadge, ResultIcon } from '../frame/result.tsx';
-import { getApprovalOutcome, getDraftOutcome, needsAttention, outcomeText } from '../record/outcome.ts';
-import type { ShownOutcome } from '../record/outcome.ts';
+import {
+  getApprovalOutcome,
+  getDraftOutcome,
+  needsAttention,
+  outcomeText,
+  type ShownOutcome,
+} from '../record/outcome.ts';
 import { getRunResult, STAGE_KINDS } from './run-result.ts';
 import { runPath } from './run-text.ts';
 

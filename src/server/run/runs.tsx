@@ -6,13 +6,11 @@ import type { RunCounts } from '../../store/run/run-states.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { Empty } from '../frame/empty.tsx';
 import { escapeNonAscii, escapeMisleadingCharacters } from '../frame/escape-text.tsx';
-import { Frame, ShowMoreLink } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
+import { Frame, ShowMoreLink, type Viewer } from '../frame/frame.tsx';
 import type { Html } from '../frame/icon.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { listInnermostFailedStages, splitFailureReason } from './failure.tsx';
-import { getRunResult } from './run-result.ts';
-import type { RunResult } from './run-result.ts';
+import { getRunResult, type RunResult } from './run-result.ts';
 import { RunListTabs, runsPath } from './run-tabs.tsx';
 import { runPath } from './run-text.ts';
 

@@ -1,7 +1,6 @@
 import type { Context } from 'hono';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { getTool, isCall } from '../../policy/call/call-request.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
+import { getTool, isCall, type CallRequest } from '../../policy/call/call-request.ts';
 import type { UnknownGroup } from '../../policy/call/unknown-groups.ts';
 import { currentAction } from '../../policy/dispatch/draft-state.ts';
 import type { Store } from '../../store/open.ts';
@@ -10,8 +9,7 @@ import { Age, Origin } from '../approval/row.tsx';
 import { Values } from '../approval/values.tsx';
 import { escapeMisleadingCharacters, escapeNonAscii } from '../frame/escape-text.tsx';
 import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { Notice } from '../frame/message.tsx';
 import { ResultIcon } from '../frame/result.tsx';
 import { actionTitle } from '../record/action-title.ts';

@@ -1,12 +1,10 @@
 import type { Context } from 'hono';
 import pLimit from 'p-limit';
 import { proveSettlement } from '../../client/prove-order.ts';
-import { INCOMPLETE, Notice, readReason, runOrderWithNotice } from '../frame/message.tsx';
-import type { PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, Notice, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
 import { createSettledNotice, loadBlockingCalls, MAX_UNKNOWNS } from './unknown-calls.tsx';
-import { UnknownOutcomesPage } from './unknown.tsx';
-import type { OutcomeFormInput } from './unknown.tsx';
+import { UnknownOutcomesPage, type OutcomeFormInput } from './unknown.tsx';
 
 const PARALLEL_SETTLEMENTS = 8;
 

@@ -2,13 +2,11 @@ import type { Context } from 'hono';
 import { sessionPagePath } from '../../policy/approval/agent-call-request.ts';
 import type { SessionStage } from '../../store/agent/timeline.ts';
 import { createCursor, splitCursor, SESSIONS_ORDER, TIMELINE_ORDER } from '../cursor.ts';
-import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice } from '../frame/message.tsx';
-import type { PageNotice } from '../frame/message.tsx';
+import { INCOMPLETE, MessagePage, readReason, runOrderWithNotice, type PageNotice } from '../frame/message.tsx';
 import { ordersOf } from '../orders.ts';
 import { toTimelineEvents } from '../record/timeline-event.ts';
 import type { PageEnv, Page, ServerOptions } from '../routes.ts';
-import { CodingAgentSessionPage } from './session.tsx';
-import type { SessionRun } from './session.tsx';
+import { CodingAgentSessionPage, type SessionRun } from './session.tsx';
 import { CodingAgentSessionListPage } from './sessions.tsx';
 
 const PAGE = 50;

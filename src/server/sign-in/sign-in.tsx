@@ -1,8 +1,6 @@
 import type { OpenLoginSession } from '../../store/approval/login-sessions.ts';
-import { Document, Frame } from '../frame/frame.tsx';
-import type { Viewer } from '../frame/frame.tsx';
-import { Icon } from '../frame/icon.tsx';
-import type { Html } from '../frame/icon.tsx';
+import { Document, Frame, type Viewer } from '../frame/frame.tsx';
+import { Icon, type Html } from '../frame/icon.tsx';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { IssuedToken } from './session.ts';
 

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { RawBuilder } from 'kysely';
+import { sql, type RawBuilder } from 'kysely';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';

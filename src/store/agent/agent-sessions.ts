@@ -1,13 +1,11 @@
-import { sql } from 'kysely';
-import type { Kysely, RawBuilder, Transaction } from 'kysely';
+import { sql, type Kysely, type RawBuilder, type Transaction } from 'kysely';
 import type { AgentSession, AgentSessionCall } from '../../contract/agent/session.ts';
 import type { AgentSessionsQuery } from '../../contract/read-activities.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import { toToolSubject } from '../../contract/dispatch/subject.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { findToolPauses, pauseKey } from '../../policy/pause.ts';
-import type { PartTarget } from '../../policy/pause.ts';
+import { findToolPauses, pauseKey, type PartTarget } from '../../policy/pause.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';

@@ -1,7 +1,5 @@
-import { sql } from 'kysely';
-import type { Kysely, RawBuilder } from 'kysely';
-import { IDLE_AFTER_MS } from '../../contract/agent/roster.ts';
-import type { AgentActivity, AgentSort } from '../../contract/agent/roster.ts';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
+import { IDLE_AFTER_MS, type AgentActivity, type AgentSort } from '../../contract/agent/roster.ts';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';

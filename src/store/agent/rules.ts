@@ -1,8 +1,7 @@
 import type { Kysely } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { ALL_AGENTS } from '../../contract/rules.ts';
-import type { SeenNames, RuleSource } from '../../contract/rules.ts';
+import { ALL_AGENTS, type SeenNames, type RuleSource } from '../../contract/rules.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';

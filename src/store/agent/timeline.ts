@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely, RawBuilder } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
 import type { AgentSession } from '../../contract/agent/session.ts';
 import { codingAgentSessionLedgerRun } from '../../contract/ids.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
@@ -9,8 +8,7 @@ import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { addContents } from '../ledger-contents.ts';
 import { toLedgerEntry } from '../ledger.ts';
-import { selectActionsInPeriod } from './actions.ts';
-import type { Period } from './actions.ts';
+import { selectActionsInPeriod, type Period } from './actions.ts';
 
 /** A call or an action. Calls in the ledger have `entry`, actions have `state`, and some calls have both. */
 export interface TimelineItem {

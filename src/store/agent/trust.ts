@@ -1,7 +1,5 @@
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
-import { DEFAULT_TIER } from '../../contract/agent/trust.ts';
-import type { AgentTrust, GrantedPromotion, TrackRecord } from '../../contract/agent/trust.ts';
+import { sql, type Kysely, type Transaction } from 'kysely';
+import { DEFAULT_TIER, type AgentTrust, type GrantedPromotion, type TrackRecord } from '../../contract/agent/trust.ts';
 import { trustLedgerRun } from '../../contract/ids.ts';
 import type { OrderFields } from '../../contract/orders.ts';
 import { Tier } from '../../contract/run/pipeline.ts';

@@ -1,6 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
 import { GITHUB_ISSUER } from '../../contract/github-login.ts';
 import type { Database } from '../database/database.ts';
@@ -12,8 +11,8 @@ import {
   addToGroups,
   findPrincipal,
   sortUnique,
+  type Changer,
 } from './principals.ts';
-import type { Changer } from './principals.ts';
 
 /** A person's account at a sign-in provider. */
 export interface Identity {

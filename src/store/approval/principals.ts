@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import type { Database } from '../database/database.ts';

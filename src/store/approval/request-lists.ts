@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { InboxQuery } from '../../contract/read-activities.ts';

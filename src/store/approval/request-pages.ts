@@ -5,8 +5,7 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import type { Database } from '../database/database.ts';
 import { sqlContainsIgnoringCase } from '../database/contains.ts';
-import { ALL, listSummaryTexts, toPersonKey } from './request-lists.ts';
-import type { SummaryFilter } from './request-lists.ts';
+import { ALL, listSummaryTexts, toPersonKey, type SummaryFilter } from './request-lists.ts';
 
 export interface DecidedQuery extends SummaryFilter {
   /** Statuses of the approval or of its action. */

@@ -5,21 +5,37 @@ import { parsePromotion } from '../../contract/agent/trust.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { truncate } from '../../contract/text.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
-import { appendChanges, createEmptyChanges } from '../../policy/approval/request-state.ts';
-import type { Fact, RequestChanges, RequestState } from '../../policy/approval/request-state.ts';
+import {
+  appendChanges,
+  createEmptyChanges,
+  type Fact,
+  type RequestChanges,
+  type RequestState,
+} from '../../policy/approval/request-state.ts';
 import { eligibleApproversWithoutVote } from '../../policy/approval/deadline.ts';
 import { isEnded } from '../../policy/approval/state.ts';
 import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../../policy/dispatch/obstacle.ts';
-import { claimEffect, countLostEffect, PreventedClaim, restoreClaim, settleClaim } from '../dispatch/claims.ts';
-import type { ClaimEnd, ClaimResult, ClaimTerms, PastEffect, SettleClaim, SettleResult } from '../dispatch/claims.ts';
+import {
+  claimEffect,
+  countLostEffect,
+  PreventedClaim,
+  restoreClaim,
+  settleClaim,
+  type ClaimEnd,
+  type ClaimResult,
+  type ClaimTerms,
+  type PastEffect,
+  type SettleClaim,
+  type SettleResult,
+} from '../dispatch/claims.ts';
 import type { ClaimRequest } from '../dispatch/claim.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';
 import { appendFacts } from '../ledger.ts';
-import { saveStandingApprovals } from '../standing-approvals.ts';
+import { saveStandingApprovals, type StandingApprovalUse } from '../standing-approvals.ts';
 import type { Notifications } from '../notification/notifications.ts';
 import { isCall } from '../../policy/call/call-request.ts';
 import { countCall, toCallFact } from '../agent/agent-sessions.ts';
@@ -29,7 +45,6 @@ import { saveUsedProofs } from './proofs.ts';
 import { saveRejections } from './rejections.ts';
 import { ALL, createRequestListQueries, toGroupKey, toPersonKey } from './request-lists.ts';
 import { RequestWatch } from './request-watch.ts';
-import type { StandingApprovalUse } from '../standing-approvals.ts';
 import { savePromotions } from '../agent/trust.ts';
 import type { LimitTerms } from '../dispatch/permits.ts';
 

@@ -3,8 +3,7 @@ import type { PrincipalKind, TokenRecord } from '../../contract/approval/princip
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
-import { createPeopleFact, findPrincipal } from './principals.ts';
-import type { Changer } from './principals.ts';
+import { createPeopleFact, findPrincipal, type Changer } from './principals.ts';
 import { addIdleTimeout } from './login-sessions.ts';
 
 /** Contains the public key, which can only verify proofs. */

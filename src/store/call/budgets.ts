@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { Database } from '../database/database.ts';

@@ -1,9 +1,7 @@
 import type { Transaction } from 'kysely';
-import { getDueMs, getTool, isSessionGrant, toGrantKey } from '../../policy/call/call-request.ts';
-import type { CallRequest } from '../../policy/call/call-request.ts';
+import { getDueMs, getTool, isSessionGrant, toGrantKey, type CallRequest } from '../../policy/call/call-request.ts';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
-import type { DraftState } from '../../policy/dispatch/draft-state.ts';
-import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import { isFinalStatus, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { RecordedCall } from '../agent/agent-sessions.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';

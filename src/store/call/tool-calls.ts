@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { Json } from '../../contract/json.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { RequestChanges } from '../../policy/approval/request-state.ts';
@@ -8,8 +7,7 @@ import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { fitsBudget } from './budgets.ts';
-import { CallWatch, readControls } from './call-watch.ts';
-import type { WaitingCall } from './call-watch.ts';
+import { CallWatch, readControls, type WaitingCall } from './call-watch.ts';
 
 export interface StoredCall extends StoredRequest {
   readonly state: CallRequest;

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { Watching } from '../../contract/agent/roster.ts';
 import type { WatchAnswer, WatchedCall } from '../../contract/call/call.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';

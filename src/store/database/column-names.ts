@@ -1,5 +1,4 @@
-import { CamelCasePlugin } from 'kysely';
-import type { PluginTransformQueryArgs, RootOperationNode } from 'kysely';
+import { CamelCasePlugin, type PluginTransformQueryArgs, type RootOperationNode } from 'kysely';
 
 /**
  * Columns are snake_case in the database and camelCase in the code. Kysely's plug-in would copy the whole tree of each

@@ -2,8 +2,7 @@ import { type Kysely, type MigrationResultSet, Migrator } from 'kysely';
 import { errorMessage } from '../../contract/text.ts';
 import type { Database } from './database.ts';
 import { MIGRATION_TABLE } from './migration-table.ts';
-import { MIGRATIONS } from './migrations.ts';
-import type { SchemaChange } from './migrations.ts';
+import { MIGRATIONS, type SchemaChange } from './migrations.ts';
 import type { Tables } from './tables.ts';
 
 /** Thrown if the schema of the database does not match this program. */

@@ -6,8 +6,10 @@ import {
   PostgresIntrospector,
   PostgresQueryCompiler,
   sql,
+  type DatabaseConnection,
+  type PostgresPool,
+  type Transaction,
 } from 'kysely';
-import type { DatabaseConnection, PostgresPool, Transaction } from 'kysely';
 import { type CustomTypesConfig, Pool, TypeOverrides, types } from 'pg';
 import { addQueryTimeout } from './bounded-pool.ts';
 import { COLUMN_NAMES } from './column-names.ts';

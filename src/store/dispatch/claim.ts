@@ -1,8 +1,7 @@
 import type { Insertable, Updateable } from 'kysely';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { SignedDraft } from '../../contract/dispatch/draft.ts';
-import type { JsonObject } from '../../contract/json.ts';
-import { tryParseJson } from '../../contract/json.ts';
+import { tryParseJson, type JsonObject } from '../../contract/json.ts';
 import { omitNull, replaceNullCharacters } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
 

@@ -1,23 +1,25 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts';
-import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
-import type { Aimed } from '../../contract/dispatch/subject.ts';
+import { isHookCall, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
 import type { RestoreObstacle } from '../../policy/dispatch/obstacle.ts';
 import type { BudgetUse } from '../../judge/rule-line.ts';
 import { sumSpent, useBudget } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
-import { toClaim, toClaimRow, toSettlementColumns } from './claim.ts';
-import type { Claim, ClaimRequest, Settlement } from './claim.ts';
+import { toClaim, toClaimRow, toSettlementColumns, type Claim, type ClaimRequest, type Settlement } from './claim.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';
-import { useStandingApproval } from '../standing-approvals.ts';
-import type { StandingApprovalUse } from '../standing-approvals.ts';
-import { requestRateLimitPermit, pauseProvider, settleRateLimitPermit } from './permits.ts';
-import type { ProviderPause, LimitTerms, PermitRequest } from './permits.ts';
-import { findEffectStop } from '../run/stops.ts';
-import type { Stop } from '../run/stops.ts';
+import { useStandingApproval, type StandingApprovalUse } from '../standing-approvals.ts';
+import {
+  requestRateLimitPermit,
+  pauseProvider,
+  settleRateLimitPermit,
+  type ProviderPause,
+  type LimitTerms,
+  type PermitRequest,
+} from './permits.ts';
+import { findEffectStop, type Stop } from '../run/stops.ts';
 import { warnOfBudget } from '../../policy/warnings.ts';
 import { appendFacts } from '../ledger.ts';
 

@@ -2,8 +2,7 @@ import type { Kysely } from 'kysely';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { findEffectStop } from '../run/stops.ts';
-import type { Stop } from '../run/stops.ts';
+import { findEffectStop, type Stop } from '../run/stops.ts';
 
 /** The numbers of drafts by status. */
 export interface DraftCounters {

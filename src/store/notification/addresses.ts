@@ -2,8 +2,7 @@ import { randomBytes } from 'node:crypto';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
-import { createPrincipalFact, findPrincipal } from '../approval/principals.ts';
-import type { Changer } from '../approval/principals.ts';
+import { createPrincipalFact, findPrincipal, type Changer } from '../approval/principals.ts';
 
 /** An address that a person linked to a channel, such as a phone. */
 export interface LinkedAddress {

@@ -1,14 +1,15 @@
 import type { Transaction } from 'kysely';
 import { sha256Hex } from '../../contract/canonical.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
-import { getNotificationClass, isForApprovers } from '../../contract/notification.ts';
-import type {
-  ConfiguredRoutes,
-  EndedDelivery,
-  NewNotification,
-  Notification,
-  PendingDelivery,
-  RouteName,
+import {
+  getNotificationClass,
+  isForApprovers,
+  type ConfiguredRoutes,
+  type EndedDelivery,
+  type NewNotification,
+  type Notification,
+  type PendingDelivery,
+  type RouteName,
 } from '../../contract/notification.ts';
 import { truncate } from '../../contract/text.ts';
 import { findDenialsDueMs } from '../../policy/notification/denials.ts';

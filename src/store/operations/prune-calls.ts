@@ -1,12 +1,10 @@
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import type { DecisionAnswer } from '../../contract/approval/request.ts';
 import { canonicalize } from '../../contract/canonical.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { Notification } from '../../contract/notification.ts';
 import { quotesDeniedCall } from '../../policy/call/denial-text.ts';
-import { REMOVED } from '../../policy/retention.ts';
-import type { RetentionPeriod } from '../../policy/retention.ts';
+import { REMOVED, type RetentionPeriod } from '../../policy/retention.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';
 

@@ -1,13 +1,11 @@
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import { CHANGE_OUTPUTS } from '../../contract/agent/change.ts';
 import { toInboxRow } from '../../contract/approval/inbox-row.ts';
 import type { RunInput } from '../../contract/run/run.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { emptyAgent, emptyRequest, emptyRunInput, emptyStage } from '../../policy/retention.ts';
-import type { RetentionPeriod } from '../../policy/retention.ts';
+import { emptyAgent, emptyRequest, emptyRunInput, emptyStage, type RetentionPeriod } from '../../policy/retention.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 import { PAGE } from './pages.ts';

@@ -1,10 +1,8 @@
-import { sql } from 'kysely';
-import type { RawBuilder } from 'kysely';
+import { sql, type RawBuilder } from 'kysely';
 import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
-import { eraseContents, listDueContents } from './prune-calls.ts';
-import type { ContentPlace } from './prune-calls.ts';
+import { eraseContents, listDueContents, type ContentPlace } from './prune-calls.ts';
 import {
   emptyRequests,
   emptyRuns,
@@ -12,8 +10,9 @@ import {
   listDueRequests,
   listDueRuns,
   listOwnArtifacts,
+  type DueRequest,
+  type PruneCursor,
 } from './prune-content.ts';
-import type { DueRequest, PruneCursor } from './prune-content.ts';
 
 export interface PruneOptions {
   readonly isDryRun: boolean;

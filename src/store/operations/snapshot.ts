@@ -1,7 +1,5 @@
-import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
-import { createDatabase } from '../database/database.ts';
-import type { Database } from '../database/database.ts';
+import { sql, type Kysely } from 'kysely';
+import { createDatabase, type Database } from '../database/database.ts';
 import { migrate, SchemaMismatch } from '../database/migrate.ts';
 import { MIGRATION_TABLE } from '../database/migration-table.ts';
 import { MIGRATIONS } from '../database/migrations.ts';

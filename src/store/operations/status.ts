@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely, RawBuilder } from 'kysely';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import type { Deferral } from '../../contract/dispatch/dispatch.ts';
 import { Priority } from '../../contract/notification.ts';

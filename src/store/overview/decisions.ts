@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Transaction } from 'kysely';
+import { sql, type Transaction } from 'kysely';
 import type { RequestState } from '../../policy/approval/request-state.ts';
 import { toDecisionRow } from '../../policy/call/repeated-call.ts';
 import type { Database } from '../database/database.ts';

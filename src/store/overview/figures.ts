@@ -1,8 +1,7 @@
 import { sql } from 'kysely';
 import type { Period } from '../agent/actions.ts';
 import type { Database } from '../database/database.ts';
-import { listHabits } from './decisions.ts';
-import type { Habit, HabitsQuery } from './decisions.ts';
+import { listHabits, type Habit, type HabitsQuery } from './decisions.ts';
 import { createRuleFigures } from './rule-figures.ts';
 import type { Tally } from './tallies.ts';
 

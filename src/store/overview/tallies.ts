@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Transaction } from 'kysely';
+import { sql, type Transaction } from 'kysely';
 import type { Usage } from '../../contract/agent/usage.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import { send } from '../database/pipeline.ts';

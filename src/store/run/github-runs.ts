@@ -1,8 +1,6 @@
-import { sql } from 'kysely';
-import type { Kysely } from 'kysely';
+import { sql, type Kysely } from 'kysely';
 import type { RunStatus } from '../../contract/run/run.ts';
-import { advanceSubject, explainOutdated } from '../../policy/github/subject.ts';
-import type { SubjectState } from '../../policy/github/subject.ts';
+import { advanceSubject, explainOutdated, type SubjectState } from '../../policy/github/subject.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';

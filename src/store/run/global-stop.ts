@@ -1,8 +1,11 @@
 import type { Kysely, Transaction } from 'kysely';
-import type { JsonObject } from '../../contract/json.ts';
-import type { GlobalStop, GlobalStopStep, GlobalStopView } from '../../contract/global-stop.ts';
-import { GlobalStopStep as Steps } from '../../contract/global-stop.ts';
-import { tryParseJson } from '../../contract/json.ts';
+import {
+  GlobalStopStep as Steps,
+  type GlobalStop,
+  type GlobalStopStep,
+  type GlobalStopView,
+} from '../../contract/global-stop.ts';
+import { tryParseJson, type JsonObject } from '../../contract/json.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { readGap } from '../gaps.ts';

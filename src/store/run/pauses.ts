@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Kysely, Transaction } from 'kysely';
+import { sql, type Kysely, type Transaction } from 'kysely';
 import type { InboxRow } from '../../contract/approval/inbox-row.ts';
 import { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { LedgerEntryType, LedgerFact } from '../../contract/ledger.ts';
@@ -11,14 +10,15 @@ import {
   pauseKey,
   parsePauseKey,
   resumeCommand,
+  type CallsTarget,
+  type Pause,
+  type PartTarget,
 } from '../../policy/pause.ts';
-import type { CallsTarget, Pause, PartTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
-import { readRunningWork } from './activity.ts';
-import type { UnfinishedWork } from './activity.ts';
+import { readRunningWork, type UnfinishedWork } from './activity.ts';
 import { findBlockingRequests, findProgramStop } from './stops.ts';
 
 /** An operator's order. `time` is ISO 8601 in UTC. */

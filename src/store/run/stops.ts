@@ -1,11 +1,8 @@
-import { sql } from 'kysely';
-import type { Kysely, RawBuilder } from 'kysely';
-import { isHookCall, subjectOf } from '../../contract/dispatch/subject.ts';
-import type { Aimed } from '../../contract/dispatch/subject.ts';
+import { sql, type Kysely, type RawBuilder } from 'kysely';
+import { isHookCall, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
 import type { GlobalStopStep } from '../../contract/global-stop.ts';
 import type { AgentRecord } from '../../policy/agent/record.ts';
-import { findToolPauses, pauseKey, resumeCommand } from '../../policy/pause.ts';
-import type { Pause, PartTarget } from '../../policy/pause.ts';
+import { findToolPauses, pauseKey, resumeCommand, type Pause, type PartTarget } from '../../policy/pause.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import type { Tables } from '../database/tables.ts';
 

@@ -1,7 +1,6 @@
 import type { Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
-import { runInBackground } from '../role-worker.ts';
-import type { BackgroundTask } from '../role-worker.ts';
+import { runInBackground, type BackgroundTask } from '../role-worker.ts';
 
 // Servers on laptops often live for minutes, so the first turn comes early.
 const LOOK_EVERY_MS = 60_000;

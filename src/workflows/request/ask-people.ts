@@ -1,6 +1,5 @@
 import { ApplicationFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { proxyActivities, startChild } from '@temporalio/workflow';
-import type { ChildWorkflowHandle } from '@temporalio/workflow';
+import { proxyActivities, startChild, type ChildWorkflowHandle } from '@temporalio/workflow';
 import type { RunActivities } from '../../activities/index.ts';
 import type { ApprovalRequestInput, ApprovalResult } from '../../contract/approval/request.ts';
 import { approvalWorkflowId, TASK_QUEUES } from '../../contract/ids.ts';

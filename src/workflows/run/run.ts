@@ -11,8 +11,7 @@ import type {
 import type { RunReport } from '../../contract/run/run.ts';
 import { MessageQueue } from '../shared/message-queue.ts';
 import { ShownRun } from '../shared/waiting.ts';
-import { startStage } from './start-stage.ts';
-import type { StageHandle } from './start-stage.ts';
+import { startStage, type StageHandle } from './start-stage.ts';
 
 /**
  * What the workflow of a run knows between its steps.

@@ -1,6 +1,5 @@
 import { ChildWorkflowFailure, WorkflowExecutionAlreadyStartedError } from '@temporalio/common';
-import { getExternalWorkflowHandle, startChild } from '@temporalio/workflow';
-import type { ChildWorkflowHandle, Workflow } from '@temporalio/workflow';
+import { getExternalWorkflowHandle, startChild, type ChildWorkflowHandle, type Workflow } from '@temporalio/workflow';
 import { agentWorkflowId, approvalWorkflowId } from '../../contract/ids.ts';
 import type { StageOutcome, Step, StepEnd } from '../../contract/run/run-progress.ts';
 import type { agentRun } from '../agent-run.ts';

@@ -1,5 +1,4 @@
-import { proxyActivities } from '@temporalio/workflow';
-import type { ActivityInterfaceFor, ActivityOptions } from '@temporalio/workflow';
+import { proxyActivities, type ActivityInterfaceFor, type ActivityOptions } from '@temporalio/workflow';
 import type {
   AgentActivities,
   EndAgentActivities,

@@ -4,8 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { validateAgentUser } from '../../../src/activities/agent/agent-user.ts';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
 import { createMandate } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 
 // The usual ids of the user `nobody`. No such account needs to exist.

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { runPhaseChecks } from '../../../src/activities/agent/checks.ts';
-import { AgentRunInput } from '../../../src/contract/agent/agent.ts';
-import type { CheckResult } from '../../../src/contract/agent/agent.ts';
+import { AgentRunInput, type CheckResult } from '../../../src/contract/agent/agent.ts';
 import { aProposal } from '../../support/pipelines.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
 import { isGone } from '../../support/processes.ts';

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { ensureAgentRecord } from '../../../src/activities/agent/agent-record.ts';
-import { createPromotionAction } from '../../../src/contract/agent/trust.ts';
-import type { Promotion } from '../../../src/contract/agent/trust.ts';
+import { createPromotionAction, type Promotion } from '../../../src/contract/agent/trust.ts';
 import { anAgentInput } from '../../support/agent-record.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 import { openOn } from '../../support/requests.ts';

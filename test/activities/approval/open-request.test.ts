@@ -3,8 +3,12 @@ import type { Client } from '@temporalio/client';
 import { newId } from '../../../src/lib/new-id.ts';
 import { createMandate } from '../../../src/client.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import type { GrantRequest, StandingApproval } from '../../../src/contract/standing-approval.ts';
-import { StandingApprovalInput, StandingApprovalApprovers } from '../../../src/contract/standing-approval.ts';
+import {
+  StandingApprovalInput,
+  StandingApprovalApprovers,
+  type GrantRequest,
+  type StandingApproval,
+} from '../../../src/contract/standing-approval.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { standingApprovalRequest } from '../../../src/policy/standing-approval/admission.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -2,8 +2,11 @@ import { beforeEach, describe, expect, it } from 'vitest';
 import { prepareRequest, validatePossibleApprovals } from '../../../src/activities/approval/prepare-request.ts';
 import { createChannels } from '../../../src/activities/notification/channels.ts';
 import { readConfig } from '../../../src/config/config.ts';
-import { ApprovalRequest } from '../../../src/contract/approval/request.ts';
-import type { ApprovalRequestInput, PreparedRequest } from '../../../src/contract/approval/request.ts';
+import {
+  ApprovalRequest,
+  type ApprovalRequestInput,
+  type PreparedRequest,
+} from '../../../src/contract/approval/request.ts';
 import type { Fault } from '../../../src/contract/issues.ts';
 import { Pipeline } from '../../../src/contract/run/pipeline.ts';
 import { listPossibleApprovals } from '../../../src/policy/run/approvals.ts';

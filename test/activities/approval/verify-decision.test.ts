@@ -1,14 +1,11 @@
 import { expect, it } from 'vitest';
 import { createPersonalToken, createProof } from '../../../src/activities/approval/decision-proof.ts';
-import { verifyDecider } from '../../../src/activities/approval/verify-decision.ts';
-import type { VerifyDeps } from '../../../src/activities/approval/verify-decision.ts';
+import { verifyDecider, type VerifyDeps } from '../../../src/activities/approval/verify-decision.ts';
 import type { IncomingDecision } from '../../../src/contract/approval/decision.ts';
 import type { ProvenDecision, AuthorVerification } from '../../../src/contract/approval/proof.ts';
-import { parsePersonalToken } from '../../../src/policy/approval/token.ts';
-import type { PersonalToken } from '../../../src/policy/approval/token.ts';
+import { parsePersonalToken, type PersonalToken } from '../../../src/policy/approval/token.ts';
 import type { Store } from '../../../src/store/open.ts';
-import { describeOnSqlite } from '../../support/databases.ts';
-import type { Fresh } from '../../support/databases.ts';
+import { describeOnSqlite, type Fresh } from '../../support/databases.ts';
 
 const CREATED = '2026-03-01T09:00:00.000Z';
 const ARRIVED = '2026-03-01T12:00:00.000Z';

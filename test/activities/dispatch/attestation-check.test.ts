@@ -1,6 +1,8 @@
 import { expect, it } from 'vitest';
-import { findRequiredAttestations } from '../../../src/activities/dispatch/attestation-check.ts';
-import type { AttestationsResult } from '../../../src/activities/dispatch/attestation-check.ts';
+import {
+  findRequiredAttestations,
+  type AttestationsResult,
+} from '../../../src/activities/dispatch/attestation-check.ts';
 import { parseFounderKeys } from '../../../src/activities/dispatch/founder-keys.ts';
 import type { NonDelegable } from '../../../src/contract/dispatch/non-delegable.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -1,15 +1,12 @@
-import { generateKeyPairSync, randomBytes } from 'node:crypto';
-import type { KeyObject } from 'node:crypto';
+import { generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { formatFounderKey, signStatement } from '../../../src/activities/dispatch/founder-keys.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import type { NonDelegable } from '../../../src/contract/dispatch/non-delegable.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 const founder = generateKeyPairSync('ed25519');
 const stranger = generateKeyPairSync('ed25519');

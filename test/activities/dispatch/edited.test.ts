@@ -3,11 +3,9 @@ import { canonicalize, digestOf } from '../../../src/contract/canonical.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { buildReport } from '../../../src/policy/run/report.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 let desk: Desk;
 let receiver: Receiver;

@@ -4,11 +4,9 @@ import { digestOf } from '../../../src/contract/canonical.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { StoreUnavailable } from '../../../src/store/database/unavailable.ts';
 import type { Requests } from '../../../src/store/approval/requests.ts';
-import { DESK_KEYS, openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { DESK_KEYS, openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 let receiver: Receiver;
 let desk: Desk;

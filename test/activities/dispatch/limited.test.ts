@@ -1,12 +1,10 @@
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import type { DispatchOutcome, DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
 import { hardening } from '../../support/hardening.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 let receiver: Receiver;
 beforeAll(async () => {

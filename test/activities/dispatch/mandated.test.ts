@@ -2,12 +2,10 @@ import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import type { StandingApproval, StandingApprovalScope } from '../../../src/contract/standing-approval.ts';
 import { buildReport } from '../../../src/policy/run/report.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
 

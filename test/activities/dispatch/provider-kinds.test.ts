@@ -1,12 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startFakeGitHub } from '../../support/fake-github.ts';
-import type { FakeGitHub } from '../../support/fake-github.ts';
-import { startFakeMastodon } from '../../support/fake-mastodon.ts';
-import type { FakeMastodon } from '../../support/fake-mastodon.ts';
+import { startFakeGitHub, type FakeGitHub } from '../../support/fake-github.ts';
+import { startFakeMastodon, type FakeMastodon } from '../../support/fake-mastodon.ts';
 
 let github: FakeGitHub;
 let mastodon: FakeMastodon;

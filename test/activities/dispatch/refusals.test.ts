@@ -4,14 +4,12 @@ import { AgentLifecycle } from '../../../src/policy/agent/agent-lifecycle.ts';
 import { TierRules } from '../../../src/policy/agent/tier.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { anAgentInput, closesItem, openedAgent } from '../../support/agent-record.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
 import { executeAction } from '../../support/executed-action.ts';
 import { aMandate, grantIn, withdraw } from '../../support/mandates.ts';
 import { anAgentStage } from '../../support/pipelines.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 let desk: Desk;
 let receiver: Receiver;

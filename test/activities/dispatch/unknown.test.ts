@@ -2,11 +2,9 @@ import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
 import { proveSettlement } from '../../../src/client.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { openDesk } from '../../support/desk.ts';
-import type { Desk } from '../../support/desk.ts';
+import { openDesk, type Desk } from '../../support/desk.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
 

@@ -3,13 +3,10 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { replaceConfiguredKinds } from '../../../src/activities/kinds/table.ts';
 import { loadConfiguredKinds } from '../../../src/config/kinds.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { startDesk } from '../../support/desk-server.ts';
-import type { DeskServer } from '../../support/desk-server.ts';
+import { startDesk, type DeskServer } from '../../support/desk-server.ts';
 import { aDispatch, dispatchApproved, startDispatch, requestOf } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { createUserProject } from '../../support/user-project.ts';
-import type { UserProject } from '../../support/user-project.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { createUserProject, type UserProject } from '../../support/user-project.ts';
 
 const page = await readFile(new URL('../../../docs/reference/kinds.md', import.meta.url), 'utf8');
 const TOKEN = 'desk-token';

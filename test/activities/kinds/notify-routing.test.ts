@@ -3,11 +3,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
-import { parseActionWithItsKind } from '../../../src/activities/kinds/table.ts';
-import type { ReadyAction, ExecutionContext } from '../../../src/activities/kinds/table.ts';
+import {
+  parseActionWithItsKind,
+  type ReadyAction,
+  type ExecutionContext,
+} from '../../../src/activities/kinds/table.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
 
 let folder: string;
 let store: Store;

@@ -6,10 +6,8 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { ExecutorSettings } from '../../../src/activities/kinds/kind.ts';
 import { webhook } from '../../../src/activities/kinds/webhook.ts';
 import { findFreePorts } from '../../../src/dev/temporal-server.ts';
-import { startFakeApi } from '../../support/fake-api.ts';
-import type { ApiAnswer } from '../../support/fake-api.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startFakeApi, type ApiAnswer } from '../../support/fake-api.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { SELF_SIGNED } from '../../support/self-signed.ts';
 import { until } from '../../support/until.ts';
 

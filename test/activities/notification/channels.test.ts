@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { createChannels } from '../../../src/activities/notification/channels.ts';
-import { readConfig } from '../../../src/config/config.ts';
-import type { Config } from '../../../src/config/config.ts';
+import { readConfig, type Config } from '../../../src/config/config.ts';
 import { hardening } from '../../support/hardening.ts';
 
 const SECRET = `whsec_${'a'.repeat(32)}`;

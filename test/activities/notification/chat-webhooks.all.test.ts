@@ -2,8 +2,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TryLater, Undeliverable } from '../../../src/activities/notification/channel.ts';
 import { createWebhookChannel } from '../../../src/activities/notification/webhook-channel.ts';
 import { WebhookChannels } from '../../../src/activities/notification/webhook-setting.ts';
-import { startFakeChats } from '../../support/fake-chats.ts';
-import type { FakeChats } from '../../support/fake-chats.ts';
+import { startFakeChats, type FakeChats } from '../../support/fake-chats.ts';
 import { aNotification, sendOver } from '../../support/notifications.ts';
 
 const SERVICES = ['slack', 'teams', 'discord'] as const;

@@ -13,8 +13,7 @@ import { anInboxItem } from '../../support/inbox-items.ts';
 import { aNotification, sendOver } from '../../support/notifications.ts';
 import { addPerson } from '../../support/people.ts';
 import { SELF_SIGNED } from '../../support/self-signed.ts';
-import { startSmtpInbox } from '../../support/smtp-inbox.ts';
-import type { SmtpInbox } from '../../support/smtp-inbox.ts';
+import { startSmtpInbox, type SmtpInbox } from '../../support/smtp-inbox.ts';
 
 /** Answers a step of the protocol with this reply. */
 function refuse(reply: string) {

@@ -1,11 +1,12 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { DefaultLogger } from '@temporalio/worker';
 import { afterEach, beforeEach, expect, it, vi } from 'vitest';
-import { TryLater, Undeliverable } from '../../../src/activities/notification/channel.ts';
-import type { Channel, Message } from '../../../src/activities/notification/channel.ts';
+import { TryLater, Undeliverable, type Channel, type Message } from '../../../src/activities/notification/channel.ts';
 import type { Channels } from '../../../src/activities/notification/channels.ts';
-import { createNotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
-import type { NotificationActivities } from '../../../src/activities/notification/notification-activities.ts';
+import {
+  createNotificationActivities,
+  type NotificationActivities,
+} from '../../../src/activities/notification/notification-activities.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { ConfiguredRoutes, NewNotification } from '../../../src/contract/notification.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -3,8 +3,7 @@ import type { Channel } from '../../../src/activities/notification/channel.ts';
 import { createWebhookChannel } from '../../../src/activities/notification/webhook-channel.ts';
 import { findFreePorts } from '../../../src/dev/temporal-server.ts';
 import { aNotification, sendOver } from '../../support/notifications.ts';
-import { startOperator } from '../../support/operator.ts';
-import type { Answer, Operator } from '../../support/operator.ts';
+import { startOperator, type Answer, type Operator } from '../../support/operator.ts';
 
 const TIME = '2026-03-01T09:00:00.000Z';
 

@@ -1,8 +1,7 @@
 import type { Client } from '@temporalio/client';
 import { MockActivityEnvironment } from '@temporalio/testing';
 import { beforeEach, expect, it } from 'vitest';
-import { createOrderActivities } from '../../../src/activities/index.ts';
-import type { OrderActivities } from '../../../src/activities/index.ts';
+import { createOrderActivities, type OrderActivities } from '../../../src/activities/index.ts';
 import { proveAgentOrder, proveStandstill } from '../../../src/client.ts';
 import { signOrder, signProof } from '../../../src/client/prove-order.ts';
 import type { Store } from '../../../src/store/open.ts';

@@ -1,8 +1,7 @@
 import { beforeEach, expect, it } from 'vitest';
 import { createDirectSender } from '../../../src/activities/order/direct-orders.ts';
 import { proveOrder } from '../../../src/client.ts';
-import { createOrders } from '../../../src/client/orders.ts';
-import type { Orders } from '../../../src/client/orders.ts';
+import { createOrders, type Orders } from '../../../src/client/orders.ts';
 import type { OrderSender } from '../../../src/contract/orders.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import type { Channel } from '../../../src/activities/notification/channel.ts';
-import { recordAnswer } from '../../../src/activities/reply/judge-answer.ts';
-import type { JudgedAnswer } from '../../../src/activities/reply/judge-answer.ts';
+import { recordAnswer, type JudgedAnswer } from '../../../src/activities/reply/judge-answer.ts';
 import type { AnswerEvidence } from '../../../src/contract/answer.ts';
 import type { SentMail } from '../../../src/store/notification/mails.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';

@@ -1,7 +1,6 @@
 import { beforeEach, expect, it } from 'vitest';
 import { hashReplyToken } from '../../../src/activities/notification/mail-secret.ts';
-import { judgeMail } from '../../../src/activities/reply/judge-mail.ts';
-import type { MailJudgement } from '../../../src/activities/reply/judge-mail.ts';
+import { judgeMail, type MailJudgement } from '../../../src/activities/reply/judge-mail.ts';
 import { extractMailEvidence } from '../../../src/mailbox/read-message.ts';
 import type { Store } from '../../../src/store/open.ts';
 import { describeOnSqlite } from '../../support/databases.ts';

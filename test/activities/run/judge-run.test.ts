@@ -1,11 +1,9 @@
 import { beforeEach, describe, expect, it } from 'vitest';
 import { ensureAgent } from '../../../src/activities/agent/agent-record.ts';
 import { createChannels } from '../../../src/activities/notification/channels.ts';
-import { tryAdvanceRun } from '../../../src/activities/run/judge-run.ts';
+import { tryAdvanceRun, type RunDeps } from '../../../src/activities/run/judge-run.ts';
 import { requireCanStart, openRun } from '../../../src/activities/run/open-run.ts';
-import type { RunDeps } from '../../../src/activities/run/judge-run.ts';
-import { proveOrder } from '../../../src/client.ts';
-import type { OrderRequest, RunRequest } from '../../../src/client.ts';
+import { proveOrder, type OrderRequest, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { RunProgress, JudgedRunMessages, RunMessage } from '../../../src/contract/run/run-progress.ts';
 import type { RunOrder, RunOrderAnswer } from '../../../src/contract/run/order.ts';

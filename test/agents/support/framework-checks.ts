@@ -1,12 +1,9 @@
 import { rmSync } from 'node:fs';
-import { afterAll, beforeAll, expect } from 'vitest';
-import type { TestContext } from 'vitest';
+import { afterAll, beforeAll, expect, type TestContext } from 'vitest';
 import { CallWorld } from '../../support/call-world.ts';
 import { until } from '../../support/until.ts';
-import { createFrameworkProject } from './frameworks.ts';
-import type { Framework, FrameworkProject } from './frameworks.ts';
-import { RefundAgent } from './refund-agent.ts';
-import type { RunOptions, World } from './refund-agent.ts';
+import { createFrameworkProject, type Framework, type FrameworkProject } from './frameworks.ts';
+import { RefundAgent, type RunOptions, type World } from './refund-agent.ts';
 
 export const RULES = `
 approvers: [ana]

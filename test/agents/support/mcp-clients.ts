@@ -6,10 +6,8 @@ import type { McpEntry } from '../../../src/adapters/shared/mcp.ts';
 import { readEntries, writeEntry } from '../../../src/cli/mcp/settings-file.ts';
 import { installRealServers } from '../../mcp/support/real-servers.ts';
 import { until } from '../../support/until.ts';
-import { CODING_AGENTS, installCodingAgent } from './coding-agents.ts';
-import type { CodingAgent } from './coding-agents.ts';
-import { openWorkplace } from './workplace.ts';
-import type { Step, Workplace } from './workplace.ts';
+import { CODING_AGENTS, installCodingAgent, type CodingAgent } from './coding-agents.ts';
+import { openWorkplace, type Step, type Workplace } from './workplace.ts';
 
 type Headers = Readonly<Record<string, string>>;
 

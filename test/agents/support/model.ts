@@ -1,8 +1,7 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { json } from 'node:stream/consumers';
-import { PROTOCOLS } from './protocols.ts';
-import type { Conversation, Reply } from './protocols.ts';
+import { PROTOCOLS, type Conversation, type Reply } from './protocols.ts';
 
 /** An error of the provider. */
 export interface Refusal {

@@ -3,16 +3,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Client, Connection } from '@temporalio/client';
 import { expect, onTestFinished } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate } from '../../../src/client.ts';
+import { createMandate, type Mandate } from '../../../src/client.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import { findDevServer } from '../../../src/dev/environment.ts';
 import { openCli } from '../../cli/support/mandate-cli.ts';
 import type { Fresh } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 import { approve, CI_CHECKS, receiptOf, RULES } from './framework-checks.ts';
-import { createFrameworkProject } from './frameworks.ts';
-import type { Framework } from './frameworks.ts';
+import { createFrameworkProject, type Framework } from './frameworks.ts';
 import { RefundAgent } from './refund-agent.ts';
 
 /** What is lost after the backup. Temporal's database is in the data folder. */

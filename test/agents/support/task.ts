@@ -2,8 +2,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { onTestFinished, vi } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { RunRequest } from '../../../src/client.ts';
+import { createMandate, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { CodingAdapter } from '../../../src/contract/run/pipeline.ts';
@@ -12,8 +11,7 @@ import type { Mandate } from '../../support/mandate.ts';
 import { listProcessesIn } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { CODING_AGENTS } from './coding-agents.ts';
-import { startModel } from './model.ts';
-import type { Refusal } from './model.ts';
+import { startModel, type Refusal } from './model.ts';
 
 type Stage = Extract<RunRequest['pipeline']['stages'][number], { kind: 'agent' }>;
 

@@ -17,8 +17,7 @@ import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { isGone } from '../../support/processes.ts';
 import { until } from '../../support/until.ts';
 import { built } from '../../cli/support/built.ts';
-import { writeHome } from './coding-agents.ts';
-import type { CodingAgent } from './coding-agents.ts';
+import { writeHome, type CodingAgent } from './coding-agents.ts';
 import { startModel } from './model.ts';
 
 type Action = () => void | Promise<void>;

@@ -1,14 +1,11 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate, proveDecision } from '../../../src/client.ts';
-import type { InboxItem } from '../../../src/client.ts';
+import { createMandate, proveDecision, type InboxItem } from '../../../src/client.ts';
 import { aDispatch } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aRunRequest, anAgentStage, DONE } from '../../support/pipelines.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const ACTION = {
   kind: 'webhook',

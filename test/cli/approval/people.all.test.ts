@@ -1,12 +1,9 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { startClosingServer } from '../../support/closing-server.ts';
-import type { ClosingServer } from '../../support/closing-server.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { startClosingServer, type ClosingServer } from '../../support/closing-server.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 let silent: ClosingServer;
 let cli: Cli;

@@ -1,11 +1,8 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { startNtfy } from '../../support/ntfy.ts';
-import type { Ntfy } from '../../support/ntfy.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { startNtfy, type Ntfy } from '../../support/ntfy.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 describe.skipIf(inject('ntfy') === '')('mandate people phone', () => {
   let ntfy: Ntfy;

@@ -3,20 +3,16 @@ import { join } from 'node:path';
 import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createPersonalToken } from '../../../src/activities/approval/decision-proof.ts';
-import { createMandate, proveDecision } from '../../../src/client.ts';
-import type { DecisionAnswer, InboxItem } from '../../../src/client.ts';
+import { createMandate, proveDecision, type DecisionAnswer, type InboxItem } from '../../../src/client.ts';
 import type { IncomingDecision } from '../../../src/contract/approval/decision.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { openStore } from '../../../src/store/open.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
 import { ask } from '../../support/ask.ts';
-import { startClosingServer } from '../../support/closing-server.ts';
-import type { ClosingServer } from '../../support/closing-server.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startClosingServer, type ClosingServer } from '../../support/closing-server.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const BY = { by: 'root', time: new Date().toISOString() };
 

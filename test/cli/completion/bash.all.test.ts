@@ -1,7 +1,6 @@
 import { execa } from 'execa';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 import { COMPLETED, createHome, TYPED } from './cases.ts';
 
 let cli: Cli;

@@ -4,10 +4,8 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { findRequiredAttestations } from '../../../src/activities/dispatch/attestation-check.ts';
 import { parseFounderKeys } from '../../../src/activities/dispatch/founder-keys.ts';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const DIGEST = `sha256:${'5'.repeat(64)}`;
 

@@ -4,8 +4,7 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import { openLimiters } from '../../support/limiters.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 let cli: Cli;
 beforeEach(async () => {

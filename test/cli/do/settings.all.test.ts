@@ -5,8 +5,7 @@ import { parse } from 'yaml';
 import { proposeCommands } from '../../../src/cli/do/propose.ts';
 import type { AgentStage } from '../../../src/contract/run/pipeline.ts';
 import { quoteForShell } from '../../../src/policy/plain-text.ts';
-import { createGitWorld, writeFiles } from '../../support/git-world.ts';
-import type { Files } from '../../support/git-world.ts';
+import { createGitWorld, writeFiles, type Files } from '../../support/git-world.ts';
 import { built } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 

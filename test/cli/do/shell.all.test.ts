@@ -7,8 +7,7 @@ import { delimiter, join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { findSandboxFault } from '../../../src/activities/agent/sandbox.ts';
 import { writeFiles } from '../../support/git-world.ts';
-import { createShop, gitIn } from '../../support/shop.ts';
-import type { Shop } from '../../support/shop.ts';
+import { createShop, gitIn, type Shop } from '../../support/shop.ts';
 import { built, temporalSettings } from '../support/built.ts';
 import { runHosted } from '../support/hosts.ts';
 

@@ -4,8 +4,7 @@ import { omitUndefined } from '../../../src/contract/omit-undefined.ts';
 import type { PastToolCall } from '../../../src/contract/rules.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
-import { createReplay } from '../../../src/cli/rules/replay.ts';
-import type { ReplayReport } from '../../../src/cli/rules/replay.ts';
+import { createReplay, type ReplayReport } from '../../../src/cli/rules/replay.ts';
 import { createFolder } from '../../judge/project.ts';
 
 const load = (text: string) => loadRulesText('rules.yaml', text);

@@ -2,8 +2,7 @@ import { mkdtemp, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runHosted } from '../support/hosts.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const RULES = `extends: built-in
 mode: shadow

@@ -9,8 +9,7 @@ import { runTreeLines } from '../../../src/cli/run/tree.ts';
 import { parseDiff } from '../../../src/policy/review/diff.ts';
 import { anInboxItem } from '../../support/inbox-items.ts';
 import { CART_DIFF } from '../../support/review.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const BRIEF = { isBrief: true, link: 'http://page/requests/q1', place: {} };
 

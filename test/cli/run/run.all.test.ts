@@ -3,11 +3,9 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { RunRequest } from '../../../src/client.ts';
 import { openStore } from '../../../src/store/open.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli, Running } from '../support/mandate-cli.ts';
+import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
 
 let receiver: Receiver;
 let cli: Cli;

@@ -1,8 +1,7 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { openStore } from '../../../src/store/open.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 const SESSION = 'claude/3f2a1b9c-7d4e';
 

@@ -1,13 +1,10 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startOperator } from '../../support/operator.ts';
-import type { Operator } from '../../support/operator.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startOperator, type Operator } from '../../support/operator.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 let operator: Operator;
 let mandate: Mandate;

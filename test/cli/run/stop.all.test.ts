@@ -1,11 +1,8 @@
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { startClosingServer } from '../../support/closing-server.ts';
-import type { ClosingServer } from '../../support/closing-server.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { startClosingServer, type ClosingServer } from '../../support/closing-server.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 let silent: ClosingServer;
 let cli: Cli;

@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { eventText } from '../../../src/cli/run/event-text.ts';
-import { applyEvent, UNSTARTED_RUN } from '../../../src/cli/run/live-run.ts';
-import type { LiveRun } from '../../../src/cli/run/live-run.ts';
+import { applyEvent, UNSTARTED_RUN, type LiveRun } from '../../../src/cli/run/live-run.ts';
 import { runTreeLines } from '../../../src/cli/run/tree.ts';
 import type { RunEvent } from '../../../src/client.ts';
 

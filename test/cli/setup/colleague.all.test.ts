@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { expect, it, onTestFinished } from 'vitest';
 import { findRunningHookServer } from '../../../src/cli/agent/hook-server.ts';
 import { findOuterHost } from '../../../src/dev/sharing.ts';

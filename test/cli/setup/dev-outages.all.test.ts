@@ -1,8 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, mkdirSync, readdirSync, renameSync, symlinkSync } from 'node:fs';
-import { createServer } from 'node:net';
-import type { AddressInfo } from 'node:net';
+import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Client, Connection } from '@temporalio/client';
@@ -11,8 +10,7 @@ import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { createMandate } from '../../../src/client.ts';
 import { until } from '../../support/until.ts';
 import { built, temporalSettings } from '../support/built.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli, Running } from '../support/mandate-cli.ts';
+import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
 import { startProcess } from '../support/running.ts';
 
 const other = createServer((socket) => socket.end());

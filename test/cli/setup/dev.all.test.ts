@@ -1,11 +1,9 @@
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli, Running } from '../support/mandate-cli.ts';
+import { openCli, type Cli, type Running } from '../support/mandate-cli.ts';
 
 let receiver: Receiver;
 let cli: Cli;

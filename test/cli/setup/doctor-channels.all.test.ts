@@ -4,10 +4,8 @@ import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { checkPendingRetries, listLinkedPhones, checkSlack } from '../../../src/cli/setup/doctor-channels.ts';
 import { readConfig } from '../../../src/config/config.ts';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { startFakeSlack } from '../../support/fake-slack.ts';
-import type { FakeSlack } from '../../support/fake-slack.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { startFakeSlack, type FakeSlack } from '../../support/fake-slack.ts';
 import { aNotice, note } from '../../support/notifications.ts';
 
 const CHANGER = { by: 'gus', time: '2026-01-01T00:00:00.000Z' };

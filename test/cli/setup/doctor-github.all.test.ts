@@ -5,8 +5,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import { checkSetUp } from '../../../src/cli/setup/doctor-checks.ts';
 import type { Diagnosis } from '../../../src/cli/setup/diagnosis.ts';
 import { openStore } from '../../../src/store/open.ts';
-import { startFakeStatuses } from '../../support/fake-statuses.ts';
-import type { FakeStatuses } from '../../support/fake-statuses.ts';
+import { startFakeStatuses, type FakeStatuses } from '../../support/fake-statuses.ts';
 
 let github: FakeStatuses;
 let folder: string;

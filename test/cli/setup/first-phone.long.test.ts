@@ -2,13 +2,10 @@ import { PassThrough } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { askAboutIrreversible } from '../../../src/cli/approval/phone.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
-import { startNtfy } from '../../support/ntfy.ts';
-import type { Ntfy } from '../../support/ntfy.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
+import { startNtfy, type Ntfy } from '../../support/ntfy.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 describe.skipIf(inject('ntfy') === '')('a new user with a phone', () => {
   let ntfy: Ntfy;

@@ -1,13 +1,10 @@
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import { until } from '../../support/until.ts';
-import { openCli } from '../support/mandate-cli.ts';
-import type { Cli } from '../support/mandate-cli.ts';
+import { openCli, type Cli } from '../support/mandate-cli.ts';
 
 let cli: Cli;
 let store: Store;

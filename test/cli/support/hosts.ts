@@ -3,8 +3,7 @@ import { randomUUID } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { fileURLToPath } from 'node:url';
 import { built } from './built.ts';
-import { startProcess, waitForText } from './running.ts';
-import type { Ended, Environment, Running } from './running.ts';
+import { startProcess, waitForText, type Ended, type Environment, type Running } from './running.ts';
 
 const HOST = fileURLToPath(new URL('host.mjs', import.meta.url));
 // A process reads these settings only once.

@@ -4,8 +4,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { built } from './built.ts';
 import { runHosted, startHosted } from './hosts.ts';
-import { startProcess } from './running.ts';
-import type { Ended, Running } from './running.ts';
+import { startProcess, type Ended, type Running } from './running.ts';
 
 export type { Running };
 

@@ -1,8 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 
 let there: Mandate;

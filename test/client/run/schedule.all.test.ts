@@ -1,11 +1,9 @@
 import proto from '@temporalio/proto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client, ScheduleView } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client, type ScheduleView } from '../../../src/client.ts';
 import { listClockChanges } from '../../../src/client/run/clock-changes.ts';
 import { scheduleId } from '../../../src/contract/ids.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 

@@ -5,15 +5,20 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
-import { Client, StreamableHTTPClientTransport } from '@modelcontextprotocol/client';
-import type { CallToolResult, ClientOptions, RequestOptions, Transport } from '@modelcontextprotocol/client';
+import {
+  Client,
+  StreamableHTTPClientTransport,
+  type CallToolResult,
+  type ClientOptions,
+  type RequestOptions,
+  type Transport,
+} from '@modelcontextprotocol/client';
 import { StdioClientTransport } from '@modelcontextprotocol/client/stdio';
 import type { InboxRow } from '../../../src/contract/approval/inbox-row.ts';
 import { MAX_MESSAGE_BYTES } from '../../../src/contract/mcp.ts';
 import { built, temporalSettings } from '../../cli/support/built.ts';
 import { runHosted } from '../../cli/support/hosts.ts';
-import { openCli } from '../../cli/support/mandate-cli.ts';
-import type { Cli, Running } from '../../cli/support/mandate-cli.ts';
+import { openCli, type Cli, type Running } from '../../cli/support/mandate-cli.ts';
 import { startProcess, type Ended } from '../../cli/support/running.ts';
 import { until } from '../../support/until.ts';
 

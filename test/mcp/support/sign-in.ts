@@ -1,7 +1,6 @@
 import { onTestFinished } from 'vitest';
 import { built } from '../../cli/support/built.ts';
-import { startProcess } from '../../cli/support/running.ts';
-import type { Ended } from '../../cli/support/running.ts';
+import { startProcess, type Ended } from '../../cli/support/running.ts';
 import { until } from '../../support/until.ts';
 import type { McpWorld, Project } from './mcp-world.ts';
 

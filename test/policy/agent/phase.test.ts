@@ -1,7 +1,13 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { isAllowedTransition, nextPhase, outputClass, PHASES, UnknownPhase } from '../../../src/policy/agent/phase.ts';
-import type { Phase } from '../../../src/policy/agent/phase.ts';
+import {
+  isAllowedTransition,
+  nextPhase,
+  outputClass,
+  PHASES,
+  UnknownPhase,
+  type Phase,
+} from '../../../src/policy/agent/phase.ts';
 
 test('phases cannot be skipped or repeated, and nothing follows the last one', () => {
   fc.assert(

@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
 import { parseDecision } from '../../../src/contract/approval/decision.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
-import { completeDecision, applyDecision } from '../../../src/policy/approval/decide.ts';
-import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
+import { completeDecision, applyDecision, type DecisionResult } from '../../../src/policy/approval/decide.ts';
 import type { ApprovalState } from '../../../src/policy/approval/state.ts';
 import { anApproval, COMMENT } from '../../support/approval-builders.ts';
 

@@ -8,8 +8,8 @@ import {
   minimumRuleFor,
   MinimumApprovalRules,
   findRuleViolation,
+  type MinimumApprovalRule,
 } from '../../../src/policy/approval/approval-rules.ts';
-import type { MinimumApprovalRule } from '../../../src/policy/approval/approval-rules.ts';
 import { aRequest } from '../../support/approval-builders.ts';
 
 type Asking = ReturnType<typeof aRequest> & {

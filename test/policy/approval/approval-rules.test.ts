@@ -6,8 +6,8 @@ import {
   MinimumApprovalRules,
   isConfidenceTooLow,
   findRuleViolation,
+  type MinimumApprovalRule,
 } from '../../../src/policy/approval/approval-rules.ts';
-import type { MinimumApprovalRule } from '../../../src/policy/approval/approval-rules.ts';
 import { aRequest } from '../../support/approval-builders.ts';
 
 type Asked = Parameters<typeof findRuleViolation>[1];

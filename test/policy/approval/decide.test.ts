@@ -1,12 +1,10 @@
 import { expect, test } from 'vitest';
 import { canonicalize, digestOf } from '../../../src/contract/canonical.ts';
 import { nextDueMs, advanceRequest } from '../../../src/policy/approval/deadline.ts';
-import { cancelRequest, applyDecision } from '../../../src/policy/approval/decide.ts';
+import { cancelRequest, applyDecision, type DecisionResult } from '../../../src/policy/approval/decide.ts';
 import { openApproval } from '../../../src/policy/approval/opening.ts';
 import { remainingVotes } from '../../../src/policy/approval/quorum.ts';
-import { listValidVotes } from '../../../src/policy/approval/state.ts';
-import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
-import type { ApprovalState } from '../../../src/policy/approval/state.ts';
+import { listValidVotes, type ApprovalState } from '../../../src/policy/approval/state.ts';
 import { anApproval, aRequest, COMMENT } from '../../support/approval-builders.ts';
 
 const DIGEST = digestOf(COMMENT);

@@ -2,11 +2,14 @@ import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
-import { cancelRequest, applyDecision, supersedeRequest } from '../../../src/policy/approval/decide.ts';
+import {
+  cancelRequest,
+  applyDecision,
+  supersedeRequest,
+  type DecisionResult,
+} from '../../../src/policy/approval/decide.ts';
 import { openApproval } from '../../../src/policy/approval/opening.ts';
-import { isEnded, listValidVotes } from '../../../src/policy/approval/state.ts';
-import type { DecisionResult } from '../../../src/policy/approval/decide.ts';
-import type { ApprovalState } from '../../../src/policy/approval/state.ts';
+import { isEnded, listValidVotes, type ApprovalState } from '../../../src/policy/approval/state.ts';
 import { aRequest, COMMENT } from '../../support/approval-builders.ts';
 
 const PEOPLE = ['ana', 'ben', 'cleo', 'gus', 'agent-7', 'constructor', '__proto__'];

@@ -1,6 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { nextReminderMs, eligibleApproversWithoutVote } from '../../../src/policy/approval/deadline.ts';
-import { advanceRequest } from '../../../src/policy/approval/deadline.ts';
+import { nextReminderMs, eligibleApproversWithoutVote, advanceRequest } from '../../../src/policy/approval/deadline.ts';
 import { applyDecision } from '../../../src/policy/approval/decide.ts';
 import { anApproval } from '../../support/approval-builders.ts';
 

@@ -1,7 +1,6 @@
 import { describe, expect, it, test } from 'vitest';
 import { AttestationStatement } from '../../../src/contract/dispatch/non-delegable.ts';
-import { judgeVerifiedAttestation } from '../../../src/policy/dispatch/non-delegable.ts';
-import type { AttestationQuestion } from '../../../src/policy/dispatch/non-delegable.ts';
+import { judgeVerifiedAttestation, type AttestationQuestion } from '../../../src/policy/dispatch/non-delegable.ts';
 import { aStatement } from '../../support/founders.ts';
 
 const GIVEN = Date.parse('2026-03-01T10:00:00.000Z');

@@ -1,7 +1,6 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { AttemptOutcome, Limits } from '../../../src/contract/dispatch/limits.ts';
-import type { LimitAlert, LimitAnswer } from '../../../src/contract/dispatch/limits.ts';
+import { AttemptOutcome, Limits, type LimitAlert, type LimitAnswer } from '../../../src/contract/dispatch/limits.ts';
 import { NEW_LIMITER } from '../../../src/policy/dispatch/limiter-state.ts';
 import { describeLimiter } from '../../../src/policy/dispatch/limiter-view.ts';
 import {

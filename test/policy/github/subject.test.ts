@@ -1,7 +1,6 @@
 import { expect, it } from 'vitest';
 import { EventPayload, readSubject } from '../../../src/policy/github/event.ts';
-import { advanceSubject, nameCommit } from '../../../src/policy/github/subject.ts';
-import type { SubjectState } from '../../../src/policy/github/subject.ts';
+import { advanceSubject, nameCommit, type SubjectState } from '../../../src/policy/github/subject.ts';
 import { aSha, commentEvent, NO_SHA, pullRequestEvent, pushEvent } from '../../support/github-events.ts';
 
 const [first, second] = [aSha(), aSha()];

@@ -1,7 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { evaluateExpression, validateExpression } from '../../../src/policy/run/condition.ts';
-import { ANYTHING } from '../../../src/policy/run/template-context.ts';
-import type { TemplateContext } from '../../../src/policy/run/template-context.ts';
+import { ANYTHING, type TemplateContext } from '../../../src/policy/run/template-context.ts';
 
 const NAMES: TemplateContext = {
   inputs: { count: 3, part: 0.5, name: 'docs', isLate: false, files: ['a.md', 'b.ts'] },

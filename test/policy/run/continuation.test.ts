@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { createRunContinuedFromStage, createRunRecord } from '../../../src/policy/run/record.ts';
-import type { RunRecord } from '../../../src/policy/run/record.ts';
+import { createRunContinuedFromStage, createRunRecord, type RunRecord } from '../../../src/policy/run/record.ts';
 import { aGate, anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 import { changeRun, endStages, openRun, statusesOf } from '../../support/run-lifecycle.ts';
 

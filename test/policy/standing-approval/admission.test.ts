@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { ApprovalRequest } from '../../../src/contract/approval/request.ts';
-import type { ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
+import { ApprovalRequest, type ApprovalRequestInput } from '../../../src/contract/approval/request.ts';
 import { StandingApprovalApprovers } from '../../../src/contract/standing-approval.ts';
 import { ApprovalSettings } from '../../../src/contract/run/pipeline.ts';
 import {

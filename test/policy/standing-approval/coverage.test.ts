@@ -1,10 +1,8 @@
 import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { NonDelegable } from '../../../src/contract/dispatch/non-delegable.ts';
-import { StandingApprovalScope } from '../../../src/contract/standing-approval.ts';
-import type { StandingApprovalRecord } from '../../../src/contract/standing-approval.ts';
-import { checkCoverage } from '../../../src/policy/standing-approval/coverage.ts';
-import type { CoverageQuery } from '../../../src/policy/standing-approval/coverage.ts';
+import { StandingApprovalScope, type StandingApprovalRecord } from '../../../src/contract/standing-approval.ts';
+import { checkCoverage, type CoverageQuery } from '../../../src/policy/standing-approval/coverage.ts';
 import { aMandate } from '../../support/mandates.ts';
 
 const NOW = Date.parse('2026-03-01T10:00:00.000Z');

@@ -2,14 +2,12 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { BrowserContextOptions, Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate } from '../../../src/client.ts';
+import { createMandate, type Mandate } from '../../../src/client.ts';
 import type { ApprovalRequestInput, InboxItem } from '../../../src/contract/approval/request.ts';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { aRequest } from '../../support/ask.ts';
 import { OVERLAPS } from '../../support/overlaps.ts';
-import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
+import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { until } from '../../support/until.ts';
 

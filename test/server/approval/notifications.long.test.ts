@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
 import { aRequest } from '../../support/ask.ts';
-import { startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
+import { startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { until } from '../../support/until.ts';
 
 const TITLES = `navigator.serviceWorker.getRegistration('/assets/notifications.js')

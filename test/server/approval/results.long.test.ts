@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { aDispatch, requestOf, startDispatch } from '../../support/dispatches.ts';
-import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 describe.skipIf(inject('chromium') === '')('the notice after an approval', () => {
   let world: PageInBrowser;

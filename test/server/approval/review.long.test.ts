@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
-import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
+import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { CART_DIFF, RecordedStage } from '../../support/review.ts';
 

@@ -1,6 +1,5 @@
 import { randomUUID } from 'node:crypto';
-import { chromium } from 'playwright-core';
-import type { Browser, BrowserContextOptions, Page } from 'playwright-core';
+import { chromium, type Browser, type BrowserContextOptions, type Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';

@@ -3,8 +3,12 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { createReadActivities } from '../../../src/activities/read-activities.ts';
 import { getCopyId, readCopy } from '../../../src/calls/copy.ts';
 import { createReader } from '../../../src/client/reader.ts';
-import { MAX_CALL_BYTES, MAX_CONTEXT_BYTES } from '../../../src/contract/call/call.ts';
-import type { CallAnswer, ToolCallInput } from '../../../src/contract/call/call.ts';
+import {
+  MAX_CALL_BYTES,
+  MAX_CONTEXT_BYTES,
+  type CallAnswer,
+  type ToolCallInput,
+} from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { readDirectly } from '../../../src/contract/read-activities.ts';

@@ -12,8 +12,7 @@ import { HookWorld } from '../../support/hook-world.ts';
 import { aMandate, grantIn } from '../../support/mandates.ts';
 import { LAX_RULES } from '../../support/open-mandate.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { until } from '../../support/until.ts';
 
 const WARNED = { title: expect.stringMatching(/^May have happened: /) };

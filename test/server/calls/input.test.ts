@@ -1,8 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { createApiAccessProof } from '../../../src/client/prove-order.ts';
-import { MAX_CALL_BYTES, MAX_CONTEXT_BYTES, MAX_REPORT_BYTES } from '../../../src/contract/call/call.ts';
-import type { ToolCallInput } from '../../../src/contract/call/call.ts';
+import {
+  MAX_CALL_BYTES,
+  MAX_CONTEXT_BYTES,
+  MAX_REPORT_BYTES,
+  type ToolCallInput,
+} from '../../../src/contract/call/call.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';

@@ -1,8 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
-import { ToolCall } from '../../../src/contract/call/call.ts';
-import type { CallAnswer } from '../../../src/contract/call/call.ts';
+import { ToolCall, type CallAnswer } from '../../../src/contract/call/call.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import { createAllowForSessionEdit } from '../../../src/policy/approval/agent-call-request.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';

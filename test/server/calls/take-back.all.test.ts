@@ -5,8 +5,7 @@ import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record
 import { takeBack } from '../../../src/calls/take-back.ts';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
-import { unappliedAnswer } from '../../../src/contract/orders.ts';
-import type { OrderSender } from '../../../src/contract/orders.ts';
+import { unappliedAnswer, type OrderSender } from '../../../src/contract/orders.ts';
 import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
 import { NO_ANSWER } from '../../../src/store/approval/requests.ts';
 import { CallWorld } from '../../support/call-world.ts';

@@ -1,8 +1,7 @@
 import { afterAll, beforeAll, describe, expect, inject, it } from 'vitest';
 import { anAgentCall } from '../../support/agent-call-request.ts';
 import { fillRecords } from '../../support/example-records.ts';
-import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
+import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { openOn } from '../../support/requests.ts';
 

@@ -5,12 +5,10 @@ import { createOneTimeSignInToken } from '../../../src/server/sign-in/session.ts
 import { aDispatch, becomes, startDispatch } from '../../support/dispatches.ts';
 import { fillRecords } from '../../support/example-records.ts';
 import { OVERLAPS } from '../../support/overlaps.ts';
-import { DESK, PHONE, startPageInBrowser } from '../../support/page-browser.ts';
-import type { PageInBrowser } from '../../support/page-browser.ts';
+import { DESK, PHONE, startPageInBrowser, type PageInBrowser } from '../../support/page-browser.ts';
 import { findPageFaults } from '../../support/page-faults.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 const LOOKS: readonly (readonly [string, BrowserContextOptions])[] = [
   ['390 pixels, without scripts', { ...PHONE, javaScriptEnabled: false }],

@@ -2,8 +2,7 @@ import { afterAll, afterEach, beforeAll, expect, it, vi } from 'vitest';
 import { PageSettings } from '../../../src/config/page.ts';
 import { roleOf } from '../../../src/policy/roles.ts';
 import { describeOnSqlite, openFresh } from '../../support/databases.ts';
-import { CLIENT, startOpenIdProvider } from '../../support/open-id-provider.ts';
-import type { OpenIdProvider } from '../../support/open-id-provider.ts';
+import { CLIENT, startOpenIdProvider, type OpenIdProvider } from '../../support/open-id-provider.ts';
 import { PageWorld } from '../../support/page-world.ts';
 
 const PAGE = 'http://localhost';

@@ -1,6 +1,5 @@
 import { expect, it } from 'vitest';
-import { createEmptyChanges } from '../../../src/policy/approval/request-state.ts';
-import type { RequestChanges } from '../../../src/policy/approval/request-state.ts';
+import { createEmptyChanges, type RequestChanges } from '../../../src/policy/approval/request-state.ts';
 import type { AuthenticatedAgentOrder } from '../../../src/store/agent/trust.ts';
 import { describeOnEachDatabase, openFresh } from '../../support/databases.ts';
 

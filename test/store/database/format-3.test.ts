@@ -12,8 +12,7 @@ import { readConfig } from '../../../src/config/config.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import { verifyLedger } from '../../../src/policy/verify-ledger.ts';
-import { createAgentRules } from '../../../src/rules/agent-rules.ts';
-import type { AgentRules } from '../../../src/rules/agent-rules.ts';
+import { createAgentRules, type AgentRules } from '../../../src/rules/agent-rules.ts';
 import { authenticateAgent } from '../../../src/server/api/agent-key.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 

@@ -3,8 +3,7 @@ import { sql } from 'kysely';
 import { Client } from 'pg';
 import { expect, it, onTestFinished } from 'vitest';
 import type { Database } from '../../../src/store/database/database.ts';
-import { openDatabase } from '../../../src/store/open.ts';
-import type { StoreLocation } from '../../../src/store/open.ts';
+import { openDatabase, type StoreLocation } from '../../../src/store/open.ts';
 import { describeOnPostgresql } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Transaction } from 'kysely';
+import { sql, type Transaction } from 'kysely';
 import { expect, it, onTestFinished } from 'vitest';
 import { send } from '../../../src/store/database/pipeline.ts';
 import type { Tables } from '../../../src/store/database/tables.ts';

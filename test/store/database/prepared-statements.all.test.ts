@@ -3,8 +3,7 @@ import { expect, it, onTestFinished } from 'vitest';
 import { getStoreLocation, readConfig } from '../../../src/config/config.ts';
 import type { Database } from '../../../src/store/database/database.ts';
 import { openDatabase } from '../../../src/store/open.ts';
-import { describeOnPostgresql } from '../../support/databases.ts';
-import type { Fresh } from '../../support/databases.ts';
+import { describeOnPostgresql, type Fresh } from '../../support/databases.ts';
 
 async function open(fresh: Fresh, env: Record<string, string> = {}): Promise<Database> {
   const { location } = await fresh({ isEmpty: true });

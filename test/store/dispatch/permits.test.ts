@@ -1,6 +1,5 @@
 import { afterEach, expect, it } from 'vitest';
-import { Limits } from '../../../src/contract/dispatch/limits.ts';
-import type { LimitAlert } from '../../../src/contract/dispatch/limits.ts';
+import { Limits, type LimitAlert } from '../../../src/contract/dispatch/limits.ts';
 import { migrate } from '../../../src/store/database/migrate.ts';
 import type { StoreLocation } from '../../../src/store/open.ts';
 import { pauseProvider, type LimitTerms } from '../../../src/store/dispatch/permits.ts';

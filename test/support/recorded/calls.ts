@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { Calls } from '../../../src/calls/gate.ts';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import { createCallsOn } from '../call-deps.ts';

@@ -1,8 +1,16 @@
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { withClockAhead } from '../clock-ahead.ts';
-import { aDispatch, approve, becomes, outcomeOf, reconcile, requestOf, startDispatch } from '../dispatches.ts';
-import type { DispatchHandle } from '../dispatches.ts';
+import {
+  aDispatch,
+  approve,
+  becomes,
+  outcomeOf,
+  reconcile,
+  requestOf,
+  startDispatch,
+  type DispatchHandle,
+} from '../dispatches.ts';
 import { until } from '../until.ts';
 import type { Path, Surroundings } from './path.ts';
 

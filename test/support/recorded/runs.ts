@@ -1,8 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate, RunRequest } from '../../../src/client.ts';
+import { createMandate, type Mandate, type RunRequest } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { aDispatch, approve, startDispatch } from '../dispatches.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest } from '../pipelines.ts';

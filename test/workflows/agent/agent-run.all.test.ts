@@ -1,12 +1,10 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { Json } from '../../../src/contract/json.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 

@@ -2,12 +2,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client, RunReport, RunRequest } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { anAgentStage, aRunRequest, DONE } from '../../support/pipelines.ts';
-import type { Script } from '../../support/pipelines.ts';
+import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { anAgentStage, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 
 // Here, unknown identifiers cost the agent its turn, but the plug-in allows it to keep it.

@@ -1,13 +1,10 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client, RunReport } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client, type RunReport } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
 import type { AgentRecord } from '../../../src/policy/agent/record.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
-import { startChildWorker } from '../../support/start-child-worker.ts';
-import type { ChildOptions } from '../../support/start-child-worker.ts';
+import { startChildWorker, type ChildOptions } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 
 let mandate: Mandate;

@@ -5,14 +5,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from 'v
 import { viewRequest } from '../../../src/cli/approval/request-view.ts';
 import { promptText } from '../../../src/cli/run/prompt.ts';
 import { runText } from '../../../src/cli/run/run-text.ts';
-import { createMandate } from '../../../src/client.ts';
-import type { InboxItem, Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type InboxItem, type Mandate as Client } from '../../../src/client.ts';
 import { writeFiles } from '../../support/git-world.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { reset } from '../../support/resets.ts';
-import { startScriptedTask, TASK } from '../../support/scripted-task.ts';
-import type { ScriptedTask } from '../../support/scripted-task.ts';
+import { startScriptedTask, TASK, type ScriptedTask } from '../../support/scripted-task.ts';
 import { gitIn } from '../../support/shop.ts';
 import { until } from '../../support/until.ts';
 

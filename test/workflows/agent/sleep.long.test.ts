@@ -4,11 +4,9 @@ import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
-import { startChildWorker } from '../../support/start-child-worker.ts';
-import type { ChildWorker } from '../../support/start-child-worker.ts';
+import { startChildWorker, type ChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 
 const WORK = `echo $$ >> "$0/pids"; until [ -e "$0/end" ]; do echo '{"type":"heartbeat"}'; sleep 0.2; done; echo '{"type":"done"}'`;

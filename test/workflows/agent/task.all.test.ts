@@ -1,7 +1,6 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createMandate } from '../../../src/client.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
 
 let mandate: Mandate;

@@ -1,14 +1,12 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate, proveDecision } from '../../../src/client.ts';
-import type { Mandate as MandateClient } from '../../../src/client.ts';
+import { createMandate, proveDecision, type Mandate as MandateClient } from '../../../src/client.ts';
 import { digestOf } from '../../../src/contract/canonical.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
 import { aRequest, ask, decideWith, eventsOf, signalRaw } from '../../support/ask.ts';
 import { aDispatch, startDispatch } from '../../support/dispatches.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
 

@@ -3,8 +3,7 @@ import { NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
 import { aRequest } from '../../support/ask.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import type { asksPeople } from '../children/asks-people.ts';
 
 let mandate: Mandate;

@@ -1,12 +1,10 @@
 import { expect, inject, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { InboxItem } from '../../../src/client.ts';
+import { createMandate, type InboxItem } from '../../../src/client.ts';
 import { requestIdOf } from '../../../src/contract/ids.ts';
 import { decideUpdate } from '../../../src/workflows/messages.ts';
 import { ask } from '../../support/ask.ts';
 import { startImpatientServer } from '../../support/impatient-server.ts';
-import { openMandate } from '../../support/open-mandate.ts';
-import type { Mandate } from '../../support/open-mandate.ts';
+import { openMandate, type Mandate } from '../../support/open-mandate.ts';
 import { until } from '../../support/until.ts';
 
 const SIGNALS = 1_500;

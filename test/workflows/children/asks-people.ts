@@ -1,5 +1,8 @@
-import { askPeople } from '../../../src/workflows/request/ask-people.ts';
-import type { ApprovalRequestInput, ApprovalResult } from '../../../src/workflows/request/ask-people.ts';
+import {
+  askPeople,
+  type ApprovalRequestInput,
+  type ApprovalResult,
+} from '../../../src/workflows/request/ask-people.ts';
 
 /** A workflow of another program, which asks with a payload of this length. */
 export async function asksPeople(request: ApprovalRequestInput, characters: number): Promise<ApprovalResult> {

@@ -3,8 +3,7 @@
 import { NativeConnection } from '@temporalio/worker';
 import { readConfig, getStoreLocation } from '../../../src/config/config.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
-import { openStore } from '../../../src/store/open.ts';
-import type { Store } from '../../../src/store/open.ts';
+import { openStore, type Store } from '../../../src/store/open.ts';
 import { createWorkers } from '../../../src/worker/create-workers.ts';
 import { LAX_RULES, quietRuntime } from '../../support/open-mandate.ts';
 import type { ChildOptions } from '../../support/start-child-worker.ts';

@@ -1,7 +1,6 @@
 import { expect, inject, it } from 'vitest';
 import { canonicalize, digestOf } from '../../../src/contract/canonical.ts';
-import type { DispatchHandle } from '../../support/dispatches.ts';
-import { aDispatch, outcomeOf, startDispatch } from '../../support/dispatches.ts';
+import { aDispatch, outcomeOf, startDispatch, type DispatchHandle } from '../../support/dispatches.ts';
 import { startImpatientServer } from '../../support/impatient-server.ts';
 import { openMandate } from '../../support/open-mandate.ts';
 import { startReceiver } from '../../support/receiver.ts';

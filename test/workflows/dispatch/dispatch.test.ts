@@ -6,10 +6,8 @@ import { createWorkers, endUnstartedWorker } from '../../../src/worker/create-wo
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { aDispatch, becomes, dispatchApproved, requestOf, startDispatch } from '../../support/dispatches.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 let mandate: Mandate;
 let receiver: Receiver;

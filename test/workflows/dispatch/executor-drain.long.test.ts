@@ -1,13 +1,16 @@
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import { aDispatch, becomes, dispatchApproved, reconcile, startDispatch } from '../../support/dispatches.ts';
-import type { DispatchHandle } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
-import { DRAFT_KEYS, startExecutor } from '../../support/start-executor.ts';
-import type { ChildExecutor } from '../../support/start-executor.ts';
+import {
+  aDispatch,
+  becomes,
+  dispatchApproved,
+  reconcile,
+  startDispatch,
+  type DispatchHandle,
+} from '../../support/dispatches.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
+import { DRAFT_KEYS, startExecutor, type ChildExecutor } from '../../support/start-executor.ts';
 import { until } from '../../support/until.ts';
 
 let receiver: Receiver;

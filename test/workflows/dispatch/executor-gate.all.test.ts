@@ -1,10 +1,13 @@
 import { MockActivityEnvironment } from '@temporalio/testing';
-import { NativeConnection, Worker } from '@temporalio/worker';
-import type { ActivityInboundCallsInterceptor, ActivityInterceptorsFactory } from '@temporalio/worker';
+import {
+  NativeConnection,
+  Worker,
+  type ActivityInboundCallsInterceptor,
+  type ActivityInterceptorsFactory,
+} from '@temporalio/worker';
 import { describe, expect, inject, it } from 'vitest';
 import { refuseEffectsOnShutdown } from '../../../src/worker/interceptors.ts';
-import { createRoleWorker } from '../../../src/worker/role-worker.ts';
-import type { RoleWorker } from '../../../src/worker/role-worker.ts';
+import { createRoleWorker, type RoleWorker } from '../../../src/worker/role-worker.ts';
 import { quietRuntime } from '../../support/open-mandate.ts';
 import { until } from '../../support/until.ts';
 

@@ -5,7 +5,6 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createArtifactStore } from '../../../src/activities/artifact-store.ts';
 import { createDirectoryRegistry } from '../../../src/activities/kinds/publish/directory-registry.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
-import type { DispatchHandle } from '../../support/dispatches.ts';
 import {
   aDispatch,
   approve,
@@ -14,11 +13,10 @@ import {
   reconcile,
   requestOf,
   startDispatch,
+  type DispatchHandle,
 } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 

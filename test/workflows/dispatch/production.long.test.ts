@@ -7,10 +7,8 @@ import { decideWith } from '../../support/ask.ts';
 import { describeOnPostgresql } from '../../support/databases.ts';
 import { aDispatch, approve, becomes, reconcile, requestOf, startDispatch } from '../../support/dispatches.ts';
 import { openMandate } from '../../support/open-mandate.ts';
-import { startProductionServer } from '../../support/production-server.ts';
-import type { ProductionServer } from '../../support/production-server.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startProductionServer, type ProductionServer } from '../../support/production-server.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 describeOnPostgresql("Mandate on Temporal's production server", (fresh) => {
   let server: ProductionServer;

@@ -3,8 +3,7 @@ import path from 'node:path';
 import type { WorkflowExecutionInfo } from '@temporalio/client';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { acceptLostWorkflows } from '../../../src/activities/recovery/accept-lost.ts';
-import type { AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../../../src/activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
 import { createMandate } from '../../../src/client.ts';
@@ -12,16 +11,19 @@ import { runWorkflowId } from '../../../src/contract/ids.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
-import { backUp } from '../../support/backup.ts';
-import type { Backup } from '../../support/backup.ts';
+import { backUp, type Backup } from '../../support/backup.ts';
 import { openSharedStore } from '../../support/databases.ts';
-import { aDispatch, approve, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
-import type { DispatchHandle } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import {
+  aDispatch,
+  approve,
+  outcomeOf,
+  requestOf,
+  startDispatch,
+  type DispatchHandle,
+} from '../../support/dispatches.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { anAgentStage, aRunRequest } from '../../support/pipelines.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { tokenFor } from '../../support/tokens.ts';
 import { until } from '../../support/until.ts';
 

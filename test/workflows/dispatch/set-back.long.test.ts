@@ -3,10 +3,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { copyFile, copyPostgresql } from '../../support/backup.ts';
 import { describeOnPostgresql } from '../../support/databases.ts';
 import { aDispatch, approve, outcomeOf, requestOf, startDispatch } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';
 import { until } from '../../support/until.ts';
 

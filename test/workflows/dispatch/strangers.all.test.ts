@@ -5,10 +5,8 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { TASK_QUEUES } from '../../../src/contract/ids.ts';
 import type { Call } from '../../fixtures/foreign-workflows.ts';
 import { aDispatch, becomes, outcomeOf, startDispatch } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 
 const { worker: JUDGES, executor: EXECUTES } = TASK_QUEUES;
 

@@ -5,12 +5,17 @@ import { createMandate } from '../../../src/client.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
-import { aDispatch, becomes, outcomeOf, reconcile, requestOf, startDispatch } from '../../support/dispatches.ts';
-import type { DispatchHandle } from '../../support/dispatches.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { startReceiver } from '../../support/receiver.ts';
-import type { Receiver } from '../../support/receiver.ts';
+import {
+  aDispatch,
+  becomes,
+  outcomeOf,
+  reconcile,
+  requestOf,
+  startDispatch,
+  type DispatchHandle,
+} from '../../support/dispatches.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { startReceiver, type Receiver } from '../../support/receiver.ts';
 import { until } from '../../support/until.ts';
 
 let mandate: Mandate;

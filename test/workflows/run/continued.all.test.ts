@@ -1,16 +1,12 @@
 import { Client as TemporalClient, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, inject, it, onTestFinished } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import type { BackgroundTask } from '../../../src/worker/role-worker.ts';
-import { startCutProxy } from '../../support/cut-proxy.ts';
-import type { CutProxy } from '../../support/cut-proxy.ts';
-import { startImpatientServer } from '../../support/impatient-server.ts';
-import type { OwnServer } from '../../support/impatient-server.ts';
-import { openMandate } from '../../support/open-mandate.ts';
-import type { Mandate } from '../../support/open-mandate.ts';
+import { startCutProxy, type CutProxy } from '../../support/cut-proxy.ts';
+import { startImpatientServer, type OwnServer } from '../../support/impatient-server.ts';
+import { openMandate, type Mandate } from '../../support/open-mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 

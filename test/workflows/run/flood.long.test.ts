@@ -1,10 +1,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { runWorkflowId } from '../../../src/contract/ids.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 

@@ -1,10 +1,8 @@
 import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { RunEvent } from '../../../src/client.ts';
+import { createMandate, type RunEvent } from '../../../src/client.ts';
 import { startCutProxy } from '../../support/cut-proxy.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, aRunRequest } from '../../support/pipelines.ts';
 import { RunOnStore } from '../../support/run-on-store.ts';
 

@@ -1,11 +1,9 @@
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { runWorkflowId, TASK_QUEUES } from '../../../src/contract/ids.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { PageWorld } from '../../support/page-world.ts';
 import { aGate, anAgentStage, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { stateOf } from '../../support/processes.ts';

@@ -1,11 +1,9 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client, RunReport, RunRequest } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client, type RunReport, type RunRequest } from '../../../src/client.ts';
 import { approvalWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';
 import { startEndingOrphanedWork } from '../../../src/worker/orphan-sweep.ts';
 import { aRequest } from '../../support/ask.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aCondition, aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { until } from '../../support/until.ts';

@@ -1,9 +1,7 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client, RunRequest } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client, type RunRequest } from '../../../src/client.ts';
 import { runWorkflowId } from '../../../src/contract/ids.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
 import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
 import { reset, resetPoints } from '../../support/resets.ts';
 import { startChildWorker } from '../../support/start-child-worker.ts';

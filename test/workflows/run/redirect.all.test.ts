@@ -1,13 +1,10 @@
 import { existsSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { createMandate } from '../../../src/client.ts';
-import type { Mandate as Client } from '../../../src/client.ts';
+import { createMandate, type Mandate as Client } from '../../../src/client.ts';
 import { agentWorkflowId } from '../../../src/contract/ids.ts';
-import { startMandate } from '../../support/mandate.ts';
-import type { Mandate } from '../../support/mandate.ts';
-import { aGate, anAgentStage, aProposal, aRunRequest, DONE } from '../../support/pipelines.ts';
-import type { Script } from '../../support/pipelines.ts';
+import { startMandate, type Mandate } from '../../support/mandate.ts';
+import { aGate, anAgentStage, aProposal, aRunRequest, DONE, type Script } from '../../support/pipelines.ts';
 import { until } from '../../support/until.ts';
 
 let mandate: Mandate;

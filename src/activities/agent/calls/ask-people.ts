@@ -1,7 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import type { CallerLink } from '../../../calls/call.ts';
-import { createHookEntrance, toPlace } from '../../../calls/entrances/hook.ts';
-import type { HookDecision } from '../../../calls/entrances/hook.ts';
+import { createHookEntrance, toPlace, type HookDecision } from '../../../calls/entrances/hook.ts';
 import type { Calls } from '../../../calls/gate.ts';
 import { ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
 import type { ApprovalRequestInput } from '../../../contract/approval/request.ts';

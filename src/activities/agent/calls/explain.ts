@@ -1,7 +1,6 @@
 import type { ApprovalResult } from '../../../contract/approval/request.ts';
 import { describeTarget, resumeCommand } from '../../../policy/pause.ts';
-import { EVERYTHING } from '../../../store/agent/agent-sessions.ts';
-import type { SessionStatus } from '../../../store/agent/agent-sessions.ts';
+import { EVERYTHING, type SessionStatus } from '../../../store/agent/agent-sessions.ts';
 
 type Stop = NonNullable<SessionStatus['stop']>;
 

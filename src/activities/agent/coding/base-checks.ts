@@ -5,12 +5,10 @@ import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { isAgentWorking } from '../../../policy/agent/record.ts';
 import { createCommandContext, renderCommand, validateTemplate } from '../../../policy/run/template.ts';
-import { git } from '../../../git/git.ts';
-import type { GitOptions } from '../../../git/git.ts';
+import { git, type GitOptions } from '../../../git/git.ts';
 import { inGitFolder } from '../../../git/repository.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { runCheck } from '../checks.ts';
-import type { CheckPlace } from '../checks.ts';
+import { runCheck, type CheckPlace } from '../checks.ts';
 import { withStoredLog } from '../turn/stored-log.ts';
 
 const LAST_LINES = 20;

@@ -1,6 +1,5 @@
 import path from 'node:path';
-import { CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
-import type { Change } from '../../../contract/agent/change.ts';
+import { CHANGE_OUTPUTS, type Change } from '../../../contract/agent/change.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { keepLastBytes, truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';

@@ -6,8 +6,7 @@ import type { CodingAdapter } from '../../../contract/run/pipeline.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import type { Env } from '../../../files/client-places.ts';
 import { findProgram, isProgramMissing } from '../../../lib/find-program.ts';
-import { openCloud, TASK_CLIENTS, selectVariables } from './clients.ts';
-import type { Client } from './clients.ts';
+import { openCloud, TASK_CLIENTS, selectVariables, type Client } from './clients.ts';
 
 interface Machine {
   readonly env: Env;

@@ -2,8 +2,7 @@ import { lstat, mkdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/p
 import { homedir } from 'node:os';
 import path from 'node:path';
 import { quoteForShell } from '../../../policy/plain-text.ts';
-import { askGit, git } from '../../../git/git.ts';
-import type { GitOptions } from '../../../git/git.ts';
+import { askGit, git, type GitOptions } from '../../../git/git.ts';
 
 /** Files by their names: a path in the repository, or one in the home folder that starts with `~/`. */
 export type Copies = ReadonlyMap<string, Buffer>;

@@ -4,8 +4,7 @@ import type { CheckResult, StoredArtifact } from '../../../contract/agent/agent.
 import { Change, CHANGE_OUTPUTS } from '../../../contract/agent/change.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { truncate } from '../../../contract/text.ts';
-import { isAgentWorking } from '../../../policy/agent/record.ts';
-import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.ts';
 import { applyVerification } from '../../../policy/agent/rounds.ts';
 import { ensureEndPunctuation } from '../../../policy/plain-text.ts';
 import { checkOut } from '../../../git/clone.ts';
@@ -17,8 +16,7 @@ import { requireAgentRecord } from '../agent-record.ts';
 import { listLatestStageArtifacts, saveOutputManifest } from '../package.ts';
 import type { AgentWork } from '../turn/agent-work.ts';
 import { TurnEvents } from '../turn/turn-events.ts';
-import { foldersOf, runChecksIn } from './clone.ts';
-import type { Folders } from './clone.ts';
+import { foldersOf, runChecksIn, type Folders } from './clone.ts';
 import { deliver } from './deliver.ts';
 
 /** Workflows of earlier releases pass only the secret, or nothing. */

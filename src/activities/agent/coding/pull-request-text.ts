@@ -1,7 +1,6 @@
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
 import type { Change } from '../../../contract/agent/change.ts';
-import { MAX_DESCRIPTION } from '../../../contract/agent/delivery.ts';
-import type { PullRequest } from '../../../contract/agent/delivery.ts';
+import { MAX_DESCRIPTION, type PullRequest } from '../../../contract/agent/delivery.ts';
 import { truncate } from '../../../contract/text.ts';
 import { pushRemoteOf } from '../../../policy/agent/delivery.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';

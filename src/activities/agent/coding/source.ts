@@ -1,7 +1,6 @@
 import { rm } from 'node:fs/promises';
 import type { AgentRunInput } from '../../../contract/agent/agent.ts';
-import { Base } from '../../../contract/agent/change.ts';
-import type { Conventions } from '../../../contract/agent/change.ts';
+import { Base, type Conventions } from '../../../contract/agent/change.ts';
 import { branchOf } from '../../../policy/agent/delivery.ts';
 import { requireAuthor } from '../../../git/author.ts';
 import { findBase, nameSome } from '../../../git/base.ts';

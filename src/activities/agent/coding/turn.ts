@@ -3,8 +3,7 @@ import { truncate } from '../../../contract/text.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
 import { addUsage, askAboutBudget, limitOf, recordUsage, usageOf } from '../../../policy/agent/budget.ts';
 import { nextAttemptMs } from '../../../policy/agent/provider-wait.ts';
-import { isAgentWorking } from '../../../policy/agent/record.ts';
-import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import { cancelWorkflow } from '../../cancel-workflow.ts';
 import { GitError } from '../../../git/git.ts';
@@ -15,11 +14,9 @@ import type { AgentProgram } from '../turn/run-agent-program.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
 import { listCallWorkflows } from '../../../policy/agent/call-workflows.ts';
 import { storeChange } from './change.ts';
-import { TASK_CLIENTS } from './clients.ts';
-import type { Client } from './clients.ts';
+import { TASK_CLIENTS, type Client } from './clients.ts';
 import { foldersOf } from './clone.ts';
-import { runClient } from './run-client.ts';
-import type { CodingTurn } from './run-client.ts';
+import { runClient, type CodingTurn } from './run-client.ts';
 
 const OUTAGE =
   /\b(?:50[0234]|529)\b|overloaded|high demand|connection error|(?:unable to|cannot) connect|fetch failed|stream disconnected/i;

@@ -1,13 +1,9 @@
-import { AgentPacket } from '../../../contract/agent/protocol.ts';
-import type { AgentAnswer } from '../../../contract/agent/protocol.ts';
+import { AgentPacket, type AgentAnswer } from '../../../contract/agent/protocol.ts';
 import { omitUndefined } from '../../../contract/omit-undefined.ts';
 import { waitForExit } from './process.ts';
-import { diagnoseExit } from './turn-outcome.ts';
-import type { AgentTurnOutcome } from './turn-outcome.ts';
-import { runTurnProcess } from './turn-process.ts';
-import type { TurnProcessOptions } from './turn-process.ts';
-import { processAgentEvents } from './turn-reader.ts';
-import type { TurnHandlers } from './turn-reader.ts';
+import { diagnoseExit, type AgentTurnOutcome } from './turn-outcome.ts';
+import { runTurnProcess, type TurnProcessOptions } from './turn-process.ts';
+import { processAgentEvents, type TurnHandlers } from './turn-reader.ts';
 
 export interface CommandAgentOptions extends TurnHandlers, TurnProcessOptions {
   readonly packet: AgentPacket;

@@ -1,11 +1,9 @@
 import { once } from 'node:events';
 import { setAwakeTimeout } from '../../../lib/awake.ts';
 import type { PassedSecret } from '../../../policy/passed-secrets.ts';
-import { startProgram } from './process.ts';
-import type { Program, StartOptions } from './process.ts';
+import { startProgram, type Program, type StartOptions } from './process.ts';
 import { keepLogTail } from './streams.ts';
-import { createTurnFailure, LOG_BYTES } from './turn-outcome.ts';
-import type { AgentTurnOutcome, Failure } from './turn-outcome.ts';
+import { createTurnFailure, LOG_BYTES, type AgentTurnOutcome, type Failure } from './turn-outcome.ts';
 import type { TurnHandlers } from './turn-reader.ts';
 
 export interface TurnProcessOptions

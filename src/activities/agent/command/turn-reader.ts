@@ -10,8 +10,7 @@ import { MAX_LINE_BYTES, readEventLine } from './event-line.ts';
 import { createLineSplitter, type OutputLine } from './line-splitter.ts';
 import type { Program } from './process.ts';
 import { readChunks } from './streams.ts';
-import { createTurnFailure } from './turn-outcome.ts';
-import type { Failure } from './turn-outcome.ts';
+import { createTurnFailure, type Failure } from './turn-outcome.ts';
 import { findWorkspaceFile } from './workspace-file.ts';
 
 /** Any event except `done`, which ends the turn. */

@@ -1,7 +1,6 @@
 import type { ClarifiedPlan } from '../../../contract/agent/plan.ts';
 import type { AgentLifecycle } from '../../../policy/agent/agent-lifecycle.ts';
-import { isAgentWorking } from '../../../policy/agent/record.ts';
-import type { AgentRecord } from '../../../policy/agent/record.ts';
+import { isAgentWorking, type AgentRecord } from '../../../policy/agent/record.ts';
 import { applyReply, listRequestedChanges } from '../../../policy/agent/rounds.ts';
 import type { ApprovalState } from '../../../policy/approval/state.ts';
 import { toRequestStageEnd } from '../../../policy/run/stage-end.ts';

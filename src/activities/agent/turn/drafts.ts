@@ -1,7 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Context } from '@temporalio/activity';
-import { WorkflowNotFoundError } from '@temporalio/client';
-import type { WorkflowClient, WorkflowExecutionStatusName } from '@temporalio/client';
+import { WorkflowNotFoundError, type WorkflowClient, type WorkflowExecutionStatusName } from '@temporalio/client';
 import { defineSearchAttributeKey } from '@temporalio/common';
 import type { DraftStatus } from '../../../contract/dispatch/dispatch.ts';
 import { actionWorkflowId, TASK_QUEUES } from '../../../contract/ids.ts';

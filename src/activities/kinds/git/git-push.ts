@@ -8,12 +8,10 @@ import { toFetchCommand } from '../../../policy/agent/fetch-command.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { findForge, findFormUrl } from '../../../git/forge.ts';
 import { explainConflict, hasCommit, pushCommit } from '../../../git/push.ts';
-import { findTip, listBranches } from '../../../git/remote.ts';
-import type { Branches } from '../../../git/remote.ts';
+import { findTip, listBranches, type Branches } from '../../../git/remote.ts';
 import { explainNoPullRequest, isGitHubHost } from '../github/access.ts';
 import type { BuiltInDefinition } from '../kind.ts';
-import { findAccess, findChange } from './source.ts';
-import type { PushContext } from './source.ts';
+import { findAccess, findChange, type PushContext } from './source.ts';
 
 // The whole check has 5 seconds. The push itself never overwrites a branch, so a slow remote is not waited for.
 const LOOK_MS = 3_500;

@@ -1,10 +1,8 @@
 import type { PullRequest } from '../../../contract/agent/delivery.ts';
 import { findForge } from '../../../git/forge.ts';
-import { createProviderApi } from '../../../lib/http/api.ts';
-import type { ProviderApi } from '../../../lib/http/api.ts';
+import { createProviderApi, type ProviderApi } from '../../../lib/http/api.ts';
 import { AccessToken } from '../../../lib/http/setting.ts';
-import { isRepoAllowed } from './settings.ts';
-import type { GitHubSettings } from './settings.ts';
+import { isRepoAllowed, type GitHubSettings } from './settings.ts';
 
 export const NO_TOKEN =
   'Mandate has no GitHub token. To let it open pull requests, start it with GH_TOKEN, GITHUB_TOKEN or MANDATE_GITHUB_TOKEN.';

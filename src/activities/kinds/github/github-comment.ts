@@ -4,10 +4,8 @@ import { Text } from '../../../contract/text.ts';
 import { findRestrictedBotCommands } from '../../../policy/classify/comment.ts';
 import type { BuiltInDefinition } from '../kind.ts';
 import { requireCertainRefusal, sendEffect } from '../refusal.ts';
-import { createProviderApi } from '../../../lib/http/api.ts';
-import type { ProviderApi } from '../../../lib/http/api.ts';
-import { isRepoAllowed, Repo } from './settings.ts';
-import type { GitHubSettings } from './settings.ts';
+import { createProviderApi, type ProviderApi } from '../../../lib/http/api.ts';
+import { isRepoAllowed, Repo, type GitHubSettings } from './settings.ts';
 import {
   createCommentReceipt,
   getCommentsPath,

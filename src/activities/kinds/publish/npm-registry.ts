@@ -7,8 +7,7 @@ import { parseJsonWithUniqueNames } from '../../../contract/strict-json.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { requireCertainRefusal, sendEffect } from '../refusal.ts';
 import type { ExecutionResult } from '../define-kind.ts';
-import { createProviderApi } from '../../../lib/http/api.ts';
-import type { ProviderApi } from '../../../lib/http/api.ts';
+import { createProviderApi, type ProviderApi } from '../../../lib/http/api.ts';
 import type { NpmAccess } from './npm-access.ts';
 import {
   chooseDistTag,

@@ -9,10 +9,9 @@ import {
   escapeSlackMarkup,
   MAX_SLACK_TEXT,
   NO_LINKS,
+  type SlackContent,
 } from '../slack-webhook.ts';
-import type { SlackContent } from '../slack-webhook.ts';
-import { createSlackApi, SlackRefusal } from './web-api.ts';
-import type { SlackAnswer, SlackSetting } from './web-api.ts';
+import { createSlackApi, SlackRefusal, type SlackAnswer, type SlackSetting } from './web-api.ts';
 import { BUTTONS, handleInteraction } from './interaction.ts';
 
 const ANSWERED_WITHIN_MS = 20_000;

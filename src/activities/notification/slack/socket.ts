@@ -1,8 +1,7 @@
 // A separate file, because a bundle loses the export names of CommonJS packages that are imported on demand.
 import diagnostics from 'node:diagnostics_channel';
 import type { Duplex } from 'node:stream';
-import { ping, WebSocket } from 'undici';
-import type { Dispatcher } from 'undici';
+import { ping, WebSocket, type Dispatcher } from 'undici';
 import { z } from 'zod';
 import { tryParseJson } from '../../../contract/json.ts';
 import { createProxyAgent } from '../../../lib/http/proxy.ts';

@@ -3,8 +3,7 @@ import { ADAPTERS } from '../../../adapters/adapters.ts';
 import type { AgentClient } from '../../../contract/coding-clients.ts';
 import { errorMessage } from '../../../contract/text.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
-import { listHookFiles, readSettings } from '../setup/client-settings.ts';
-import type { SetupFolders } from '../setup/client-settings.ts';
+import { listHookFiles, readSettings, type SetupFolders } from '../setup/client-settings.ts';
 
 /** Why a client has no rules. `isMissing` is true if `mandate init` is all that it needs. */
 export interface HookFault {

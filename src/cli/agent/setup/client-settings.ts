@@ -2,8 +2,7 @@ import { existsSync } from 'node:fs';
 import { delimiter, join } from 'node:path';
 import { ADAPTERS } from '../../../adapters/adapters.ts';
 import type { HookFile, SetupFolders } from '../../../adapters/shared/hook.ts';
-import { CLIENT_IDS } from '../../../contract/coding-clients.ts';
-import type { AgentClient } from '../../../contract/coding-clients.ts';
+import { CLIENT_IDS, type AgentClient } from '../../../contract/coding-clients.ts';
 import { getClientFolder } from '../../../files/client-places.ts';
 
 export { hasTeamHook } from '../../../adapters/claude/hook.ts';

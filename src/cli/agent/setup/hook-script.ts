@@ -4,14 +4,18 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { FAILURE, printRefusal } from '../../../adapters/shared/hook-command.ts';
 import { CODE_FOLDER, IS_SOURCE } from '../../../code-folder.ts';
-import { CLIENT_IDS, CODING_CLIENTS, PLACE_VARIABLES } from '../../../contract/coding-clients.ts';
-import type { AgentClient, CodingClient } from '../../../contract/coding-clients.ts';
+import {
+  CLIENT_IDS,
+  CODING_CLIENTS,
+  PLACE_VARIABLES,
+  type AgentClient,
+  type CodingClient,
+} from '../../../contract/coding-clients.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
 import { HOOK_FOLDER, STOPPED_FILE } from '../hook-server.ts';
-import { START_FILE } from '../start-in-background.ts';
-import type { StartFile } from '../start-in-background.ts';
+import { START_FILE, type StartFile } from '../start-in-background.ts';
 import { TOLD_FILE } from '../told-faults.ts';
 
 const BUILT = new URL(IS_SOURCE ? '../dist/cli/agent/' : 'cli/agent/', CODE_FOLDER);

@@ -5,11 +5,9 @@ import { isSecureUrl } from '../../../config/page.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { parseAgentKey } from '../../../policy/approval/token.ts';
 import { CommandError, usageError } from '../../errors.ts';
-import { failureWithFix, passedCheck, warningWithFix } from '../../setup/diagnosis.ts';
-import type { Diagnosis } from '../../setup/diagnosis.ts';
+import { failureWithFix, passedCheck, warningWithFix, type Diagnosis } from '../../setup/diagnosis.ts';
 import { HOOK_FOLDER } from '../hook-server.ts';
-import { checkTeam, findTeamServer, formatTeamFile } from '../team-server.ts';
-import type { TeamServer } from '../team-server.ts';
+import { checkTeam, findTeamServer, formatTeamFile, type TeamServer } from '../team-server.ts';
 
 /** The connection of this machine's hooks to a team's server. It has either `agent` or `error`. */
 export interface TeamStatus {

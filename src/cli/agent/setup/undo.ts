@@ -8,10 +8,15 @@ import { containsMandateHook } from '../../../judge/hook/folder.ts';
 import { escapeControls } from '../../../policy/plain-text.ts';
 import { EXIT } from '../../errors.ts';
 import { printToStderr } from '../../output.ts';
-import { hasSharedHook, hasTeamHook, listHookFiles, readSettings } from './client-settings.ts';
-import type { HookFile, SetupFolders } from './client-settings.ts';
-import { readInstallation, saveInstallation } from './installation.ts';
-import type { WrittenFile } from './installation.ts';
+import {
+  hasSharedHook,
+  hasTeamHook,
+  listHookFiles,
+  readSettings,
+  type HookFile,
+  type SetupFolders,
+} from './client-settings.ts';
+import { readInstallation, saveInstallation, type WrittenFile } from './installation.ts';
 import { saveTeam } from './team.ts';
 
 /**

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** Stores how far the database was compared with Temporal, and what a restored database lacks. */
 export const lostWorkflows: Migration = {

@@ -1,5 +1,4 @@
-import { SqliteAdapter, sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { SqliteAdapter, sql, type Migration } from 'kysely';
 
 /** Makes the database refuse changes to the ledger. The owner of the database can still drop these triggers. */
 export const appendOnlyLedger: Migration = {

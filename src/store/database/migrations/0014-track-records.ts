@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** Indexes from which the track record of an agent is counted, without reading its runs and requests. */
 export const trackRecords: Migration = {

@@ -1,5 +1,4 @@
-import { SqliteAdapter, sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { SqliteAdapter, sql, type Migration } from 'kysely';
 
 /**
  * Adds the columns and indexes that the pages about runs, agents and the ledger search by. The database derives

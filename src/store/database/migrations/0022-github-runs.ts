@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** Whether a run's requester is proven, several logins on GitHub for a person, and the runs of events there. */
 export const githubRuns: Migration = {

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** The calls of tools, their large results, and what they took from budgets. */
 export const toolCalls: Migration = {

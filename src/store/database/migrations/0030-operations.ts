@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** What retention has removed and since when its defaults apply, and what was open in a restored backup. */
 export const operations: Migration = {

@@ -1,5 +1,4 @@
-import { SqliteAdapter, sql } from 'kysely';
-import type { Kysely, Migration } from 'kysely';
+import { SqliteAdapter, sql, type Kysely, type Migration } from 'kysely';
 import type { RequestState } from '../../../policy/approval/request-state.ts';
 import { toDecisionRow } from '../../../policy/call/repeated-call.ts';
 import { readPages } from '../../operations/pages.ts';

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** The versions of rules files, and where each agent's rules come from. */
 export const rules: Migration = {

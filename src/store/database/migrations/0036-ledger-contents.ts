@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** The parts of ledger entries that retention erases. */
 export const ledgerContents: Migration = {

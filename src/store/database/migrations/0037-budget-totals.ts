@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 import { toBudgetKey } from '../../../judge/budget-name.ts';
 
 /** A running total for each budget, and one name for the uses of a budget whose line was spelled in several ways. */

@@ -1,5 +1,4 @@
-import { sql } from 'kysely';
-import type { Migration } from 'kysely';
+import { sql, type Migration } from 'kysely';
 
 /** The log of judged calls with their facts, and further ways to find the action of a call. */
 export const callContext: Migration = {

@@ -5,8 +5,7 @@ import { writeCopies } from '../../../../src/activities/agent/coding/copies.ts';
 import { findSandboxFault } from '../../../../src/activities/agent/sandbox.ts';
 import { createTask } from '../../../agents/support/task.ts';
 import { createGitWorld, writeFiles } from '../../../support/git-world.ts';
-import { startMandate } from '../../../support/mandate.ts';
-import type { Mandate } from '../../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../../support/mandate.ts';
 
 const shell = (script: string): string[] => ['sh', '-c', script];
 // Speaks like Claude Code.

@@ -19,8 +19,7 @@ import type { AgentRecord } from '../../../../src/policy/agent/record.ts';
 import { createCallsOn } from '../../../support/call-deps.ts';
 import { ENFORCEMENT } from '../../../support/enforcement.ts';
 import { createGitWorld, writeFiles } from '../../../support/git-world.ts';
-import { startMandate } from '../../../support/mandate.ts';
-import type { Mandate } from '../../../support/mandate.ts';
+import { startMandate, type Mandate } from '../../../support/mandate.ts';
 import { until } from '../../../support/until.ts';
 
 // Speaks like Claude Code. `call TOOL INPUT COMMAND` runs the command unless the hook denies the call.

@@ -4,8 +4,7 @@ import { submitProposal } from '../../../../src/activities/agent/turn/proposals.
 import type { AgentRunInput } from '../../../../src/contract/agent/agent.ts';
 import type { ProposalEvent } from '../../../../src/contract/agent/protocol.ts';
 import { AgentLifecycle } from '../../../../src/policy/agent/agent-lifecycle.ts';
-import { createProposalRefusal } from '../../../../src/policy/agent/proposal.ts';
-import type { ProposalAnswer } from '../../../../src/policy/agent/proposal.ts';
+import { createProposalRefusal, type ProposalAnswer } from '../../../../src/policy/agent/proposal.ts';
 import { TierRules } from '../../../../src/policy/agent/tier.ts';
 import { EnforcementSettings } from '../../../../src/policy/enforcement/settings.ts';
 import type { Store } from '../../../../src/store/open.ts';

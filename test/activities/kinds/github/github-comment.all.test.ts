@@ -4,10 +4,8 @@ import { BadConfiguration } from '../../../../src/config/configuration-errors.ts
 import type { Action } from '../../../../src/contract/action.ts';
 import { findFreePorts } from '../../../../src/dev/temporal-server.ts';
 import { describeProvider, said } from '../../../support/describe-provider.ts';
-import { startFakeGitHub } from '../../../support/fake-github.ts';
-import type { FakeGitHub } from '../../../support/fake-github.ts';
-import { openKindContext, ready, settingsOf } from '../../../support/kind-context.ts';
-import type { KindContext } from '../../../support/kind-context.ts';
+import { startFakeGitHub, type FakeGitHub } from '../../../support/fake-github.ts';
+import { openKindContext, ready, settingsOf, type KindContext } from '../../../support/kind-context.ts';
 
 let github: FakeGitHub;
 let kinds: KindContext;

@@ -3,8 +3,7 @@ import path from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { createDirectoryRegistry } from '../../../../src/activities/kinds/publish/directory-registry.ts';
 import { publishArtifact } from '../../../../src/activities/kinds/publish/publish-artifact.ts';
-import { openPublishing } from '../../../support/publishing.ts';
-import type { Publishing } from '../../../support/publishing.ts';
+import { openPublishing, type Publishing } from '../../../support/publishing.ts';
 
 const NOBODY = 65_534;
 

@@ -1,9 +1,7 @@
 import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from 'vitest';
 import { publishArtifact } from '../../../../src/activities/kinds/publish/publish-artifact.ts';
-import { STAGE_ID, startFakeNpmRegistry } from '../../../support/fake-npm-registry.ts';
-import type { FakeNpmRegistry, Fate } from '../../../support/fake-npm-registry.ts';
-import { openPublishing, packNpm } from '../../../support/publishing.ts';
-import type { Publishing } from '../../../support/publishing.ts';
+import { STAGE_ID, startFakeNpmRegistry, type FakeNpmRegistry, type Fate } from '../../../support/fake-npm-registry.ts';
+import { openPublishing, packNpm, type Publishing } from '../../../support/publishing.ts';
 import { until } from '../../../support/until.ts';
 
 // An answer that leaves it open, or a connection that ended without a readable one.

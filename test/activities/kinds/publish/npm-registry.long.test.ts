@@ -5,10 +5,8 @@ import { execa } from 'execa';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { ExecutorSettings } from '../../../../src/activities/kinds/kind.ts';
 import { publishArtifact } from '../../../../src/activities/kinds/publish/publish-artifact.ts';
-import { openPublishing, packNpm } from '../../../support/publishing.ts';
-import type { Publishing } from '../../../support/publishing.ts';
-import { startVerdaccio } from '../../../support/verdaccio.ts';
-import type { Verdaccio } from '../../../support/verdaccio.ts';
+import { openPublishing, packNpm, type Publishing } from '../../../support/publishing.ts';
+import { startVerdaccio, type Verdaccio } from '../../../support/verdaccio.ts';
 
 let publishing: Publishing;
 let verdaccio: Verdaccio;

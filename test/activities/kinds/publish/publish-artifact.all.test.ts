@@ -5,8 +5,7 @@ import Sqlite from 'libsql';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { parseNpmRegistries } from '../../../../src/activities/kinds/publish/npm-access.ts';
 import { publishArtifact } from '../../../../src/activities/kinds/publish/publish-artifact.ts';
-import { openPublishing, packNpm } from '../../../support/publishing.ts';
-import type { Publishing } from '../../../support/publishing.ts';
+import { openPublishing, packNpm, type Publishing } from '../../../support/publishing.ts';
 
 // A closed port. Requests to the registry fail here.
 const CLOSED = 'http://127.0.0.1:9';

@@ -9,10 +9,8 @@ import type { Draft } from '../../../../src/contract/dispatch/draft.ts';
 import { findFreePorts } from '../../../../src/dev/temporal-server.ts';
 import { claimDraft, settleDraft } from '../../../support/claims.ts';
 import { describeProvider, said } from '../../../support/describe-provider.ts';
-import { startFakeMastodon } from '../../../support/fake-mastodon.ts';
-import type { FakeMastodon } from '../../../support/fake-mastodon.ts';
-import { openKindContext, ready, settingsOf } from '../../../support/kind-context.ts';
-import type { KindContext } from '../../../support/kind-context.ts';
+import { startFakeMastodon, type FakeMastodon } from '../../../support/fake-mastodon.ts';
+import { openKindContext, ready, settingsOf, type KindContext } from '../../../support/kind-context.ts';
 
 let mastodon: FakeMastodon;
 let kinds: KindContext;
