@@ -4,7 +4,8 @@ import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
 import { covers, isException, listAlternatives, matchesExample, STRICTNESS } from './cover.ts';
 import { areDisjoint } from './disjoint.ts';
-import { namesTool, toApprovers, type LineTerms, type RuleLine } from './rule-line.ts';
+import { namesTool, type RuleLine } from './rule-line.ts';
+import { toApprovers, type LineTerms } from './terms.ts';
 import type { RuleSet } from './rule-set.ts';
 
 /** The names that exist. Except for groups, a name is reported only if it resembles one, so they need not be complete. */

@@ -1,27 +1,12 @@
-import type { ApproverGroup } from '../contract/approval/terms.ts';
 import { exceedsGlobLimits } from '../contract/glob.ts';
 import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
+import type { Budget } from './budget.ts';
 import type { Permission } from './rules.ts';
+import type { LineTerms } from './terms.ts';
 import type { ClientToolCall } from './tools.ts';
 
-/** Who decides about a call, and how. */
-export interface LineTerms {
-  readonly approvers?: ({ readonly id: string } | ApproverGroup)[];
-  readonly quorum?: number;
-  readonly timeoutSeconds?: number;
-  /** The arguments that an approver may change. */
-  readonly editable?: string[];
-}
-
-/** How much a line allows within a sliding window. */
-export interface Budget {
-  /** A CEL expression for the amount of a call. Default: each call counts as 1. */
-  readonly sum?: string;
-  readonly max: number;
-  /** The window as the file writes it. */
-  readonly per: string;
-  readonly seconds: number;
-}
+export type { BudgetUse } from './budget.ts';
+export { completeTerms, mergeTerms, namesPeople, type LineTerms } from './terms.ts';
 
 /** The names that lead to a fact, such as `order` and `status`. Without names, all facts. */
 export type FactPath = readonly string[];
@@ -50,17 +35,6 @@ export interface RuleLine {
   readonly terms?: LineTerms;
 }
 
-/** What one call takes from a budget. Amounts are whole millionths, so that sums are exact. */
-export interface BudgetUse {
-  /** Stays the same when the line's `max` or `per` changes. */
-  readonly name: string;
-  readonly amount: number;
-  readonly max: number;
-  readonly seconds: number;
-  /** The budget for people, such as `500 of input.amount per 24h`. */
-  readonly text: string;
-}
-
 /** Evaluates a CEL expression on the arguments and the facts of a call. */
 export type Evaluate = (
   expression: string,
@@ -68,31 +42,7 @@ export type Evaluate = (
   context?: ClientToolCall['context'],
 ) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
-/** Larger amounts have no exact number of millionths. */
-export const MAX_BUDGET = 1e9;
-
-const GROUP = 'group:';
 const MAX_QUOTED = 120;
-
-/** Converts the names of a rules file, where `group:finance` is a group. */
-export function toApprovers(names: readonly string[]): NonNullable<LineTerms['approvers']> {
-  return names.map((name) => (name.startsWith(GROUP) ? { group: name.slice(GROUP.length).trim() } : { id: name }));
-}
-
-/** Adds the approvers of the file to terms that name none. */
-export function completeTerms(terms: LineTerms | undefined, approvers: readonly string[] | undefined): LineTerms {
-  return { ...(approvers !== undefined && { approvers: toApprovers(approvers) }), ...terms };
-}
-
-/** Fills the gaps of a line's terms from another line. A quorum stays with the approvers for whom it was written. */
-export function mergeTerms(first: LineTerms = {}, second: LineTerms = {}): LineTerms {
-  const { approvers: _approvers, quorum: _quorum, ...others } = second;
-  return { ...(namesPeople(first) ? others : second), ...first };
-}
-
-export function namesPeople({ approvers, quorum }: LineTerms): boolean {
-  return approvers !== undefined || quorum !== undefined;
-}
 
 /** Returns the line as it is written, such as `refund when input.amount > 1000`. */
 export function describeLine({ text, when }: RuleLine): string {
@@ -152,7 +102,7 @@ function expandGlobstars(glob: string): string[] {
   return expandGlobstars(rest).flatMap((end) => [`${start}${end}`, `${start}/*${end}`]);
 }
 
-const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not loaded' });
+export const NOT_LOADED: Evaluate = () => ({ ok: false, message: 'conditions are not loaded' });
 
 /**
  * Returns the line if its condition holds. A condition that cannot be evaluated never allows and always denies or asks,
@@ -189,31 +139,6 @@ export function findMissingFact({ facts = [] }: RuleLine, { context = {} }: Clie
     }
   }
   return undefined;
-}
-
-/** Returns what a call takes from the budget of a line, or why its amount cannot be counted. */
-export function measureBudget(
-  line: RuleLine,
-  budget: Budget,
-  { input, context }: ClientToolCall,
-  evaluate = NOT_LOADED,
-): BudgetUse | string {
-  const { sum, max, seconds } = budget;
-  const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input, context);
-  const amount = 'value' in result ? result.value : undefined;
-  if (typeof amount !== 'number' || !(amount >= 0 && amount <= MAX_BUDGET))
-    return `the budget cannot count this call, because ${sum} is not a number from 0 to ${MAX_BUDGET}`;
-  return {
-    name: `${line.kind} ${describeLine(line)}: ${sum ?? 'calls'}`,
-    amount: Math.round(amount * 1e6),
-    max: Math.round(max * 1e6),
-    seconds,
-    text: describeBudget(budget),
-  };
-}
-
-export function describeBudget({ sum, max, per }: Budget): string {
-  return `${max} ${sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`} per ${per}`;
 }
 
 const DEFAULT_REASONS = {

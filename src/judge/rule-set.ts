@@ -4,18 +4,17 @@ import { findException, STRICTNESS } from './cover.ts';
 import type { JudgedCommand } from './judge.ts';
 import { isPlainMcpCall } from './mcp.ts';
 import { matchesCommandPattern, parseCommandPattern, type Pattern } from './pattern.ts';
+import { measureBudget, type BudgetUse } from './budget.ts';
 import {
   applyCondition,
   citeLine,
   explainLine,
-  measureBudget,
   namesFile,
   namesTool,
-  type BudgetUse,
   type Evaluate,
-  type LineTerms,
   type RuleLine,
 } from './rule-line.ts';
+import type { LineTerms } from './terms.ts';
 import { ruleMatch, RULES, type RuleMatch, type RuleName, type RuleText, type Permission } from './rules.ts';
 import { getProgramName } from './shell/arguments.ts';
 import { runWithin } from './time-limit.ts';

@@ -1,20 +1,9 @@
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { evaluateCondition } from './conditions.ts';
 import { findException } from './cover.ts';
-import {
-  applyCondition,
-  citeLine,
-  completeTerms,
-  explainLine,
-  measureBudget,
-  mergeTerms,
-  namesPeople,
-  namesTool,
-  type BudgetUse,
-  type FactPath,
-  type LineTerms,
-  type RuleLine,
-} from './rule-line.ts';
+import { measureBudget, type BudgetUse } from './budget.ts';
+import { applyCondition, citeLine, explainLine, namesTool, type FactPath, type RuleLine } from './rule-line.ts';
+import { completeTerms, mergeTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { renderTitle } from './title.ts';
@@ -132,9 +121,4 @@ export function isFreeEdit({
   return verdict === 'allow' && (budget === undefined || !namesPeople(terms));
 }
 
-/** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */
-export function satisfies(asked: LineTerms, needed: LineTerms): boolean {
-  const listNames = ({ approvers }: LineTerms): string[] => approvers?.map((each) => JSON.stringify(each)) ?? [''];
-  const allowed = listNames(needed);
-  return (asked.quorum ?? 1) >= (needed.quorum ?? 1) && listNames(asked).every((name) => allowed.includes(name));
-}
+export { satisfies };

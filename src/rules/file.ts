@@ -5,7 +5,8 @@ import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { DEFAULT_RULES, hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
 import { decodeTextFile } from '../files/decode-text.ts';
-import { describeUnknownWord, isPlainObject, LineFault, parseNames, parseRuleLine } from './line.ts';
+import { describeUnknownWord, isPlainObject, LineFault, parseNames } from './fields.ts';
+import { parseRuleLine } from './line.ts';
 import { parseYaml } from '../files/yaml.ts';
 
 export { findRulesFile, RULES_FILE };

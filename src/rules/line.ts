@@ -1,38 +1,20 @@
 import { findClosestName } from '../contract/closest-name.ts';
-import { DURATION_EXAMPLES, parseDurationToSeconds } from '../contract/duration.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
-import {
-  MAX_BUDGET,
-  toApprovers,
-  type Budget,
-  type FactPath,
-  type LineTerms,
-  type RuleLine,
-} from '../judge/rule-line.ts';
+import { listBudgetExpressions } from '../judge/budget.ts';
+import type { FactPath, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
-import { inferExpressionType, listPaths } from '../policy/run/condition.ts';
+import { listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
 import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';
-
-type Fields = Readonly<Record<string, unknown>>;
+import { parseBudget } from './budget.ts';
+import { parseExpression } from './expression.ts';
+import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
+import { parseTerms, TERMS } from './terms.ts';
 
 const KINDS = ['run', 'tool', 'write', 'rule'] as const;
-const TERMS = ['approvers', 'quorum', 'deadline', 'editable'];
 const LINE_FIELDS = [...KINDS, 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
-const BUDGET_FIELDS = ['sum', 'max', 'per'];
-const MAX_DAYS = 366;
-
-/** A mistake in a line of a rules file. `path` leads from the line to the faulty field. */
-export class LineFault extends Error {
-  readonly path: readonly string[];
-
-  constructor(message: string, ...path: string[]) {
-    super(message);
-    this.path = path;
-  }
-}
 
 /** Parses one entry of allow, deny or ask. `approvers` are those of the file. Throws {@link LineFault}. */
 export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, approvers?: readonly string[]): RuleLine {
@@ -60,7 +42,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   if (because !== undefined && typeof because !== 'string')
     throw new LineFault('the field "because" must be a text that explains the rule');
   checkFieldsApply(verdict, kind, entry);
-  const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], ['when']);
+  const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], 'when');
   const budget = entry['budget'] === undefined ? undefined : parseBudget(entry['budget']);
   return {
     verdict,
@@ -72,7 +54,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
       title: title === undefined ? undefined : parseTitle(title),
       when,
       budget,
-      facts: findFacts(kind, [when, budget?.sum]),
+      facts: findFacts(kind, [when, ...listBudgetExpressions(omitUndefined({ budget }))]),
       terms: TERMS.some((name) => name in entry) ? parseTerms(entry, approvers) : undefined,
     }),
   };
@@ -136,91 +118,4 @@ function findFacts(kind: RuleLine['kind'], expressions: readonly (string | undef
   if (paths.length > 0 && kind !== 'tool')
     throw new LineFault('only a line with tool can read context, because only governed tools send facts');
   return paths.length === 0 ? undefined : paths;
-}
-
-const EXPRESSIONS = {
-  when: { example: 'input.amount > 100', result: 'true or false', types: ['bool', 'dyn'] },
-  sum: { example: 'input.amount', result: 'a number', types: ['int', 'double', 'dyn'] },
-};
-
-function parseExpression(value: unknown, path: ['when'] | ['budget', 'sum']): string {
-  const field = path[1] ?? 'when';
-  const { example, result, types } = EXPRESSIONS[field];
-  if (typeof value !== 'string' || value.trim() === '')
-    throw new LineFault(`"${field}" must be an expression on input or context, such as ${example}`, ...path);
-  const typed = inferExpressionType(value, { input: ANYTHING, context: ANYTHING });
-  if (!typed.ok) throw new LineFault(`"${field}" is invalid: ${typed.message}`, ...path);
-  if (!types.includes(typed.type))
-    throw new LineFault(`"${field}" must return ${result}, but returns a ${typed.type}`, ...path);
-  return value.trim();
-}
-
-function parseBudget(value: unknown): Budget {
-  if (!isPlainObject(value))
-    throw new LineFault('"budget" must have the form { sum: input.amount, max: 500, per: 24h }', 'budget');
-  const unknown = Object.keys(value).find((name) => !BUDGET_FIELDS.includes(name));
-  if (unknown !== undefined) throw new LineFault(describeUnknownWord(unknown, BUDGET_FIELDS), 'budget', unknown);
-  const { sum, max, per } = value;
-  if (typeof max !== 'number' || !(max > 0 && max <= MAX_BUDGET))
-    throw new LineFault(`"max" must be a number above 0 and at most ${MAX_BUDGET}`, 'budget', 'max');
-  return {
-    ...(sum !== undefined && { sum: parseExpression(sum, ['budget', 'sum']) }),
-    max,
-    per: String(per),
-    seconds: parseSeconds(per, 'budget', 'per'),
-  };
-}
-
-function parseSeconds(value: unknown, ...path: string[]): number {
-  const seconds = typeof value === 'string' ? parseDurationToSeconds(value) : undefined;
-  if (seconds !== undefined && seconds > 0 && seconds <= MAX_DAYS * 86_400) return seconds;
-  throw new LineFault(`"${path.at(-1)}" must be ${DURATION_EXAMPLES}, at most ${MAX_DAYS}d`, ...path);
-}
-
-function parseTerms(entry: Fields, fileApprovers: readonly string[] | undefined): LineTerms {
-  const { quorum, deadline } = entry;
-  const [approvers, editable] = [parseNames(entry['approvers']), parseNames(entry['editable'])];
-  if ('approvers' in entry && !approvers?.every((name) => /^(?!group:\s*$)\S/.test(name)))
-    throw new LineFault('"approvers" must be a list of user IDs and groups, such as [ana, group:finance]', 'approvers');
-  if ('editable' in entry && editable === undefined)
-    throw new LineFault('"editable" must be a list of names of arguments, such as [amount]', 'editable');
-  return omitUndefined({
-    approvers: approvers && toApprovers(approvers),
-    quorum: quorum === undefined ? undefined : parseQuorum(quorum, approvers ?? fileApprovers),
-    timeoutSeconds: deadline === undefined ? undefined : parseSeconds(deadline, 'deadline'),
-    editable,
-  });
-}
-
-function parseQuorum(value: unknown, approvers: readonly string[] | undefined): number {
-  if (typeof value !== 'number' || !Number.isInteger(value) || value < 1)
-    throw new LineFault('"quorum" must be a whole number from 1', 'quorum');
-  const hasGroup = toApprovers(approvers ?? []).some((each) => 'group' in each);
-  if (!hasGroup && value > Math.max(new Set(approvers).size, 1))
-    throw new LineFault(`"quorum" is ${value}, but "approvers" names fewer people; add people or a group`, 'quorum');
-  return value;
-}
-
-/** Returns a list of at least one name. The brackets around it may be missing. */
-export function parseNames(value: unknown): string[] | undefined {
-  const names: unknown =
-    typeof value === 'string'
-      ? value
-          .split(',')
-          .map((name) => name.trim())
-          .filter((name) => name !== '')
-      : value;
-  return Array.isArray(names) && names.length > 0 && names.every((name) => typeof name === 'string')
-    ? names
-    : undefined;
-}
-
-export function isPlainObject(value: unknown): value is Fields {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-export function describeUnknownWord(unknownWord: string, allowedWords: readonly string[]): string {
-  const closest = findClosestName(unknownWord, allowedWords);
-  const hint = closest === undefined ? `valid are ${allowedWords.join(', ')}` : `did you mean ${closest}?`;
-  return `"${unknownWord}" is unknown; ${hint}`;
 }

@@ -4,14 +4,8 @@ import type { Ruling } from '../../calls/ruling.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import { evaluateCondition } from '../../judge/conditions.ts';
-import {
-  citeLine,
-  citeWithNumber,
-  findMissingFact,
-  measureBudget,
-  namesTool,
-  type BudgetUse,
-} from '../../judge/rule-line.ts';
+import { measureBudget, type BudgetUse } from '../../judge/budget.ts';
+import { citeLine, citeWithNumber, findMissingFact, namesTool } from '../../judge/rule-line.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';

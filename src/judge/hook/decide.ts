@@ -1,6 +1,6 @@
 import type { Context } from '../context.ts';
 import { isMcpTool } from '../mcp.ts';
-import { completeTerms } from '../rule-line.ts';
+import { completeTerms } from '../terms.ts';
 import { judgeCall, type Judgement, type RuleSet } from '../rule-set.ts';
 import type { ClientToolCall } from '../tools.ts';
 

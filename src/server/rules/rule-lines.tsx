@@ -1,4 +1,5 @@
-import { describeBudget, type Budget, type RuleLine } from '../../judge/rule-line.ts';
+import { describeBudget, type Budget } from '../../judge/budget.ts';
+import type { RuleLine } from '../../judge/rule-line.ts';
 import { RULES, type Permission, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { countText } from '../../policy/review/phrases.ts';

@@ -1,7 +1,8 @@
 import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { describeLine, measureBudget, type RuleLine } from '../../judge/rule-line.ts';
+import { measureBudget } from '../../judge/budget.ts';
+import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import { listAgentsWithKeys } from '../../rules/view.ts';

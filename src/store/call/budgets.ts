@@ -1,6 +1,6 @@
 import { sql, type Kysely, type Transaction } from 'kysely';
 import { toBudgetKey } from '../../judge/budget-name.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { BudgetUse } from '../../judge/budget.ts';
 import type { Database } from '../database/database.ts';
 import { send } from '../database/pipeline.ts';
 import type { Tables } from '../database/tables.ts';

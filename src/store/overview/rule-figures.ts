@@ -2,7 +2,7 @@ import { sql } from 'kysely';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { RuleSource } from '../../contract/rules.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
+import type { BudgetUse } from '../../judge/budget.ts';
 import { toAgentTrust } from '../agent/trust.ts';
 import { sumSpent } from '../call/budgets.ts';
 import type { Database } from '../database/database.ts';

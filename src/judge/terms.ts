@@ -1,0 +1,98 @@
+import type { ApproverGroup } from '../contract/approval/terms.ts';
+import { omitUndefined } from '../contract/omit-undefined.ts';
+
+/** People of whom a number must approve. */
+export interface LineApprovers {
+  /** Default: the approvers of the file, or else those of the agent. */
+  readonly approvers?: ({ readonly id: string } | ApproverGroup)[];
+  readonly quorum?: number;
+}
+
+/** Who decides about a call, and how. */
+export interface LineTerms extends LineApprovers {
+  /** Further approvers whom the call needs too, because several lines count. */
+  readonly also?: LineApprovers[];
+  readonly timeoutSeconds?: number;
+  /** The arguments that an approver may change. */
+  readonly editable?: string[];
+}
+
+const GROUP = 'group:';
+
+/** Converts the names of a rules file, where `group:finance` is a group. */
+export function toApprovers(names: readonly string[]): NonNullable<LineTerms['approvers']> {
+  return names.map((name) => (name.startsWith(GROUP) ? { group: name.slice(GROUP.length).trim() } : { id: name }));
+}
+
+/**
+ * Returns terms that keep the restrictions of all lines, in whatever order they stand. The approvers of the file decide
+ * if no line names any, and for a line with only a quorum.
+ */
+export function combineTerms(lines: readonly (LineTerms | undefined)[], fileApprovers?: readonly string[]): LineTerms {
+  const all = lines.map((terms) => terms ?? {});
+  const named = all.flatMap(listApproverSets).filter(namesPeople);
+  const defaults = fileApprovers === undefined ? {} : { approvers: toApprovers(fileApprovers) };
+  const [first, ...also] = dropImplied((named.length === 0 ? [{}] : named).map((set) => ({ ...defaults, ...set })));
+  const deadlines = all.flatMap(({ timeoutSeconds }) => timeoutSeconds ?? []);
+  return {
+    ...first,
+    ...omitUndefined({
+      also: also.length === 0 ? undefined : also,
+      timeoutSeconds: deadlines.length === 0 ? undefined : Math.min(...deadlines),
+      editable: intersectEditable(all),
+    }),
+  };
+}
+
+function intersectEditable(all: readonly LineTerms[]): string[] | undefined {
+  const [first, ...others] = all.flatMap(({ editable }) => (editable === undefined ? [] : [editable]));
+  if (first === undefined || all.length === 1) return first;
+  const isSilent = others.length + 1 < all.length;
+  return first.filter((name) => !isSilent && others.every((names) => names.includes(name))).toSorted();
+}
+
+/** Sorts sets, and drops each that is met whenever another one is. */
+function dropImplied(sets: readonly LineApprovers[]): LineApprovers[] {
+  const sorted = [...new Map(sets.map((set) => [JSON.stringify([set.quorum ?? 1, set.approvers, set.quorum]), set]))]
+    .toSorted(([a], [b]) => (a < b ? -1 : 1))
+    .map(([, set]) => set);
+  return sorted.filter(
+    (set, index) =>
+      !sorted.some((other, at) => at !== index && implies(other, set) && (at < index || !implies(set, other))),
+  );
+}
+
+/** Returns each set of approvers that must reach its quorum. */
+export function listApproverSets({ approvers, quorum, also = [] }: LineTerms): LineApprovers[] {
+  return [omitUndefined({ approvers, quorum }), ...also];
+}
+
+/** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */
+export function satisfies(asked: LineTerms, needed: LineTerms): boolean {
+  const sets = listApproverSets(asked);
+  return listApproverSets(needed).every((set) => sets.some((each) => implies(each, set)));
+}
+
+function implies(asked: LineApprovers, needed: LineApprovers): boolean {
+  const allowed = listNames(needed);
+  return (asked.quorum ?? 1) >= (needed.quorum ?? 1) && listNames(asked).every((name) => allowed.includes(name));
+}
+
+function listNames({ approvers }: LineApprovers): string[] {
+  return approvers?.map((each) => JSON.stringify(each)) ?? [''];
+}
+
+/** Adds the approvers of the file to terms that name none. */
+export function completeTerms(terms: LineTerms | undefined, approvers: readonly string[] | undefined): LineTerms {
+  return { ...(approvers !== undefined && { approvers: toApprovers(approvers) }), ...terms };
+}
+
+/** Fills the gaps of a line's terms from another line. A quorum stays with the approvers for whom it was written. */
+export function mergeTerms(first: LineTerms = {}, second: LineTerms = {}): LineTerms {
+  const { approvers: _approvers, quorum: _quorum, also: _also, ...others } = second;
+  return { ...(namesPeople(first) ? others : second), ...first };
+}
+
+export function namesPeople({ approvers, quorum }: LineTerms): boolean {
+  return approvers !== undefined || quorum !== undefined;
+}

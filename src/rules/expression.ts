@@ -1,0 +1,26 @@
+import { inferExpressionType } from '../policy/run/condition.ts';
+import { ANYTHING } from '../policy/run/template-context.ts';
+import { LineFault } from './fields.ts';
+
+const EXPRESSIONS = {
+  when: { example: 'input.amount > 100', result: 'true or false', types: ['bool', 'dyn'] },
+  sum: { example: 'input.amount', result: 'a number', types: ['int', 'double', 'dyn'] },
+  by: { example: 'input.customer', result: 'a text or a number', types: ['string', 'int', 'double', 'bool', 'dyn'] },
+};
+
+/** Checks the CEL expression in a field. `parents` lead from the line to that field. */
+export function parseExpression(
+  value: unknown,
+  field: keyof typeof EXPRESSIONS,
+  parents: readonly string[] = [],
+): string {
+  const path = [...parents, field];
+  const { example, result, types } = EXPRESSIONS[field];
+  if (typeof value !== 'string' || value.trim() === '')
+    throw new LineFault(`"${field}" must be an expression on input or context, such as ${example}`, ...path);
+  const typed = inferExpressionType(value, { input: ANYTHING, context: ANYTHING });
+  if (!typed.ok) throw new LineFault(`"${field}" is invalid: ${typed.message}`, ...path);
+  if (!types.includes(typed.type))
+    throw new LineFault(`"${field}" must return ${result}, but returns a ${typed.type}`, ...path);
+  return value.trim();
+}
