@@ -1,12 +1,13 @@
 import { parseGitCommand } from './git/arguments.ts';
 import { toGlobRegExpSource } from '../contract/glob.ts';
+import { getProgramName } from './shell/arguments.ts';
+import { hasPlaceholder } from './shell/marks.ts';
 
 /**
  * A command as people write it in a rules file: `terraform destroy`. Options between the words are ignored. A word can
  * use `a|b` and `*`, and `**` stands for any number of words.
  */
 export interface Pattern {
-  readonly text: string;
   readonly words: readonly (RegExp | '**')[];
   /** Required options, in any position. */
   readonly options: readonly (readonly string[])[];
@@ -14,19 +15,74 @@ export interface Pattern {
 
 export function parseCommandPattern(text: string): Pattern {
   const words = text.trim().split(/\s+/);
-  const isOption = (word: string): boolean => /^-./.test(word);
   const [program = '', ...others] = words.filter((word) => !isOption(word));
   // Commands are compared by the name of their program, without its folder.
   const name = program.replaceAll(/[^|]*\//g, '');
   return {
-    text,
     words: [createWordRegExp(name), ...others.map((word) => (word === '**' ? word : createWordRegExp(word)))],
     options: words.filter(isOption).map((word) => word.split('|')),
   };
 }
 
-function createWordRegExp(word: string): RegExp {
-  return new RegExp(`^(?:${word.split('|').map(toGlobRegExpSource).join('|')})$`, 'is');
+export function isOption(word: string): boolean {
+  return /^-./.test(word);
+}
+
+export function createWordRegExp(word: string, flags = 'is'): RegExp {
+  return new RegExp(`^(?:${word.split('|').map(toGlobRegExpSource).join('|')})$`, flags);
+}
+
+const MAX_CACHED = 20_000;
+
+/** Returns a function that parses each text once, because a server meets the same lines in every call. */
+export function cacheByText<Parsed>(parse: (text: string) => Parsed): (text: string) => Parsed {
+  const cache = new Map<string, Parsed>();
+  return (text) => {
+    const parsed = cache.get(text) ?? parse(text);
+    if (cache.size >= MAX_CACHED) cache.clear();
+    cache.set(text, parsed);
+    return parsed;
+  };
+}
+
+const parseOnce = cacheByText(parseCommandPattern);
+
+/** Returns whether a program with its arguments has the words and options of a pattern. Further ones are ignored. */
+export function matchesCommand(text: string, [program = '', ...args]: readonly string[]): boolean {
+  return matchesCommandPattern(parseOnce(text), getProgramName(program), args);
+}
+
+/**
+ * Returns whether a pattern accounts for each argument, in order, so that `git push origin feature/*` covers neither a
+ * further `main` nor `--force`. Only `**` stands for further words and options.
+ */
+export function matchesWholeCommand(text: string, [program = '', ...args]: readonly string[]): boolean {
+  const name = getProgramName(program);
+  const [first] = parseOnce(text).words;
+  if (first === '**' || first?.test(name) !== true) return false;
+  // Each number is a count of arguments that the words so far can account for.
+  let counts = [0];
+  for (const word of text.trim().split(/\s+/).slice(1)) {
+    const [least] = counts;
+    if (least === undefined) return false;
+    counts =
+      word === '**'
+        ? Array.from({ length: args.length - least + 1 }, (_, index) => least + index)
+        : counts.filter((count) => matchesWholeWord(word, args[count], name)).map((count) => count + 1);
+  }
+  return counts.includes(args.length);
+}
+
+const compileExactWord = cacheByText((word) => createWordRegExp(word, 's'));
+
+function matchesWholeWord(word: string, arg: string | undefined, program: string): boolean {
+  // A value that is known only at run time could be anything.
+  if (arg === undefined || hasPlaceholder(arg)) return false;
+  // A wildcard must not hide an option, a way out of a folder, or git's `feature/x:main` and `+main`.
+  const signs = [/^-/, /(?:^|\/)\.\.(?:\/|$)/, ...(program === 'git' ? [/:/, /^\+/] : [])];
+  return word
+    .split('|')
+    .some((each) => compileExactWord(each).test(arg) && signs.every((sign) => !sign.test(arg) || sign.test(each)));
 }
 
 export function matchesCommandPattern({ words, options }: Pattern, name: string, args: readonly string[]): boolean {
@@ -40,13 +96,13 @@ export function matchesCommandPattern({ words, options }: Pattern, name: string,
   );
 }
 
-function listGitOptions(args: readonly string[]): readonly string[] {
+export function listGitOptions(args: readonly string[]): readonly string[] {
   const { settings, options, paths } = parseGitCommand(args);
   const own = [...options].map(([name, value]) => (name.startsWith('--') && value !== '' ? `${name}=${value}` : name));
   return [...settings, ...own, ...(paths === undefined ? [] : ['--'])];
 }
 
-function isOptionGiven(name: string, args: readonly string[]): boolean {
+export function isOptionGiven(name: string, args: readonly string[]): boolean {
   if (/^-\w$/.test(name)) return args.some((arg) => /^-[a-zA-Z]+$/.test(arg) && arg.includes(name.slice(1)));
   return args.some((arg) => arg === name || (arg.startsWith(`${name}=`) && !/=(?:false|no|0)$/.test(arg)));
 }

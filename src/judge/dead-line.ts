@@ -1,0 +1,68 @@
+import { findPermissionKind, splitPermission, toPlainPattern, unwrapPermission } from './permission.ts';
+import type { RuleLine } from './rule-line.ts';
+
+type Cause = readonly [sign: RegExp, causeAndFix: string];
+
+const IN_ANY_PATTERN: readonly Cause[] = [
+  [/^$/, 'it is empty; name a command, a tool or a file'],
+  [/\p{Cf}/u, 'it contains an invisible character; type it again'],
+  [/\S\s+- +[^\s-]|^[-•]\s/, 'it contains the dash of a list; give each item its own line, all indented alike'],
+  [/^[`‘’“”„«]|[`“”»]$/, 'it has the quotes of a document; remove them'],
+  [/(?<!\$)\{[^{}"':]*,[^{}"':]*\}/, 'braces are not expanded; separate alternatives with |'],
+  [/^!/, '! does not negate a pattern; write exceptions in "except"'],
+  [/^\^|\\[sdwb][+*]|[\w*)]\$$|\(\S+\|\S+\)/, 'it is a regular expression; use * for any text and | for alternatives'],
+  [/^\w+\([^)]*$/, 'a closing bracket is missing; put quotes around a pattern that contains a comma'],
+];
+
+const SEVERAL_COMMANDS = 'each command of a call is judged alone; write one line for each command';
+
+const IN_COMMANDS: readonly Cause[] = [
+  [/(?:^|\s)[‐-―−]|[\w-][‐‑]\w/, 'it contains a typographic dash; type - or -- instead'],
+  [/(?:^|[\s=])[‘’“”„]/, 'it contains typographic quotes; type " instead'],
+  [/^[$%#]\s/, 'it begins with the prompt of a shell; remove that sign'],
+  [/^[A-Za-z_]\w*=/, 'variables are judged apart from their command; name only the command, or "export NAME=value"'],
+  [/\s\||\|\s|&&|\s&(?:\s|$)|[^\s\\][,;](?:\s|$)/, SEVERAL_COMMANDS],
+  [/(?:^|\s)<[\w -]+>|\s(?:…|\.{3})$|\w…/, 'it contains a placeholder; write * for any text'],
+  [/\S\s+\d?>|\s<(?:\s|$)/, 'a redirection is judged apart from its command; name the file with "write" or "read"'],
+  [/\$\(|`/, 'a command inside another is judged alone; write one line for each command'],
+];
+
+const IN_ALLOWED_COMMANDS: readonly Cause[] = [
+  [/\s-\S*\*/, 'an option in allow or except cannot have a wildcard; write the option in full'],
+  [/^[^\s/]+:\*$/, 'only deny and ask read ":*" as any arguments; remove it'],
+];
+
+/** Returns why a pattern can never match what it seems to name, and how to correct it. */
+export function explainDeadLine({
+  verdict,
+  kind,
+  text,
+}: Pick<RuleLine, 'verdict' | 'kind' | 'text'>): string | undefined {
+  if (kind === 'rule') return undefined;
+  const cause = explainPermission(text, verdict === 'allow') ?? findCause(text, kind, verdict === 'allow');
+  return cause && `"${text.replaceAll(/\s+/g, ' ')}" never matches, because ${cause}`;
+}
+
+function explainPermission(text: string, allows: boolean): string | undefined {
+  const { tool, pattern = '' } = splitPermission(text) ?? {};
+  if (tool === undefined) return undefined;
+  const kind = findPermissionKind(text);
+  if (kind === undefined)
+    return `only commands and files can stand in brackets; write "tool: ${tool}", and test its arguments with "when"`;
+  if (allows) return `only deny and ask read the form ${tool}(…); write "${kind}: ${toPlainPattern(text)}"`;
+  // In Claude Code's settings, this sign is a pipe.
+  return kind === 'run' && pattern.includes('|') ? SEVERAL_COMMANDS : undefined;
+}
+
+function findCause(text: string, kind: RuleLine['kind'], allows: boolean): string | undefined {
+  const pattern = unwrapPermission(text);
+  const isCommand = (findPermissionKind(text) ?? kind) === 'run';
+  const causes = [
+    ...IN_ANY_PATTERN,
+    ...(isCommand ? IN_COMMANDS : []),
+    ...(isCommand && allows ? IN_ALLOWED_COMMANDS : []),
+  ];
+  // Within quotes, the signs of the shell are plain text.
+  const unquoted = isCommand ? pattern.replaceAll(/(?<=[\s=])(?:"[^"\p{Cf}]*"|'[^'\p{Cf}]*')/gu, 'text') : pattern;
+  return causes.find(([sign]) => sign.test(unquoted))?.[1];
+}
