@@ -136,4 +136,6 @@ export interface ServerTool {
   readonly folder: string;
   /** Set if the server runs on Mandate's machine, where it could reach this folder. */
   readonly dataFolder?: string;
+  /** The variables of that machine which move the settings of coding clients, such as CODEX_HOME. */
+  readonly variables?: Texts;
 }

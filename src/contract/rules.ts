@@ -70,6 +70,7 @@ export const PastToolCall = z.object({
       isReading: z.boolean(),
       folder: z.string(),
       dataFolder: z.string().exactOptional(),
+      variables: z.record(z.string(), z.string()).exactOptional(),
     })
     .optional(),
   folder: z.string(),

@@ -71,7 +71,8 @@ function isConflict(a: LineTerms, b: LineTerms): boolean {
 }
 
 /** Returns why a call must not touch one of its paths. No line allows this, or an agent could change its own rules. */
-function describeGuardedPath(input: JsonObject, { isReading, folder, dataFolder }: ServerTool): string | undefined {
+function describeGuardedPath(input: JsonObject, serverTool: ServerTool): string | undefined {
+  const { isReading, folder, dataFolder, variables = {} } = serverTool;
   if (dataFolder === undefined) return undefined;
   const given = Object.entries(input).flatMap(([field, value]) => (PATH_FIELD.test(field) ? [value].flat() : []));
   for (const path of given.flatMap((each) => (typeof each === 'string' ? [resolve(folder, expandHome(each))] : []))) {
@@ -79,7 +80,10 @@ function describeGuardedPath(input: JsonObject, { isReading, folder, dataFolder 
     if (isInside('.') && !isInside('workspaces')) return "the call names Mandate's data folder, which has credentials";
     const guardrail = isReading
       ? undefined
-      : findGuardrailFile(toPosixPath(path), addMoves(createLocalContext(folder, true), process.env));
+      : findGuardrailFile(
+          toPosixPath(path),
+          addMoves(createLocalContext(folder, true), variables, { MANDATE_DATA: dataFolder }),
+        );
     if (guardrail !== undefined) return `the call ${guardrail.what}`;
   }
   return undefined;

@@ -5,6 +5,7 @@ import type { Mandate } from '../client.ts';
 import type { StandingRequestStatus } from '../contract/standing-approval.ts';
 import type { PageSettings } from '../config/page.ts';
 import type { Hardening } from '../contract/dispatch/limits.ts';
+import type { Env } from '../files/client-places.ts';
 import type { HookCall } from '../judge/hook/message.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
@@ -28,6 +29,8 @@ export interface AgentCallSettings extends DefaultApprovers {
   readonly hookSecret: string;
   /** Has the last good version of each rules file. Default: none is kept. */
   readonly dataFolder?: string;
+  /** This server's variables, such as those for git. Default: none. */
+  readonly env?: Env;
   /** Receives each call before it is judged. */
   readonly onCall?: (call: HookCall) => void;
   /** Returns whether the MCP gateway asks people about a call, so that the hook need not. */

@@ -90,7 +90,7 @@ describe('mandate mcp wrap', () => {
     expect(await judgeTool('mcp__bank__note')).toBe('changing-tool');
     expect(await judgeTool('bank/note', '{"path": "mandate.rules.yaml"}')).toBe('change-guardrails');
     const shown = { sort: 'project', id: join(project.folder, 'mandate.rules.yaml'), loaded: { rules: DEFAULT_RULES } };
-    const reach = { mayReadFiles: false, dataFolder: world.cli.folder };
+    const reach = { mayReadFiles: false, machine: { dataFolder: world.cli.folder, env: {} } };
     expect(tryCall(shown as never, { tool: 'bank/pay', input: '', facts: '' }, reach)).toMatchObject({
       verdict: 'ask',
     });

@@ -227,7 +227,14 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
       after: '',
     } as const;
     saveWrappedFile(dataFolder, wrapped);
-    const mcp = createMcpEntrance({ store, calls: world.calls, limits: undefined, log: () => undefined, dataFolder });
+    const mcp = createMcpEntrance({
+      store,
+      calls: world.calls,
+      limits: undefined,
+      log: () => undefined,
+      dataFolder,
+      env: process.env,
+    });
     const options = { store, calls: world.calls, mcp, mandate: world.client, operators: undefined };
     const cancelStandingApproval = (): Promise<undefined> => Promise.resolve(undefined);
     const server = await startPageServer({ ...options, cancelStandingApproval }, '127.0.0.1', 0);

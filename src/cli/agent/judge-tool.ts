@@ -41,7 +41,10 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const { input } = call;
   const project = findProjectFolder(process.cwd());
-  const wrapped = agent === undefined ? findWrappedTool(tool, project, config.dataFolder) : undefined;
+  const wrapped =
+    agent === undefined
+      ? findWrappedTool(tool, project, { dataFolder: config.dataFolder, env: process.env })
+      : undefined;
   const judgement = wrapped ? judgeServerCall(wrapped, { given: input, input }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
   const unset = context === undefined ? listFacts(loaded.rules, tool) : [];

@@ -145,7 +145,7 @@ export async function startApproverPage(
     cleanUps.push(() => rechecking.stop());
     const { createMcpEntrance } = await import('../../server/mcp/entrance.ts');
     const { isBehindGateway } = await import('../../config/mcp/gateways.ts');
-    const mcp = createMcpEntrance({ store, calls, limits, log, dataFolder: config.dataFolder });
+    const mcp = createMcpEntrance({ store, calls, limits, log, dataFolder: config.dataFolder, env: process.env });
     const options = {
       temporal: environment,
       onServed: metrics?.onServed,
@@ -156,6 +156,7 @@ export async function startApproverPage(
       agentCalls: {
         hookSecret,
         dataFolder: config.dataFolder,
+        env: process.env,
         ...defaultApprovers,
         onCall: (call: HookCall) => noteUnknownTool(hookFolder, call),
         isBehindGateway: (call: HookCall) => isBehindGateway(hookFolder, call),

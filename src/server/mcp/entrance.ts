@@ -54,7 +54,7 @@ export function createMcpEntrance(options: McpOptions): McpEntrance {
         socket = join(temporary, 'socket');
       }
       await once(server.listen(socket), 'listening');
-      saveAddress(options.dataFolder, { socket, isRestartable, secrets: digestOwnSecrets(process.env) });
+      saveAddress(options.dataFolder, { socket, isRestartable, secrets: digestOwnSecrets(options.env) });
     },
 
     async close() {

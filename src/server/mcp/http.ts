@@ -1,10 +1,8 @@
 import { randomUUID } from 'node:crypto';
 import { classifyInboundRequest } from '@modelcontextprotocol/server';
-import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { resolveServer } from '../../config/mcp/wrapped.ts';
 import { identifyClient, type McpServer } from '../../contract/mcp.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { findProjectFolder } from '../../judge/project.ts';
 import { findHeaderMismatch } from '../../mcp/headers.ts';
 import {
   admitPacket,
@@ -16,8 +14,10 @@ import {
   type RpcFields,
 } from '../../mcp/message.ts';
 import { refuseHeader } from '../../mcp/tool-calls.ts';
+import { findSource } from '../../policy/rule-source.ts';
 import { loadCodingAgentRules } from '../../rules/file.ts';
 import { checkAgentKey } from '../api/agent-key.ts';
+import { findWrappedServer } from './find-server.ts';
 import { HttpSession } from './http-session.ts';
 import { refuseRequest } from './refusal.ts';
 import type { McpSession, McpShared } from './session.ts';
@@ -90,8 +90,7 @@ export function createHttpSessions(shared: McpShared): HttpSessions {
       // Clients without a session share one for a day.
       const id = client === undefined ? `mcp-${new Date().toISOString().slice(0, 10)}` : given;
       const key = JSON.stringify([agent, name, id, isStateless]);
-      const known = entries.get(key);
-      const target = known === undefined ? findTarget(call, shared) : undefined;
+      const target = entries.has(key) ? undefined : await findTarget(call, shared);
       if (target instanceof Response) return target;
       const refusal = packet && checkEnvelope(packet, headers);
       if (refusal !== undefined) return refusal;
@@ -104,7 +103,8 @@ export function createHttpSessions(shared: McpShared): HttpSessions {
         return new Response(null, { status: 200 });
       }
 
-      let entry = known;
+      // Another request may have opened the session meanwhile.
+      let entry = entries.get(key);
       if (entry === undefined) {
         const { server, ...rules } = target as HttpTarget;
         entry = add(key, agent, new HttpSession({ ...rules, shared, agent, id }, server, client === undefined));
@@ -170,28 +170,26 @@ function createHandshake(client: string | undefined, headers: Headers): Packet[]
   return [createPacket({ id: 0, method: 'initialize', params }), createPacket({ method: 'notifications/initialized' })];
 }
 
-/** Finds a wrapped server by its name. If several projects have one, that of Mandate's own folder counts. */
-function findTarget({ agent, name }: HttpCall, { dataFolder, calls }: McpShared): HttpTarget | Response {
+async function findTarget({ agent, name }: HttpCall, shared: McpShared): Promise<HttpTarget | Response> {
+  const { dataFolder, calls, store, env } = shared;
   if (name === undefined) return { folder: '', loadRules: () => calls.loadRules(agent) };
-  const all = followWrappedFiles(dataFolder, []).flatMap(({ project, servers }) =>
-    servers.filter((each) => each.name === name).map((server) => ({ project, server })),
-  );
-  const here = findProjectFolder(process.cwd());
-  const found = all.find(({ project }) => project === here) ?? all[0];
-  if (found === undefined)
-    return refuseRequest(404, 'No MCP server has this name. The operator adds servers with: mandate mcp wrap');
+  const key = findSource(await store.rules.listSources(agent), { owner: agent, kind: 'file' });
+  const found = findWrappedServer(dataFolder, { agent, name }, key);
+  if (found instanceof Response) return found;
   const { project, server } = found;
-  if (project !== here && all.some((each) => each.project !== project))
-    return refuseRequest(
-      409,
-      'Several projects have an MCP server with this name. The operator must rename one, or start Mandate in the right project.',
-    );
-  const resolved = resolveServer(server, project, process.env);
+  const resolved = resolveServer(server, project, env);
   return {
     folder: project,
     server: resolved,
     target: { id: resolved.id, name, isLocal: 'command' in resolved.launch },
     loadRules: async () => loadCodingAgentRules(project),
-    loadAppliedRules: () => calls.loadAppliedRules(agent),
+    // A key of another project keeps the restrictions of its own rules.
+    async loadAppliedRules() {
+      const applied = await calls.loadAppliedRules(agent);
+      if (applied !== undefined) return applied;
+      const [own, ofProject] = [await calls.loadRules(agent), loadCodingAgentRules(project)];
+      const isSame = own.version === ofProject.version && own.faults === ofProject.faults;
+      return own.isMissing || isSame ? undefined : own;
+    },
   };
 }

@@ -7,6 +7,7 @@ import { namesTool } from '../../judge/rule-line.ts';
 import type { AskedCall, Greeting, RelayStep } from '../../mcp/gate.ts';
 import { isReadingTool } from '../../mcp/judgement.ts';
 import { refuse } from '../../mcp/results.ts';
+import { describeMachine } from '../../mcp/wrapped-tool.ts';
 import { governCall } from './governed.ts';
 import { describeNewDefinition, formatDefinition, pinDefinition } from './pinned.ts';
 import { admitReading, passBreaker } from './reading.ts';
@@ -28,7 +29,7 @@ export async function decideServerTool(
     name,
     isReading,
     folder,
-    ...(target.isLocal && { dataFolder: shared.dataFolder }),
+    ...(target.isLocal && describeMachine(shared)),
   };
   const entrance = createServerToolEntrance(session, serverTool, input, concern);
   // A server may have tools that it does not list, but people are not asked about a model's typing errors.

@@ -1,6 +1,7 @@
 import type { McpRules } from '../../calls/entrances/mcp.ts';
 import type { Calls } from '../../calls/gate.ts';
 import type { Hardening } from '../../contract/dispatch/limits.ts';
+import type { Env } from '../../files/client-places.ts';
 import type { Greeting, RelayCaller } from '../../mcp/gate.ts';
 import type { Breaker } from '../../policy/dispatch/breaker.ts';
 import type { Store } from '../../store/open.ts';
@@ -14,6 +15,8 @@ export interface McpOptions {
   readonly log: (event: PageEvent) => void;
   readonly calls: Calls;
   readonly dataFolder: string;
+  /** Mandate's own variables, to which the settings of a wrapped server can refer. */
+  readonly env: Env;
 }
 
 /** What all sessions share. */

@@ -34,7 +34,11 @@ export function addRulesRoutes(app: Page, options: ServerOptions): void {
     }
     const period = parsePeriodQuery({ period: length === 'all' ? '30d' : length }, viewer.clock, '7d');
     const record = await readRulesRecord(shown, period.from ?? '', options.store);
-    const reach = { mayReadFiles: viewer.isOperator, dataFolder: options.agentCalls?.dataFolder };
+    const { dataFolder, env = {} } = options.agentCalls ?? {};
+    const reach = {
+      mayReadFiles: viewer.isOperator,
+      machine: dataFolder === undefined ? undefined : { dataFolder, env },
+    };
     const tried = trial && { trial, result: tryCall(shown, trial, reach) };
     return context.html(<RuleSetPage {...{ viewer, shown, period, record, tried }} />);
   }

@@ -9,7 +9,7 @@ import { judgeCall } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
-import { findWrappedTool } from '../../mcp/wrapped-tool.ts';
+import { findWrappedTool, type Machine } from '../../mcp/wrapped-tool.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 /** The fields of the form, as typed. */
@@ -31,11 +31,11 @@ interface Reach {
   /** Whether the judge reads the scripts that a command names. */
   readonly mayReadFiles: boolean;
   /** Has the wrapped servers of this machine. */
-  readonly dataFolder: string | undefined;
+  readonly machine: Machine | undefined;
 }
 
 /** Judges a call, and executes nothing. */
-export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, dataFolder }: Reach): TrialResult {
+export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, machine }: Reach): TrialResult {
   const tool = trial.tool.trim();
   const [input, context] = [parseField(trial.input, 'arguments'), parseField(trial.facts, 'facts')];
   if (tool === '') return { problem: 'Enter the call that you want to try.' };
@@ -51,7 +51,7 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, dat
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
   const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict =>
     toVerdict(judgeServerCall(serverTool, { given, input: given }, loaded, () => place));
-  const wrapped = dataFolder === undefined ? undefined : findWrappedTool(tool, folder, dataFolder);
+  const wrapped = machine && findWrappedTool(tool, folder, machine);
   if (wrapped !== undefined) return judgeOfServer(wrapped, input ?? {});
   if (input === undefined) {
     const judged = judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules);

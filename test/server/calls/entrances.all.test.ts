@@ -56,7 +56,14 @@ beforeAll(async () => {
     before: '',
     after: '',
   });
-  const mcp = createMcpEntrance({ store, calls, limits: undefined, log: () => undefined, dataFolder });
+  const mcp = createMcpEntrance({
+    store,
+    calls,
+    limits: undefined,
+    log: () => undefined,
+    dataFolder,
+    env: process.env,
+  });
   const server = await startPageServer(
     {
       store,
