@@ -36,6 +36,7 @@ import { createLoginSessions } from './approval/login-sessions.ts';
 import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 import { createCallLog } from './call/call-log.ts';
+import { createMcpCalls } from './call/mcp-calls.ts';
 import { createToolCalls } from './call/tool-calls.ts';
 import { createUnknownCalls } from './call/unknown-calls.ts';
 import { createWatchedCalls } from './call/watched-calls.ts';
@@ -123,6 +124,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     pauses: createPauses(database),
     accessSettings: createSavedAccessSettings(database),
     toolCalls: createToolCalls(database),
+    mcpCalls: createMcpCalls(database),
     callLog: createCallLog(database),
     unknownCalls: createUnknownCalls(database),
     watchedCalls: createWatchedCalls(database),

@@ -29,6 +29,7 @@ import { gaps } from './migrations/0035-gaps.ts';
 import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
 import { callContext } from './migrations/0038-call-context.ts';
+import { mcpCalls } from './migrations/0041-mcp-calls.ts';
 
 export interface SchemaChange extends Migration {
   /**
@@ -75,4 +76,5 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0036_ledger_contents': ledgerContents,
   '0037_budget_totals': budgetTotals,
   '0038_call_context': callContext,
+  '0041_mcp_calls': mcpCalls,
 };

@@ -408,6 +408,22 @@ export const TABLES = {
     blockedAt: asNullable(text),
   },
 
+  /** What ties the messages of MCP clients to their actions. */
+  mcp_calls: {
+    /** The key of the call. */
+    id: asKey(text),
+    scope: text,
+    digest: text,
+    /** That of its rows in `tool_calls`. */
+    identity: text,
+    message: text,
+    answered: whole,
+    rejectedIn: asNullable(text),
+    changedAt: text,
+    /** What is not searched, as JSON. It has the arguments if they have large integers. */
+    details: text,
+  },
+
   /** Each judged call of a framework or an MCP client, also a denied or a watched one. */
   call_log: {
     id: asKey(text),

@@ -13,6 +13,10 @@ export interface ContentPlace {
   readonly time: string;
 }
 
+/** Selects the rows of `mcp_calls` whose actions are all pruned, or that have none. */
+export const HAS_NO_ACTION = sql`not exists (select 1 from tool_calls join requests on requests.id = tool_calls.id
+  where tool_calls.identity = mcp_calls.identity and pruned_at is null)`;
+
 /** Erases what other tables have of the arguments and results of pruned requests, as far as these are tool calls. */
 export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly string[]): Promise<void> {
   if (requestIds.length === 0) return;
@@ -23,6 +27,7 @@ export async function eraseCalls(tx: Transaction<Tables>, requestIds: readonly s
   await tx.deleteFrom('call_results').where('id', 'in', ids).execute();
   await tx.updateTable('call_log').set({ content: '' }).where('id', 'in', ids).execute();
   await tx.deleteFrom('call_facts').where('requestId', 'in', ids).execute();
+  await deleteMcpCalls(tx, ids);
   await emptyClaims(tx, ids);
   await emptyAnswers(tx, ids);
   await deleteNotifications(tx, ids);
@@ -67,6 +72,14 @@ export async function eraseContents(tx: Transaction<Tables>, places: readonly Co
     .execute();
   // A late report or a late notification has also written to other tables.
   await eraseCalls(tx, [...new Set(rows.flatMap(({ requestId }) => requestId ?? []))]);
+}
+
+/** An MCP call goes with its last action. */
+async function deleteMcpCalls(tx: Transaction<Tables>, ids: readonly string[]): Promise<void> {
+  await sql`delete from mcp_calls
+    where identity in (select identity from tool_calls where id in (${sql.join(ids)})) and ${HAS_NO_ACTION}`.execute(
+    tx,
+  );
 }
 
 /** Keeps the rows, which prevent a second claim. */

@@ -2,7 +2,7 @@ import { sql, type RawBuilder } from 'kysely';
 import type { RetentionPeriod } from '../../policy/retention.ts';
 import type { Database } from '../database/database.ts';
 import { PAGE, readPages } from './pages.ts';
-import { eraseContents, listDueContents, type ContentPlace } from './prune-calls.ts';
+import { eraseContents, HAS_NO_ACTION, listDueContents, type ContentPlace } from './prune-calls.ts';
 import {
   emptyRequests,
   emptyRuns,
@@ -123,6 +123,8 @@ export function createPruning(database: Database) {
       const due = sql`time >= ${period.from} and time < ${period.before}`;
       const isLogged = sql`${due} and request_id is null and content != ''`;
       await changeRows(sql`update call_log set content = ''`, 'call_log', 'id', isLogged, options);
+      const isOver = sql`changed_at >= ${period.from} and changed_at < ${period.before} and ${HAS_NO_ACTION}`;
+      await deleteRows('mcp_calls', 'id', isOver, options);
       // A denied call counts by its entry in the ledger.
       let count = await deleteRows('watched_calls', 'id', due, options);
       for await (const page of readPages<ContentPlace>((last) =>
