@@ -14,8 +14,10 @@ export type FactPath = readonly string[];
 /** One line of a rules file: a named rule, or a pattern for commands, tools or files. */
 export interface RuleLine {
   readonly verdict: Permission;
-  readonly kind: 'rule' | 'run' | 'tool' | 'write';
+  readonly kind: 'rule' | 'run' | 'tool' | 'write' | 'read';
   readonly text: string;
+  /** The calls that the line does not match. A `rule` line has commands here. */
+  readonly except?: readonly Pick<RuleLine, 'kind' | 'text'>[];
   /** Its number in the rules file. Built-in lines have none. */
   readonly line?: number;
   /** Set for a restriction of one word without `run:` or `tool:`, which may be the name of either. */

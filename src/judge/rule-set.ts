@@ -21,6 +21,8 @@ import { runWithin } from './time-limit.ts';
 import { judgeToolCall, type ClientToolCall } from './tools.ts';
 
 export interface RuleSet {
+  /** Unset for a file without `version`, in which an earlier line is an exception to later ones. */
+  readonly version?: 2;
   /** Whether calls are only recorded and never refused. */
   readonly isShadow: boolean;
   /** The first line that matches a command decides, except as `findException` says. */

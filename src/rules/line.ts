@@ -13,7 +13,7 @@ import { parseExpression } from './expression.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
 import { parseTerms, TERMS } from './terms.ts';
 
-const KINDS = ['run', 'tool', 'write', 'rule'] as const;
+const KINDS = ['run', 'tool', 'write', 'read', 'rule'] as const;
 const LINE_FIELDS = [...KINDS, 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
 
 /** Parses one entry of allow, deny or ask. `approvers` are those of the file. Throws {@link LineFault}. */
@@ -21,7 +21,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   if (typeof entry === 'string') return parseShortLine(verdict, entry);
   if (!isPlainObject(entry)) {
     throw new LineFault(
-      'a line in allow, deny or ask must be a command, the name of a rule, or a field run, tool or write, such as run: git push',
+      'a line in allow, deny or ask must be a command, the name of a rule, or a field run, tool, write or read, such as run: git push',
     );
   }
   const unknown = Object.keys(entry).find((name) => !LINE_FIELDS.includes(name));
@@ -30,7 +30,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   const text = kind === undefined ? undefined : readPattern(kind, entry[kind]);
   if (kind === undefined || second !== undefined || typeof text !== 'string' || text.trim() === '') {
     throw new LineFault(
-      'a line in allow, deny or ask must have exactly one of the fields run, tool, write and rule, such as run: git push',
+      'a line in allow, deny or ask must have exactly one of the fields run, tool, write, read and rule, such as run: git push',
     );
   }
   if (kind === 'rule' && !Object.hasOwn(RULES, text))
@@ -62,12 +62,12 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
 
 /** Reads `tool: [pay, refund]` as `pay|refund`. */
 function readPattern(kind: RuleLine['kind'], value: unknown): unknown {
-  return Array.isArray(value) && (kind === 'tool' || kind === 'write') ? parseNames(value)?.join('|') : value;
+  return Array.isArray(value) && kind !== 'run' && kind !== 'rule' ? parseNames(value)?.join('|') : value;
 }
 
 function parseShortLine(verdict: RuleLine['verdict'], entry: string): RuleLine {
   if (Object.hasOwn(RULES, entry)) return { verdict, kind: 'rule', text: entry };
-  const [, field, text] = /^(run|tool|write):(\S.*)$/s.exec(entry) ?? [];
+  const [, field, text] = /^(run|tool|write|read):(\S.*)$/s.exec(entry) ?? [];
   if (field !== undefined) throw new LineFault(`"${field}:" needs a space after the colon: ${field}: ${text}`);
   // A single word with hyphens, or with a name similar to a rule's, is meant as the name of a rule, not as a program.
   const names = Object.keys(RULES);
