@@ -33,6 +33,7 @@ export function measureBudgets(
   lines: readonly RuleLine[],
   call: ClientToolCall,
   evaluate = NOT_LOADED,
+  _file: readonly RuleLine[] = lines,
 ): BudgetUses | string | undefined {
   const uses = [...new Set(lines)].flatMap((line) =>
     line.budget ? measureBudget(line, line.budget, call, evaluate) : [],
