@@ -9,6 +9,7 @@ import collections
 import concurrent.futures
 import contextlib
 import contextvars
+import copy
 import dataclasses
 import datetime
 import decimal
@@ -40,6 +41,8 @@ _MAX_RESULT_BYTES = 15 * 1024 * 1024
 # Proxies close connections that stay silent for 30 seconds.
 _POLL_SECONDS = 25
 _RETRY_SECONDS = 0.5
+# A cancelled run waits this long for a server that does not answer.
+_WITHDRAW_SECONDS = 5
 # While watching, facts that are at hand are read before the tool changes them. A slower look-up runs beside the tool.
 _HEAD_START_SECONDS = 0.005
 _MAX_REPORTS = 10_000
@@ -82,6 +85,7 @@ def govern(
     watch: bool = False,
     wait_seconds: float = 300,
     pause: Callable[[dict[str, str]], Any] | None = None,
+    withdraw_on_abort: bool = False,
     key: Callable[[dict[str, Any]], str | int | None] | None = None,
     repeatable: bool | str = False,
     nothing_happened: Callable[[Exception], bool] | type | tuple[type, ...] | None = None,
@@ -103,7 +107,8 @@ def govern(
     watch             executes each call untouched, and only reports it
     wait_seconds      how long a call waits for a decision before the model reads "Not executed yet"
     pause             LangGraph's `interrupt`, to pause the run instead of waiting
-    key               identifies an action across sessions, from the arguments
+    withdraw_on_abort withdraws the request if the call is cancelled or interrupted while it waits
+    key               identifies an action across sessions, from the arguments; False if a call needs no key
     repeatable        executes an equal call again; with "ask", a person decides
     nothing_happened  the classes of errors after which the tool has certainly had no effect, or a test of an error
     look_up           returns the result of a call whose outcome is unknown, or None if it finds no effect
@@ -137,13 +142,13 @@ def govern(
             given = session() if callable(session) else session
             if not isinstance(given, (str, int, uuid.UUID)):
                 raise _invalid("the tool has no session. Tell the user to pass the id of the conversation to govern.")
-            identity = key(call.arguments) if key else None
             call.body.update(session=str(given), tool=name or tool.__name__, repeatable=repeatable)
-            call.body.update({} if identity is None else {"key": str(identity)})
+            identity = key(call.arguments) if key else False
+            call.body.update({} if identity is False else {"key": _to_key(identity, call.body["tool"])})
             call.body.update({} if watch is True else {"store": store, "timeoutSeconds": timeout_seconds})
             call.model_id = _find_call_id(bound, ignored | id_names, id_names)
             call.body["callId"] = (call.model_id or _number_in_task(call.body) or call.attempt)[:200]
-            call.context, call.nothing_happened = context, nothing_happened
+            call.context, call.nothing_happened, call.withdraws = context, nothing_happened, withdraw_on_abort
             call.loop = asyncio.get_running_loop() if is_async else None
             return call
 
@@ -216,6 +221,17 @@ def govern(
     return decorate
 
 
+def _to_key(value, tool):
+    """Refuses a call whose key is missing or differs each time, because it could run again in another session."""
+    is_address = type(value).__str__ is object.__str__ and " at 0x" in repr(value)
+    if value is not None and value != "" and not is_address:
+        return str(value)
+    if inspect.iscoroutine(value):
+        value.close()
+    shown = f"a {type(value).__name__}" if is_address else repr(value)
+    raise _invalid(f"the key of {tool} is {shown}. Check the arguments, or tell the user to correct the option key.")
+
+
 @contextlib.contextmanager
 def _running(action_id):
     token = _action_id.set(action_id)
@@ -240,6 +256,9 @@ class _Call:
                 self.places[name] = bound.arguments
         self.attempt = uuid.uuid4().hex
         try:
+            # A program that reuses its list or model must not change a call that has been judged.
+            for name, value in self.arguments.items():
+                self.places[name][name] = value
             self.body = {"input": _to_json(self.arguments, "")}
         except (TypeError, RecursionError) as error:
             advice = "Use only text, numbers, booleans, lists and objects, or name the parameter in govern's ignore."
@@ -250,17 +269,23 @@ class _Call:
             raise _invalid(f"the call has {size} bytes, and the limit is {_MAX_CALL_BYTES}. {advice}")
         self.id = self.result = self.doubt = None
         self.model_id = self.context = self.nothing_happened = self.loop = None
-        self.is_reversible = False
+        self.is_reversible = self.withdraws = False
         self.notes = []
         self.cancelled = threading.Event()
 
     @property
     def arguments(self):
-        return {name: place[name] for name, place in self.places.items()}
+        """Returns a copy, so that no function of the program can change the arguments of another."""
+        return {name: _copy(place[name]) for name, place in self.places.items()}
 
     def begin(self, wait_seconds, pause):
         """Returns whether the tool must be executed."""
-        answer = self.wait_for_claim(wait_seconds, pause)
+        try:
+            answer = self.wait_for_claim(wait_seconds, pause)
+        except (KeyboardInterrupt, SystemExit):
+            self.withdraw()
+            raise
+        is_changed = self.has_changed()
         status, self.id, edits = answer["status"], answer.get("id"), answer.get("edits", {})
         if status == "done" and "result" in answer:
             self.result = _revive(answer["result"], self.model_id)
@@ -281,14 +306,31 @@ class _Call:
             self.doubt = CallError(status, answer["message"], self.id)
         if status != "run":
             return False
-        if answer["startWithinMs"] <= 0:
+        if is_changed or answer["startWithinMs"] <= 0:
             late = "the permission arrived too late. Make the same call again."
-            self.report(outcome="failed", unstarted=True, error=late)
-            raise CallError("failed", f"Not executed: {late}", self.id)
+            reason = "the program changed the arguments after it made the call." if is_changed else late
+            self.report(outcome="failed", unstarted=True, error=reason)
+            raise CallError("failed", f"Not executed: {reason}", self.id)
         if obstacle:
             self.fail(NothingHappened(obstacle))
         self.is_reversible = answer.get("reversible", False)
         return True
+
+    def has_changed(self):
+        """Returns whether the program has changed an object that could not be copied."""
+        with contextlib.suppress(TypeError, RecursionError):
+            return _to_json(self.arguments, "") != self.body["input"]
+        return True
+
+    def withdraw(self):
+        """Never raises, because the caller has left, and a request that stays open executes nothing."""
+        if not self.withdraws or self.id is None:
+            return
+        server = _Server(self.server.url, self.server.agent_key, min(self.server.retry_seconds, _WITHDRAW_SECONDS))
+        try:
+            server.post(f"/{urllib.parse.quote(self.id, safe='')}/withdraw", {"reason": "The run was aborted."})
+        except CallError as error:
+            _warn(f"request {self.id} is not withdrawn: {error.message.removeprefix('Not executed: ')}")
 
     async def begin_async(self, wait_seconds, pause):
         beginning = _start_thread(self.begin, wait_seconds, pause)
@@ -299,9 +341,13 @@ class _Call:
             def give_back():
                 if beginning.exception() is None and beginning.result():
                     self.report(outcome="failed", unstarted=True, error="the call was cancelled.")
+                self.withdraw()
 
             self.cancelled.set()
             _start_thread(give_back)
+            if self.withdraws:
+                # The other thread may wait for its answer until the program has ended.
+                await _in_thread(self.withdraw)
             raise
 
     def wait_for_claim(self, wait_seconds, pause):
@@ -325,6 +371,7 @@ class _Call:
         answer, look_up, sent_at, tries, announced, is_first = {}, None, 0, 0, None, True
         while not self.cancelled.is_set():
             answer = self.server.post("", to_claim, 0 if is_first or pause else until, self.cancelled)
+            self.id = answer.get("id", self.id)
             # The permission may have run out on its way. The same attempt can ask how much of it is left.
             if answer["status"] == "run" and 0 < answer["startWithinMs"] < (time.time() - sent_at) * 1000:
                 continue
@@ -335,7 +382,11 @@ class _Call:
                 if self.server.post(path, unstarted)["status"] == "recorded":
                     continue
             if answer["status"] == "failed" and look_up.error and not self.cancelled.is_set():
-                _warn(look_up.explain())
+                # Other errors may quote facts, which are not for the model.
+                if self.had_no_effect(look_up.error):
+                    answer["message"] = f"Not executed: {_to_text(look_up.error)}"
+                else:
+                    _warn(look_up.explain())
                 raise CallError("failed", answer["message"], answer.get("id")) from look_up.error
             while can_wait(answer):
                 # A call can also wait for a limit, or for an equal call.
@@ -347,6 +398,7 @@ class _Call:
                 total = max(0, min(2**53, until - time.time()))
                 waits = {"waitSeconds": min(_POLL_SECONDS, total), "totalWaitSeconds": total}
                 answer = self.server.post("", {**self.body, **look_up.fields, **waits}, until, self.cancelled)
+                self.id = answer.get("id", self.id)
             if answer["status"] == "waiting" and pause:
                 # LangGraph's interrupt raises, except that it first returns the values of earlier resumes.
                 pause({"mandate": answer["id"]})
@@ -458,14 +510,14 @@ class _LookUp:
             self.future.set_result(error)
 
     def accept(self, facts):
-        copy = _to_json({} if facts is None else facts, "")
-        if not isinstance(copy, dict):
+        found = _to_json({} if facts is None else facts, "")
+        if not isinstance(found, dict):
             raise TypeError(f"it must be a dictionary, and is a {type(facts).__name__}.")
-        size = len(_encode(copy))
+        size = len(_encode(found))
         if size > _MAX_CONTEXT_BYTES:
             advice = "Return only the needed facts."
             raise ValueError(f"it has {size} bytes, and the limit is {_MAX_CONTEXT_BYTES}. {advice}")
-        self.future.set_result(copy)
+        self.future.set_result(found)
 
     def wait(self, must_stop):
         """Returns the fields that the look-up adds to a call."""
@@ -650,7 +702,12 @@ class _Server:
 
 
 def _encode(body):
-    return json.dumps(body, ensure_ascii=False, separators=(",", ":")).encode("utf-8", "backslashreplace")
+    return _to_well_formed(json.dumps(body, ensure_ascii=False, separators=(",", ":"))).encode()
+
+
+def _to_well_formed(text):
+    """Replaces half a character, as in a text that was cut in an emoji, with U+FFFD, because UTF-8 has no halves."""
+    return text if text.isascii() else text.encode("utf-16", "surrogatepass").decode("utf-16", "replace")
 
 
 def _is_temporary(code):
@@ -680,6 +737,8 @@ def _find_new_option(code, reason, path):
     """Returns the option that a server has refused because it does not know it."""
     if code == 404 and path == "/watched":
         return "the option watch"
+    if code == 404 and path.endswith("/withdraw"):
+        return "withdrawals"
     if code == 400 and re.search(r"\bcontext(Failed)?: unknown field", reason):
         return "the option context"
     return 'repeatable="ask"' if code == 400 and 'repeatable: must be true or false, given "ask"' in reason else None
@@ -732,6 +791,38 @@ def _to_json(value, name):
     if dataclasses.is_dataclass(value) and not isinstance(value, type):
         return _to_json({each.name: getattr(value, each.name) for each in dataclasses.fields(value)}, name)
     raise TypeError(f"{name} has {value if isinstance(value, float) else 'a ' + type(value).__name__}")
+
+
+def _copy(value):
+    """Copies what `_to_json` reads, with its types. Anything else, such as a model's private client, stays shared."""
+    if isinstance(value, (enum.Enum, type)):
+        return value
+    if type(value) is str:
+        return _to_well_formed(value)
+    if isinstance(value, tuple) and (type(value) is tuple or hasattr(value, "_make")):
+        return getattr(value, "_make", tuple)([_copy(each) for each in value])
+    if isinstance(value, (list, dict)):
+        is_list = isinstance(value, list)
+        items = [_copy(each) for each in value] if is_list else {_copy(k): _copy(v) for k, v in value.items()}
+        if type(value) in (list, dict):
+            return items
+        # A subclass can forbid changes.
+        with contextlib.suppress(Exception):
+            made = copy.copy(value)
+            if made is not value:
+                made.clear()
+                (made.extend if is_list else made.update)(items)
+                return made
+    elif hasattr(value, "model_dump") or dataclasses.is_dataclass(value):
+        with contextlib.suppress(TypeError, AttributeError, copy.Error):
+            made = copy.copy(value)
+            names = [each.name for each in dataclasses.fields(made)] if dataclasses.is_dataclass(made) else vars(made)
+            for name in list(names):
+                object.__setattr__(made, name, _copy(getattr(made, name)))
+            if getattr(made, "__pydantic_extra__", None):
+                object.__setattr__(made, "__pydantic_extra__", _copy(made.__pydantic_extra__))
+            return made
+    return value
 
 
 def _like(original, edited):

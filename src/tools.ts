@@ -16,8 +16,10 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   readonly waitSeconds?: number | undefined;
   /** Pauses the framework's run instead of waiting: `true`, or in LangGraph its function `interrupt`. */
   readonly pause?: boolean | ((request: { mandate: string }) => unknown) | undefined;
-  /** Identifies an action across sessions, such as the order of a refund. */
-  readonly key?: ((input: Input) => string | number | undefined) | undefined;
+  /** Withdraws the request if the run is aborted while the call waits. By default, it stays open for a retry. */
+  readonly withdrawOnAbort?: boolean | undefined;
+  /** Identifies an action across sessions, such as the order of a refund. `false`: this call needs no key. */
+  readonly key?: ((input: Input) => string | number | false | undefined) | undefined;
   /** Executes an equal call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
   readonly repeatable?: boolean | 'ask' | undefined;
   /** Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. */
@@ -36,6 +38,25 @@ export interface GovernOptions<Input = unknown, Result = unknown> {
   /** Default: MANDATE_AGENT_KEY. */
   readonly agentKey?: string | undefined;
 }
+
+const OPTION_NAMES: Readonly<Record<keyof GovernOptions, true>> = {
+  session: true,
+  name: true,
+  context: true,
+  watch: true,
+  waitSeconds: true,
+  pause: true,
+  withdrawOnAbort: true,
+  key: true,
+  repeatable: true,
+  nothingHappened: true,
+  lookUp: true,
+  store: true,
+  timeoutSeconds: true,
+  retrySeconds: true,
+  url: true,
+  agentKey: true,
+};
 
 // Any object but a function. Only the second type accepts interfaces.
 type Facts = Readonly<Record<string, unknown>> | (object & { readonly [Symbol.hasInstance]?: never });
@@ -158,6 +179,8 @@ export function govern<Tool extends object>(
 ): Governed<Tool>;
 export function govern(tool: unknown, given: object = {}): unknown {
   const options: GovernOptions = given;
+  for (const name of Object.keys(options).filter((each) => !Object.hasOwn(OPTION_NAMES, each)))
+    warnOnce(`the option ${name} is unknown and has no effect. The options: ${Object.keys(OPTION_NAMES).join(', ')}.`);
   if (findAdapter(tool) !== undefined || !isObject(tool)) return adapt(tool, options);
   if (options.name !== undefined) throw new TypeError('govern: the option name is for a single tool.');
   if (Array.isArray(tool)) return tool.map((each) => adapt(each, options));
@@ -570,7 +593,7 @@ interface Claim {
 type Execute = (input: unknown, actionId: string) => unknown;
 
 interface Answer {
-  readonly status: CallStatus | 'run' | 'ready' | 'recorded' | 'refused';
+  readonly status: CallStatus | 'run' | 'ready' | 'recorded' | 'withdrawn' | 'refused';
   readonly id?: string;
   readonly message?: string;
   readonly edits?: Fields;
@@ -591,6 +614,8 @@ const MAX_RESULT_BYTES = 15 * 1_024 * 1_024;
 // Proxies close connections that stay silent for 30 seconds.
 const POLL_SECONDS = 25;
 const RETRY_MS = 500;
+// An aborted run waits this long for a server that does not answer.
+const WITHDRAW_SECONDS = 5;
 const ABANDONED = 'its stream was not read to the end';
 
 async function runOnce(options: GovernOptions, call: Call, execute: Execute): Promise<Finished> {
@@ -634,11 +659,22 @@ async function* streamOnce(options: GovernOptions, call: Call, execute: Execute)
 }
 
 /** Returns the permission to execute, or the result of an equal call. */
-async function begin(options: GovernOptions, call: Call): Promise<Claim | Finished> {
+async function begin(options: GovernOptions, given: Call): Promise<Claim | Finished> {
   const attempt = crypto.randomUUID();
-  const answer = await waitForClaim(options, call, attempt);
+  const call = { ...given, input: copyArguments(given.input) };
+  const described = await describe(options, { ...call, callId: call.callId ?? attempt });
+  let requestId: string | undefined;
+  const withdrawIfAborted = async (): Promise<void> => {
+    if (options.withdrawOnAbort === true && isAborted(call) && requestId !== undefined)
+      await withdraw(options, requestId, 'The run was aborted.');
+  };
+  const answer = await waitForClaim(options, call, { described, attempt, onAction: (id) => (requestId = id) }).catch(
+    async (error: unknown) => {
+      await withdrawIfAborted();
+      throw error;
+    },
+  );
   const { status, id: actionId = '', edits } = answer;
-  const input = applyEdits(call.input, edits);
   const note = edits && `An approver changed these arguments before the call ran: ${JSON.stringify(edits)}.`;
   const report = (outcome: Fields): Promise<void> => reportOutcome(options, actionId, { attempt, ...outcome });
   const finish = async (result: unknown): Promise<Finished> => {
@@ -647,7 +683,9 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
   };
   const lookUp = async (message: string, cause?: unknown): Promise<Finished> => {
     // A search that fails has found nothing.
-    const found = await (async () => options.lookUp?.(input, actionId))().catch(() => undefined);
+    const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), actionId))().catch(
+      () => undefined,
+    );
     if (found === undefined || found === null) throw new CallError('unknown', message, actionId, cause);
     return finish(found);
   };
@@ -669,17 +707,35 @@ async function begin(options: GovernOptions, call: Call): Promise<Claim | Finish
     if ('result' in answer) return { result: answer.result, note: [again, note].join(' ').trim() || undefined };
     throw new CallError('done', [answer.message, note].join(' ').trim(), actionId);
   }
+  if (status === 'waiting') await withdrawIfAborted();
   if (status !== 'run')
     throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id, answer.cause);
-  if (isAborted(call) || (answer.startWithinMs ?? 0) <= 0) {
-    const error = isAborted(call)
-      ? 'the call was aborted.'
-      : 'the permission arrived too late. Make the same call again.';
-    await report({ outcome: 'failed', unstarted: true, error });
-    throw new CallError('failed', `Not executed: ${error}`, actionId, new NothingHappened(error));
+  const badEdit = await checkEdits(call, answer);
+  const obstacle = findObstacle(call, answer, described);
+  if (obstacle !== undefined) {
+    await report({ outcome: 'failed', unstarted: true, error: obstacle });
+    await withdrawIfAborted();
+    throw new CallError('failed', `Not executed: ${obstacle}`, actionId, new NothingHappened(obstacle));
   }
-  const obstacle = await checkEdits(call, answer);
-  return obstacle === undefined ? { actionId, input, note, finish, fail } : fail(new NothingHappened(obstacle));
+  if (badEdit !== undefined) return fail(new NothingHappened(badEdit));
+  return { actionId, input: applyEdits(call.input, edits), note, finish, fail };
+}
+
+/** Returns why a permitted call must not start. Its approval stays usable. */
+function findObstacle(call: Call, { startWithinMs = 0 }: Answer, described: Fields): string | undefined {
+  if (isAborted(call)) return 'the call was aborted.';
+  if (startWithinMs <= 0) return 'the permission arrived too late. Make the same call again.';
+  // An object that cannot be copied is still shared with the program.
+  const isUnchanged = tryTo(() => stringify(toArguments(call.input))) === JSON.stringify(described['input']);
+  return isUnchanged ? undefined : 'the program changed the arguments after it made the call.';
+}
+
+/** Never throws, because the caller has left, and a request that stays open executes nothing. */
+async function withdraw(options: GovernOptions, id: string, reason: string): Promise<void> {
+  const retrySeconds = Math.min(options.retrySeconds ?? WITHDRAW_SECONDS, WITHDRAW_SECONDS);
+  await post({ ...options, retrySeconds }, `/${encodeURIComponent(id)}/withdraw`, { reason }).catch((error: unknown) =>
+    warn(`request ${id} is not withdrawn: ${toText(error).replace(/^Not executed: /, '')}`),
+  );
 }
 
 function toStored(result: unknown): unknown {
@@ -696,15 +752,22 @@ function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolea
   return error instanceof NothingHappened || tryTo(() => evaluate(nothingHappened, error)) === true;
 }
 
+interface Asking {
+  readonly described: Fields;
+  readonly attempt: string;
+  /** Learns the id of the action as soon as the call has one. */
+  readonly onAction: (id: string) => void;
+}
+
 /** Waits without an attempt, so that a caller that is aborted or dies while it waits has claimed nothing. */
-async function waitForClaim(options: GovernOptions, call: Call, attempt: string): Promise<Answer> {
+async function waitForClaim(options: GovernOptions, call: Call, asking: Asking): Promise<Answer> {
+  const { described, attempt, onAction } = asking;
   const { pause, waitSeconds = 300 } = options;
   const signal = call.signal as AbortSignal | undefined;
   const until = Date.now() + waitSeconds * 1_000;
   // The end of an equal call that is running would not resume a paused run.
   const canWait = ({ status, isRunning }: Answer): boolean =>
     status === 'waiting' && (!pause || isRunning === true) && Date.now() < until;
-  const described = await describe(options, { ...call, callId: call.callId ?? attempt });
   let [answer, announced] = [] as [Answer?, (string | undefined)?];
   let [found, sentAt, tries]: [Found, number, number] = [{ fields: {} }, 0, 0];
   // Called for each try, because facts from before an outage are stale.
@@ -717,6 +780,7 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
     signal?.throwIfAborted();
     answer = await post(options, '', toClaim, { until: round === 0 || pause ? 0 : until, signal, isClaim: true });
     const { status, startWithinMs = 0 } = answer;
+    if (answer.id !== undefined) onAction(answer.id);
     // The permission may have run out on its way. The same attempt can ask how much of it is left.
     if (status === 'run' && startWithinMs > 0 && Date.now() - sentAt > startWithinMs && !signal?.aborted) continue;
     // The unknown outcome may be that of an earlier try, whose answer was lost. Mandate refuses the report otherwise.
@@ -727,6 +791,9 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
     }
     if (status === 'failed' && 'cause' in found) {
       signal?.throwIfAborted();
+      // Other errors may quote facts, which are not for the model.
+      if (hadNoEffect(options, found.cause))
+        return { ...answer, message: `Not executed: ${toText(found.cause)}`, cause: found.cause };
       warn(`the context of ${call.tool} is missing: ${toText(found.cause)}`);
       return { ...answer, cause: found.cause };
     }
@@ -737,6 +804,7 @@ async function waitForClaim(options: GovernOptions, call: Call, attempt: string)
       const seconds = Math.min(POLL_SECONDS, totalWaitSeconds);
       const poll = { ...described, ...found.fields, waitSeconds: seconds, totalWaitSeconds };
       answer = await post(options, '', poll, { until, signal, seconds });
+      if (answer.id !== undefined) onAction(answer.id);
     }
     // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
     if (answer.status === 'waiting' && typeof pause === 'function') await pause({ mandate: answer.id ?? '' });
@@ -756,7 +824,8 @@ function announce(options: GovernOptions, { tool }: Call, { id = '', message = '
 }
 
 /** Starts or finds the request of a call, and claims nothing. Refusals are reported when the tool is executed. */
-async function mustWait(options: GovernOptions, call: Call): Promise<boolean> {
+async function mustWait(options: GovernOptions, given: Call): Promise<boolean> {
+  const call = { ...given, input: copyArguments(given.input) };
   try {
     const body = { ...(await describe(options, call)), ...(await findContext(options, call)).fields };
     const { status, isRunning } = await post(options, '', body);
@@ -770,13 +839,12 @@ async function mustWait(options: GovernOptions, call: Call): Promise<boolean> {
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */
 async function describe(options: GovernOptions, { tool, input, callId, thread }: Call): Promise<Fields> {
   const { repeatable, store, timeoutSeconds } = options;
-  const key = options.key?.(input) ?? undefined;
   const body = {
     tool,
     input: toArguments(input),
     // Some providers put a long signature after the id.
     callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
-    key: typeof key === 'number' ? String(key) : key,
+    key: findKey(options, tool, input),
     repeatable,
     ...(options.watch !== true && { store, timeoutSeconds }),
   };
@@ -786,6 +854,15 @@ async function describe(options: GovernOptions, { tool, input, callId, thread }:
     throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
   }
   return { session: String(session), ...copy };
+}
+
+/** Refuses a call whose key is missing, because it could run a second time in another session. */
+function findKey({ key }: GovernOptions, tool: string, input: unknown): string | undefined {
+  const found: unknown = key ? key(copyArguments(input)) : false;
+  if (found === false) return undefined;
+  if ((typeof found === 'string' && found !== '') || Number.isFinite(found)) return String(found);
+  const value = isObject(found) ? `a ${typeOf(found)}` : found === '' ? 'an empty text' : String(found);
+  throw invalid(`the key of ${tool} is ${value}. Check the arguments, or tell the user to correct the option key.`);
 }
 
 /** The fields that a look-up of the context adds to a call, and why it has failed. */
@@ -844,9 +921,52 @@ function toArguments(input: unknown): Fields {
   return isObject(input) && !Array.isArray(input) ? input : { input };
 }
 
+/** Returns a copy, so that no function of the program can change the arguments of another. */
 function applyEdits(input: unknown, edits: Fields | undefined): unknown {
-  if (edits === undefined) return input;
-  return toArguments(input) === input ? { ...(input as Fields), ...edits } : edits['input'];
+  if (edits === undefined) return copyArguments(input);
+  return copyArguments(toArguments(input) === input ? { ...(input as Fields), ...edits } : edits['input']);
+}
+
+/** Copies arguments with their types, so that a program that reuses its object cannot change a judged call. */
+function copyArguments(input: unknown): unknown {
+  const copies = new Map<object, object>();
+  const copy = (value: unknown): unknown => {
+    if (typeof value === 'string') return toWellFormed(value);
+    if (!isObject(value)) return value;
+    const prototype = Object.getPrototypeOf(value) as object | null;
+    if (prototype === Date.prototype) return new Date(Number(value));
+    if (copies.has(value) || !canCopy(value)) return copies.get(value) ?? value;
+    const made = Object.setPrototypeOf(Array.isArray(value) ? [] : {}, prototype) as object;
+    copies.set(value, made);
+    for (const name of Reflect.ownKeys(value)) {
+      const own = Object.getOwnPropertyDescriptor(value, name) ?? {};
+      // JSON shows only these members. Others, such as a hidden connection, stay shared.
+      const isShown = typeof name === 'string' && own.enumerable === true;
+      const shown = isShown && { value: copy(value[name]), enumerable: true, writable: true, configurable: true };
+      Object.defineProperty(made, isShown ? toWellFormed(name) : name, shown || own);
+    }
+    return made;
+  };
+  // Arguments that are nested too deeply are refused when they are sent.
+  return tryTo(() => copy(input)) ?? input;
+}
+
+// A method that names a private field, or passes `this` on, may need state that a copy lacks.
+const USES_IDENTITY = /\.#|\[native code\]|[(,=]\s*this\s*[,;)]/;
+
+/** Returns false for an object whose copy could behave differently, such as a URL or an entity of a database. */
+function canCopy(value: Fields): boolean {
+  if (Array.isArray(value)) return true;
+  const hasOwnMethod = Object.values(value).some((each) => typeof each === 'function');
+  if (typeOf(value) !== 'Object' || 'toJSON' in value || hasOwnMethod) return false;
+  const hasPlainMethods = (prototype: object | null): boolean =>
+    prototype === null ||
+    Object.getPrototypeOf(prototype) === null ||
+    (Object.entries(Object.getOwnPropertyDescriptors(prototype))
+      .flatMap(([name, member]) => (name === 'constructor' ? [] : (Object.values(member) as unknown[])))
+      .every((each) => typeof each !== 'function' || !USES_IDENTITY.test(String(each))) &&
+      hasPlainMethods(Object.getPrototypeOf(prototype) as object | null));
+  return hasPlainMethods(Object.getPrototypeOf(value) as object | null);
 }
 
 async function checkEdits(call: Call, { edits }: Answer): Promise<string | undefined> {
@@ -1100,6 +1220,7 @@ function readAnswer(code: number, text: string, path: string): Answer {
 /** Returns the option that a server has refused because it does not know it. */
 function findNewOption(code: number, reason: string, path: string): string | undefined {
   if (path === '/watched' && code === 404) return 'the option watch';
+  if (path.endsWith('/withdraw') && code === 404) return 'withdrawals';
   if (code !== 400) return undefined;
   if (/\bcontext(?:Failed)?: unknown field/.test(reason)) return 'the option context';
   return reason.includes('repeatable: must be true or false, given "ask"') ? "repeatable: 'ask'" : undefined;
@@ -1107,12 +1228,19 @@ function findNewOption(code: number, reason: string, path: string): string | und
 
 /** Refuses what JSON would change, because approvers must see the arguments that the tool gets. */
 function stringify(body: unknown): string {
-  return JSON.stringify(body, (name, value: unknown) => {
+  const text = JSON.stringify(body, (name, value: unknown) => {
     const type = typeOf(value);
     const isFinite = type === 'Number' && Number.isFinite(value);
     if (isFinite || ['Object', 'Array', 'String', 'Boolean', 'Null', 'Undefined'].includes(type)) return value;
     throw new TypeError(`${name} is ${type === 'Number' ? String(value) : `a ${type}`}`);
   });
+  // JSON escapes a surrogate only if it is half of a character.
+  return text.replaceAll(/\\\\|\\ud[89a-f][\da-f]{2}/g, (escape) => (escape === '\\\\' ? escape : '\uFFFD'));
+}
+
+/** Replaces half a character, as in a text that was cut in an emoji, with U+FFFD. UTF-8 does the same. */
+function toWellFormed(text: string): string {
+  return text.replaceAll(/\p{Surrogate}/gu, '\uFFFD');
 }
 
 function toJson(body: Fields, maxBytes: number): string {

@@ -1,6 +1,6 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { govern, type ContextCall, type GovernOptions } from '../../src/tools.ts';
+import { govern, NothingHappened, type ContextCall, type GovernOptions } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
@@ -125,6 +125,13 @@ describe('context', () => {
     expect(warnings).toEqual([expect.stringMatching(reason)]);
     expect(spy).not.toHaveBeenCalled();
     expect(await call({})).toBe('ok');
+  });
+
+  it('tells the model why if the look-up throws NothingHappened', async () => {
+    const { call, spy } = aTool('book', { context: () => Promise.reject(new NothingHappened('no such order')) });
+
+    expect(await errorOf(call({}))).toMatchObject({ status: 'failed', message: 'Not executed: no such order' });
+    expect(spy).not.toHaveBeenCalled();
   });
 
   it('ends a look-up when the run is aborted', async () => {

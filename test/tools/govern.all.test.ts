@@ -11,7 +11,7 @@ import { built } from '../cli/support/built.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
-import { createToolHelpers, errorOf, startServer, type Input } from './support.ts';
+import { catchWarnings, createToolHelpers, errorOf, startServer, type Input } from './support.ts';
 
 const EXAMPLE = fileURLToPath(new URL('../../examples/tools/', import.meta.url));
 const MORE_RULES = `  - { tool: cancel, when: context.status != "pending" }
@@ -271,6 +271,73 @@ describe('errors of the tool', () => {
   });
 });
 
+describe('the arguments', () => {
+  class Order {
+    lines = [{ amount: 250 }];
+    total(): number {
+      return this.lines.reduce((sum, { amount }) => sum + amount, 0);
+    }
+  }
+  class Card {
+    readonly #number = '4242';
+    reveal(): string {
+      return this.#number;
+    }
+  }
+
+  it('keep their values and types while a call waits', async () => {
+    const { call, spy, asked } = aTool('refund');
+    const input = { amount: 250, order: new Order(), day: new Date(0), card: new Card(), bytes: Buffer.from('a') };
+    const running = call(input);
+    const id = await asked();
+    input.amount = 9_000;
+    input.order.lines.push({ amount: 8_750 });
+    input.day.setFullYear(2000);
+    await approve(id);
+    await running;
+
+    const got = spy.mock.calls[0]?.[0] as typeof input;
+    expect(got).toStrictEqual({ ...input, amount: 250, order: new Order(), day: new Date(0) });
+    expect([got.order.total(), got.card.reveal()]).toEqual([250, '4242']);
+  });
+
+  it('are not changed by key, by context, or for lookUp by the tool', async () => {
+    const spoil = (input: Input): object => Object.assign(input, { amount: 9_000 });
+    const seen: unknown[] = [];
+    const options = { key: (input: Input) => spoil(input) && randomUUID(), context: spoil };
+    const { call } = aTool('ping', { ...options, lookUp: (input) => input }, (input) => {
+      seen.push(input['amount']);
+      spoil(input);
+      throw new Error('socket hang up');
+    });
+
+    expect([await call({ amount: 1 }), seen]).toEqual([{ amount: 1 }, [1]]);
+  });
+
+  it('can have half an emoji, as can facts and results', async () => {
+    const half = '😀'.slice(0, 1);
+    const { call, spy } = aTool('ping', { context: { half } }, () => half);
+    const input = { text: `😀${half}`, [half]: String.raw`\ud83d` };
+
+    expect([await call(input), await call(input)]).toEqual([half, '\uFFFD']);
+    expect(spy.mock.calls.map(([got]) => got)).toEqual([{ text: '😀\uFFFD', '\uFFFD': String.raw`\ud83d` }]);
+  });
+});
+
+it('executes a call whose key is false as one without a key', async () => {
+  const [one, other] = [aTool('ping', { key: () => false }), aTool('ping', { key: () => false })];
+  await Promise.all([one.call({}), one.call({}), other.call({})]);
+
+  expect([one.spy.mock.calls.length, other.spy.mock.calls.length]).toEqual([1, 1]);
+});
+
+it('warns about an unknown option', () => {
+  const warnings = catchWarnings();
+  aTool('ping', { keys: () => 'A-1' } as GovernOptions);
+
+  expect(warnings).toEqual([expect.stringMatching(/option keys is unknown.* key,/)]);
+});
+
 describe('bad input', () => {
   const circle: Input = {};
   circle['self'] = circle;
@@ -285,6 +352,8 @@ describe('bad input', () => {
     ['a BigInt', {}, { amount: 1n }, /not JSON \(amount is a BigInt\)/],
     ['NaN', {}, { amount: Number.NaN }, /not JSON \(amount is NaN\)/],
     ['a Set', {}, { orders: new Set(['A-1']) }, /not JSON \(orders is a Set\)/],
+    ['a key that is NaN', { key: () => Number.NaN }, {}, /key of ping is NaN/],
+    ['a key that is a promise', { key: (async () => 'A-1') as never }, {}, /key of ping is a Promise/],
     ['a circle', {}, circle, /not JSON/],
   ])('does not execute with %s', async (_, options, input, message) => {
     const { call, spy } = aTool('ping', options);

@@ -1,12 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, afterEach, beforeAll, expect, it, vi, type Mock } from 'vitest';
-import { govern, type ToolContext } from '../../src/tools.ts';
+import { govern, type GovernOptions, type ToolContext } from '../../src/tools.ts';
 import { CallWorld } from '../support/call-world.ts';
 import { until } from '../support/until.ts';
 
 const RULES = `
 approvers: [ana]
-deny: [{ tool: erase }]
+deny: [{ tool: erase }, { tool: mail, when: 'has(input.to) && "everybody" in input.to' }]
 allow: [{ tool: mail }]
 ask: [{ tool: refund, editable: [amount] }]
 `;
@@ -24,11 +24,14 @@ afterAll(() => world.stop());
 type Input = Record<string, unknown>;
 type Tool = (input: Input, context: ToolContext) => unknown;
 
-function aTool(name: string): { call: (input: Input) => Promise<unknown>; tool: Mock<Tool>; session: string } {
+function aTool(
+  name: string,
+  more: GovernOptions = {},
+): { call: (input: Input) => Promise<unknown>; tool: Mock<Tool>; session: string } {
   const [tool, session] = [vi.fn<Tool>(() => 'ok'), randomUUID()];
   // A busy machine must not look like an absent Mandate, or like a tool that does not report.
   const options = { url: world.url, agentKey: world.key, retrySeconds: 200, timeoutSeconds: 3_600, name, session };
-  return { call: govern((input: Input, context) => tool(input, context), options), tool, session };
+  return { call: govern((input: Input, context) => tool(input, context), { ...options, ...more }), tool, session };
 }
 
 it('does not start a tool whose call is refused', async () => {
@@ -49,6 +52,35 @@ it('executes the edited arguments after the approval, with the id of the action'
 
   expect(await running).toBe('ok');
   expect(tool.mock.calls).toEqual([[{ order: 'A-1', amount: 200 }, { actionId }]]);
+});
+
+it('executes the arguments that were judged, although the program reuses their object', async () => {
+  const { call, tool } = aTool('mail');
+  const input = { to: [''] };
+  const calls = ['ana', 'ben', 'everybody'].map((name) => {
+    input.to[0] = name;
+    return call(input).catch((error: unknown) => error);
+  });
+
+  expect(await Promise.all(calls)).toMatchObject(['ok', 'ok', { status: 'denied' }]);
+  expect(tool.mock.calls.map(([{ to }]) => String(to)).sort()).toEqual(['ana', 'ben']);
+});
+
+it('does not start a tool after a change of an argument that cannot be copied', async () => {
+  const { call, tool } = aTool('mail');
+  const link = new URL('https://example.com/judged');
+  const running = call({ link });
+  link.pathname = '/other';
+
+  await expect(running).rejects.toMatchObject({ status: 'failed', message: expect.stringContaining('changed') });
+  expect(tool).not.toHaveBeenCalled();
+});
+
+it('does not start a tool whose key is missing', async () => {
+  const { call, tool } = aTool('mail', { key: () => undefined });
+
+  await expect(call({})).rejects.toMatchObject({ status: 'invalid', message: expect.stringContaining('key of mail') });
+  expect(tool).not.toHaveBeenCalled();
 });
 
 it('does not start a tool whose permission has expired on its way', async () => {

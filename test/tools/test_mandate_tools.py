@@ -2,6 +2,7 @@
 pending order, and asks about a `refund` above 100.
 """
 import asyncio
+import collections
 import contextlib
 import dataclasses
 import datetime
@@ -56,6 +57,46 @@ class Govern(unittest.TestCase):
         ping = governed(key=lambda _: order)(self.tool)
         ping(1)
         self.assertEqual(self.error_of(ping, 2).status, "conflict")
+
+    def test_a_missing_key_executes_nothing_and_false_means_no_key(self):
+        async def later(_):
+            return "A-1"
+
+        for key in [lambda arguments: arguments.get("order"), lambda _: "", lambda _: object(), later]:
+            self.assertIn("the key of ping is", self.error_of(governed(key=key)(self.tool)).message)
+        self.assertEqual([governed(key=lambda _: False)(self.tool)() for _ in range(2)], [{"runs": 1}, {"runs": 2}])
+
+    def test_the_tool_gets_the_judged_values_with_their_types(self):
+        Order = dataclasses.make_dataclass("Order", ["lines"], frozen=True)
+        Pair = collections.namedtuple("Pair", ["left", "right"])
+
+        def build():
+            return [Order([10]), Pair([1], datetime.date(2020, 1, 2)), collections.OrderedDict(a=[1])]
+
+        def spoil(arguments):
+            for value in (given, arguments["value"]):
+                for each in (value[0].lines, value[1].left, value[2]["a"], value):
+                    each.append(9000)
+
+        given = build()
+        governed(context=spoil)(self.tool)(given)
+        self.assertEqual(repr(self.runs), repr([build()]))
+
+    def test_a_change_of_what_cannot_be_copied_executes_nothing(self):
+        shared = [10]
+        view = type("View", (), {"model_dump": lambda _: shared})()
+        error = self.error_of(governed(context=lambda _: shared.append(9000))(self.tool), view)
+        self.assertEqual((error.status, "changed the arguments" in error.message, self.runs), ("failed", True, []))
+
+    def test_half_an_emoji_is_replaced(self):
+        ping = governed(context={"half": "\ud83d"})(lambda text: self.tool(text) and "\ud83d")
+        self.assertEqual([ping("😀\ud83d"), ping("😀\ud83d"), self.runs], ["\ud83d", "\ufffd", ["😀\ufffd"]])
+
+    def test_the_model_reads_why_a_look_up_refuses(self):
+        def context(_):
+            raise NothingHappened("no such order")
+
+        self.assertEqual(governed(context=context, raises=False)(self.tool)(), "Not executed: no such order")
 
     def test_large_ids_stay_apart(self):
         ping = governed()(self.tool)

@@ -60,6 +60,17 @@ it('reports the arguments and facts from before the tool changed them', async ()
   expect(reports).toMatchObject([{ input: { total: 1 }, context: { status: 'pending' }, would: 'allow' }]);
 });
 
+it('reports the key, and executes a call whose key is missing', async () => {
+  const [{ url, reports }, warnings] = [await listen(), catchWarnings()];
+  const { call, spy } = aTool('ping', { url, watch: true, key: ({ order }) => order as string });
+  for (const input of [{ order: 'W-1' }, {}]) await call(input);
+  await flushReports();
+
+  expect(spy).toHaveBeenCalledTimes(2);
+  expect(reports).toMatchObject([{ key: 'W-1' }]);
+  expect(warnings).toEqual([expect.stringContaining('not recorded: the key of ping is undefined')]);
+});
+
 it('passes on the very error, and reports what it proves', async () => {
   const { url, reports } = await listen();
   const nothingHappened = ({ message }: Error): boolean => message === 'refused';
