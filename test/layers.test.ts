@@ -26,16 +26,18 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   store: [TEMPORAL],
   rules: [TEMPORAL],
   activities: [/^@temporalio\/(worker|workflow)$/],
+  // The gate of tool calls.
+  calls: [/^@temporalio\/(worker|workflow)$/],
   // It imports only types from the activities.
-  workflows: [NODE, 'store', 'activities'],
+  workflows: [NODE, 'store', 'activities', 'calls'],
   config: [TEMPORAL],
   temporal: ['store'],
-  pipeline: ['store', 'activities', 'workflows'],
+  pipeline: ['store', 'activities', 'calls', 'workflows'],
   client: ['store', 'config'],
   // The role `mail` has neither a database nor keys.
   mailbox: ['store'],
   // The relay also runs in the pipe of each session, so it loads as little as possible.
-  mcp: [TEMPORAL, /^zod$/, 'store', 'activities'],
+  mcp: [TEMPORAL, /^zod$/, 'store', 'activities', 'calls'],
   server: [/^@temporalio\/(worker|workflow)$/],
   worker: [],
   dev: [],
@@ -144,7 +146,5 @@ function isForbidden({ from, to, typesOnly }: Import): boolean {
 
 /** Returns the first folder. A file such as `worker.ts` belongs to the folder `worker`. */
 function layerOf(file: string): string {
-  const name = file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
-  // The gate uses activities, and those of coding agents use the gate.
-  return name === 'calls' ? 'activities' : name;
+  return file.split('/')[0]?.replace(/\.ts$/, '') ?? '';
 }

@@ -5,7 +5,7 @@ import { toCallState, type Call } from './call.ts';
 import { changeCall, type Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { findBudget, type Ruling } from './ruling.ts';
-import { tellWorkflow } from './workflow.ts';
+import { notifyWorkflow } from './workflow.ts';
 
 interface Asking {
   readonly action: StoredCall;
@@ -16,7 +16,10 @@ interface Asking {
 
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
 export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): Promise<Changed> {
-  return tellWorkflow(deps.client, await changeCall(asking.action, deps.store, (draft) => reopen(draft, call, asking)));
+  return notifyWorkflow(
+    deps.client,
+    await changeCall(asking.action, deps.store, (draft) => reopen(draft, call, asking)),
+  );
 }
 
 export function reopen(draft: DraftLifecycle, call: Call, { action, ruling, reason }: Asking): Partial<CallState> {

@@ -20,7 +20,7 @@ export interface Entrance {
   /** Returns whether people's decision about an equal call applies to this one. */
   isDecidedFor(request: CallRequest): boolean;
   /** Returns whether people have approved an equal call for the rest of this call's session. */
-  isGrant?(request: CallRequest): boolean;
+  isSessionApproval?(request: CallRequest): boolean;
   /** Set if people can approve the tool, with any arguments, for the rest of the session. */
   readonly offersSession?: true;
   /** Set if a call id can be that of an earlier call. */
@@ -61,8 +61,8 @@ export interface Call {
   readonly callId: string;
   readonly identity: string;
   readonly action: Action;
-  /** The digest of the attempt, which is a secret of the caller. */
-  readonly holder: string | undefined;
+  /** Stands for the attempt, which is a secret of the caller. A call without an attempt claims nothing. */
+  readonly attemptDigest: string | undefined;
   /** The request to people, without the terms of the rules. */
   readonly question: CallQuestion;
 }
@@ -74,7 +74,7 @@ export function createCall(
 ): Call {
   const { session, tool, input, attempt } = given;
   const { sessionId = `${agent}/${session}`, folder = '', target, question } = entrance.describe();
-  const holder = attempt === undefined ? undefined : digestOf(attempt);
+  const attemptDigest = attempt === undefined ? undefined : digestOf(attempt);
   return {
     agent,
     given,
@@ -82,8 +82,8 @@ export function createCall(
     connection,
     sessionId,
     folder,
-    holder,
-    callId: given.callId || (holder ?? ''),
+    attemptDigest,
+    callId: given.callId || (attemptDigest ?? ''),
     identity: identifyCall(agent, given),
     action: { kind: TOOL_CALL, target: { ...target, tool }, payload: input },
     question: {
@@ -123,13 +123,13 @@ export function withEdits(call: Call, edits: JsonObject): Call {
 }
 
 /** Returns whether the arguments identify a call. Otherwise its key does, or a hook's session can repeat it. */
-export function canHaveTwins({ given, action }: Call): boolean {
+export function isIdentifiedByArguments({ given, action }: Call): boolean {
   return given.key === undefined && !isHookCall(action);
 }
 
 /** Returns the identity of a call with the arguments of its action, if approvers have changed them. */
 export function identifyEdited(call: Call, draft: CallDraft): string | undefined {
-  const edits = canHaveTwins(call) ? findEdits(draft) : undefined;
+  const edits = isIdentifiedByArguments(call) ? findEdits(draft) : undefined;
   return edits && identifyCall(call.agent, { ...call.given, input: { ...call.given.input, ...edits } });
 }
 

@@ -1,8 +1,8 @@
-import { randomUUID } from 'node:crypto';
 import { createEmptyChanges, type RequestChanges } from '../policy/approval/request-state.ts';
 import type { CallDraft, CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
+import { createCaller } from '../store/approval/create-caller.ts';
 import type { RequestUpdate } from '../store/approval/requests.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { getErrorCode } from '../store/database/unavailable.ts';
@@ -57,8 +57,4 @@ const UNIQUE_VIOLATIONS = ['23505', 'SQLITE_CONSTRAINT_UNIQUE'];
 export function yieldToEqualCall(error: unknown): 'changed' {
   if (UNIQUE_VIOLATIONS.includes(getErrorCode(error))) return 'changed';
   throw error;
-}
-
-export function createCaller(id: string): { readonly id: string; readonly call: string; readonly nowMs: number } {
-  return { id, call: `call/${randomUUID()}`, nowMs: Date.now() };
 }

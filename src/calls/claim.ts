@@ -4,18 +4,19 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { BudgetUse } from '../judge/rule-line.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
+import { createCaller } from '../store/approval/create-caller.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
-import { canHaveTwins, digestContext, identifyEdited, type Call } from './call.ts';
-import { buildCallUpdate, changeCall, createCaller, yieldToEqualCall, type Changed } from './change.ts';
+import { isIdentifiedByArguments, digestContext, identifyEdited, type Call } from './call.ts';
+import { buildCallUpdate, changeCall, yieldToEqualCall, type Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
-import { GIVEN_BACK, isGivenBack, leaveUnanswered, LOST_CLAIM } from './give-back.ts';
+import { GIVEN_BACK, isGivenBack, giveBackUndelivered, LOST_CLAIM } from './give-back.ts';
 import { listFactRecords } from './log.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
-import { tellWorkflow } from './workflow.ts';
+import { notifyWorkflow } from './workflow.ts';
 
 // If the database takes longer, the call is judged again, since it may have been stopped in the meantime.
 const CLAIM_WITHIN_MS = 5_000;
@@ -33,8 +34,8 @@ export async function claimCall(
   await call.connection.checkKey?.();
   if (call.connection.signal?.aborted === true) return 'changed';
   const saved = await saveClaim(call, approved, ruling, deps);
-  if (saved === 'changed' || saved.state.draft.status !== 'executing') return tellWorkflow(deps.client, saved);
-  return grantClaim(call, saved, findBudget(approved.state, ruling), deps);
+  if (saved === 'changed' || saved.state.draft.status !== 'executing') return notifyWorkflow(deps.client, saved);
+  return handOverClaim(call, saved, findBudget(approved.state, ruling), deps);
 }
 
 /** Checks pauses, limits and the budget, and writes the claim or its refusal, all in one transaction. */
@@ -44,7 +45,7 @@ async function saveClaim(
   ruling: Ruling,
   deps: CallDeps,
 ): Promise<Changed> {
-  const { holder, callId, sessionId, given } = call;
+  const { attemptDigest: holder, callId, sessionId, given } = call;
   let { state } = action;
   const { draft } = state;
   const caller = createCaller(state.requestId);
@@ -57,7 +58,7 @@ async function saveClaim(
   const claimed = {
     contextDigest: digestContext(call),
     editedIdentity: identifyEdited(call, draft),
-    isSole: (canHaveTwins(call) && given.repeatable === false) || undefined,
+    isSole: (isIdentifiedByArguments(call) && given.repeatable === false) || undefined,
     isReversible: ruling.isIrreversible === false || undefined,
   };
   const claiming = deps.store.requests.claimRequestEffect(
@@ -85,7 +86,7 @@ async function saveClaim(
 }
 
 /** Hands a claim to its caller, once Temporal has its copy. */
-async function grantClaim(
+async function handOverClaim(
   { connection }: Call,
   claimed: StoredCall,
   budget: BudgetUse | undefined,
@@ -95,12 +96,12 @@ async function grantClaim(
   try {
     isFirst = await storeCopy({ state: claimed.state, version: claimed.version, ...omitUndefined({ budget }) }, deps);
   } catch (error) {
-    await leaveUnanswered(claimed, deps);
+    await giveBackUndelivered(claimed, deps);
     throw error;
   }
   if (!isFirst) return refuseLostClaim(claimed, deps);
   if (connection.signal?.aborted !== true) return permitStart(claimed);
-  await leaveUnanswered(claimed, deps);
+  await giveBackUndelivered(claimed, deps);
   return GIVEN_BACK;
 }
 
@@ -109,12 +110,13 @@ export async function repeatClaim(call: Call, stored: StoredCall, deps: CallDeps
   await call.connection.checkKey?.();
   const { repeats = 0 } = stored.state.draft.call;
   const claimed = await changeCall(stored, deps.store, () => ({ repeats: repeats + 1 }));
-  return claimed === 'changed' ? claimed : grantClaim(call, claimed, undefined, deps);
+  return claimed === 'changed' ? claimed : handOverClaim(call, claimed, undefined, deps);
 }
 
 /**
- * Returns whether an action whose claim was given back had run before the database was restored. Everything
- * is stopped then.
+ * Returns whether an action whose claim was given back had run before the database was restored, and then stops all
+ * agents. A refund is paid, the restore loses that, and the refund is claimed again and given back while Temporal is
+ * down. Only Temporal's copy of the first claim shows that the next action would pay twice.
  */
 export async function hidesLostClaim(ended: StoredCall, deps: CallDeps): Promise<boolean> {
   const { state, version } = ended;

@@ -6,15 +6,16 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { deriveCallId, findChanges } from '../policy/call/call-request.ts';
 import type { CallQuestion } from '../policy/call/call-state.ts';
 import { createDraft } from '../policy/dispatch/draft-state.ts';
+import { createCaller } from '../store/approval/create-caller.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import { toCallState, withEdits, type Call } from './call.ts';
-import { buildCallUpdate, createCaller, yieldToEqualCall, type Changed } from './change.ts';
+import { buildCallUpdate, yieldToEqualCall, type Changed } from './change.ts';
 import { hidesLostClaim } from './claim.ts';
 import type { CallDeps } from './deps.ts';
+import { inherit, resolveIdClash, type Predecessors } from './inherit.ts';
 import { listCreationRecords } from './log.ts';
 import type { CallStep } from './next.ts';
 import type { Ruling } from './ruling.ts';
-import { inherit, meetExisting, type Predecessors } from './successor.ts';
 
 const RESTORED =
   "Not executed: Mandate's database was restored, and this call may have run before. Stop now, and tell the person who runs you.";
@@ -28,14 +29,14 @@ const USABLE_SECONDS = 86_400;
  */
 export async function createAction(
   given: Call,
-  { latest, grant, ruling, edits, isSavedLater }: Extract<CallStep, { do: 'create' }>,
+  { latest, sessionApproval, ruling, edits, isSavedLater }: Extract<CallStep, { do: 'create' }>,
   deps: CallDeps,
 ): Promise<CallAnswer | Changed> {
   if (latest !== undefined && (await hidesLostClaim(latest, deps))) return { status: 'stopped', message: RESTORED };
   const before = latest?.state;
   const call = edits === undefined ? given : withEdits(given, edits);
   for (let repetition = (before?.draft.call.repetition ?? -1) + 1; ; repetition += 1) {
-    const action = buildAction(call, ruling, repetition, { before, grant });
+    const action = buildAction(call, ruling, repetition, { before, sessionApproval });
     const inserted = isSavedLater ? action : await insertAction(action, deps);
     // Other clients can choose the ids of their requests.
     if (inserted !== 'taken') return inserted;
@@ -73,7 +74,7 @@ async function insertAction(
     .upsertRequest<number | 'changed' | 'taken'>(caller, (existing) =>
       existing === undefined
         ? { state, changes: unsaved, createCallerAnswer: (saved) => saved }
-        : meetExisting(existing, state),
+        : resolveIdClash(existing, state),
     )
     .catch(yieldToEqualCall);
   return typeof version === 'string' ? version : { ...action, lastCall: caller.call, version };

@@ -1,10 +1,10 @@
 import type { Client } from '@temporalio/client';
+import type { ApprovalRulesDeps } from '../activities/approval/approval-rules.ts';
 import type { LoadedRules } from '../judge/rule-set.ts';
 import type { TierRules } from '../policy/agent/tier.ts';
 import type { DefaultApprovers } from '../policy/approval/default-approvers.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import type { Store } from '../store/open.ts';
-import type { ApprovalRulesDeps } from '../activities/approval/approval-rules.ts';
 
 /** What records the outcomes of calls. */
 export interface OutcomeDeps {

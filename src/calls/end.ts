@@ -5,6 +5,7 @@ import { isHookCall } from '../contract/dispatch/subject.ts';
 import { explainToolDenial } from '../judge/tool-rules.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { findEdits, identifyCall, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import { STATUS_MARKS } from '../policy/call/call-status.ts';
 import type { Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toCallState, toRecord, withEdits, type Call } from './call.ts';
@@ -12,7 +13,7 @@ import { changeCall, saveUpdate, type Changed } from './change.ts';
 import type { CallDeps } from './deps.ts';
 import { toLoggedCall } from './log.ts';
 import type { Ruling } from './ruling.ts';
-import { tellWorkflow } from './workflow.ts';
+import { notifyWorkflow } from './workflow.ts';
 
 type Denial = Pick<Ruling, 'rule' | 'because'>;
 
@@ -51,7 +52,7 @@ export async function endAction(action: StoredCall, { why, reason }: Obstacle, d
   const ended = await changeCall(action, deps.store, (draft) =>
     why === 'expired' ? draft.expireDraft() : draft.endWithoutExecution('verify_failed', reason),
   );
-  return tellWorkflow(deps.client, ended);
+  return notifyWorkflow(deps.client, ended);
 }
 
 /** Withdraws an open action that a rule now denies. */
@@ -62,6 +63,6 @@ export function withdrawAction(action: StoredCall, { rule, because }: Denial, de
 async function withdraw(action: StoredCall, reason: string, { client, store }: CallDeps): Promise<Changed> {
   const changes = createEmptyChanges();
   const ended = cancelUnstartedParts(action.state, reason, changes, Date.now()) as CallRequest;
-  const draft = { ...ended.draft, call: { ...ended.draft.call, isWithdrawn: true as const } };
-  return tellWorkflow(client, await saveUpdate(action, store, { state: { ...ended, draft }, changes }));
+  const draft = { ...ended.draft, call: { ...ended.draft.call, ...STATUS_MARKS.withdrawn } };
+  return notifyWorkflow(client, await saveUpdate(action, store, { state: { ...ended, draft }, changes }));
 }

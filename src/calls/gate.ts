@@ -12,6 +12,7 @@ import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
 import { listDefaultApprovers } from '../policy/approval/default-approvers.ts';
 import { cooldownSeconds, selectHookLimits } from '../policy/dispatch/limits.ts';
 import { storeProjectRules } from '../rules/project.ts';
+import { answerCall, blockCall } from './answer.ts';
 import { passToPeople } from './ask.ts';
 import { createCall, type Call, type CallerLink, type Entrance } from './call.ts';
 import type { Changed } from './change.ts';
@@ -20,13 +21,13 @@ import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
 import { denyCall, endAction, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
-import { readFacts } from './facts.ts';
 import { giveBackAttempt } from './give-back.ts';
-import { nextCallStep, type CallStep, type Progress } from './next.ts';
+import { nextCallStep, type CallStep } from './next.ts';
+import { START, type Progress } from './progress.ts';
 import { createRecheck } from './recheck.ts';
-import { findCall, markOverdue, reportOutcome, tellOutcome } from './report.ts';
+import { findCall, markOverdue, reportOutcome, readCallAnswer } from './report.ts';
 import type { Ruling } from './ruling.ts';
-import { answerCall, blockCall } from './tell.ts';
+import { readSituation } from './situation.ts';
 import { Wait } from './wait.ts';
 import { watchCall } from './watch.ts';
 
@@ -84,7 +85,7 @@ export function createCalls(deps: CallDeps): Calls {
 
     async read(agent, id) {
       const action = await findCall(agent, id, deps.store);
-      return action && tellOutcome(action, action.state.draft.call.callId, deps);
+      return action && readCallAnswer(action, action.state.draft.call.callId, deps);
     },
 
     isRestricted(tool) {
@@ -104,9 +105,9 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
   if (tooLarge !== undefined) return { status: 'denied', message: `Not executed. ${tooLarge}` };
   const wait = new Wait(call, deps);
   try {
-    for (let progress: Progress = {}; ;) {
-      const facts = await readFacts(call, progress, deps);
-      const step = nextCallStep(call, facts, Date.now());
+    for (let progress = START; ;) {
+      const situation = await readSituation(call, progress, deps);
+      const step = nextCallStep(call, situation, Date.now());
       if (step.do !== 'wait' && 'ruling' in step && step.ruling.source !== undefined)
         await storeProjectRules(step.ruling.source, deps.store);
       const result = await takeStep(step, call, wait, deps);
@@ -119,8 +120,8 @@ async function passGate(call: Call, deps: CallDeps): Promise<CallAnswer> {
 }
 
 /**
- * Returns the answer, or the action if the call goes on. Facts may be stale by now, so each step that writes checks
- * the version of its action.
+ * Returns the answer, or the action if the call goes on. The situation may have changed by now, so each step that
+ * writes checks the version of its action.
  */
 export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: CallDeps): Promise<CallAnswer | Changed> {
   // Only a claim saves a new action. For any other step, the next round creates it again.
@@ -146,7 +147,7 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
       return repeatClaim(call, step.action, deps);
     case 'mark overdue':
       return markOverdue(step.action.state, deps).then(() => 'changed');
-    case 'tell outcome':
+    case 'answer outcome':
       return answerCall(call, step.action, deps);
     case 'block':
       return blockCall(call, step.action, wait, deps);
@@ -155,17 +156,21 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
 
 /** Returns the progress of a call after a step that has not answered it. */
 export function remember(before: Progress, step: CallStep, result: Changed): Progress {
+  // A person has settled the outcome that blocked the call, so it starts anew.
+  if (step.do === 'block') return { ...START, hasWaited: true };
   const written = result === 'changed' ? undefined : result;
   const action = written ?? ('action' in step ? step.action : undefined);
-  // An equal call may save its own action under this id, which must not become the action of this call.
-  if (action?.unsaved !== undefined) return { ...before, written, mustSave: true };
-  // After the answer that nothing happened, a blocked call runs.
-  if (step.do === 'block') return { hasWaited: true };
-  const joinedId = action?.state.requestId ?? before.joinedId;
   const hasWaited = before.hasWaited === true || step.do === 'wait';
-  const hasTried = step.do === 'wait' || (step.do === 'claim' && written !== undefined);
-  const triedId = hasTried ? joinedId : before.triedId;
-  if (step.do !== 'withdraw') return { ...before, joinedId, written, triedId, hasWaited };
-  if (written === undefined) return { joinedId, hasWaited, withdrawnFor: before.withdrawnFor };
-  return { joinedId, hasWaited, withdrawnFor: step.terms, carriedEdits: step.edits };
+  const kept = { written, hasWaited, replaced: before.replaced };
+  if (action === undefined) return { ...before, ...kept };
+  // An equal call may save its own action under this id, which must not become the action of this call.
+  if (action.unsaved !== undefined) return { ...kept, stage: 'unsaved' };
+  const joinedId = action.state.requestId;
+  if (step.do === 'withdraw') {
+    const replaced = written === undefined ? before.replaced : { terms: step.terms, edits: step.edits };
+    return { stage: 'joined', joinedId, hasWaited, replaced };
+  }
+  const wasTried = before.stage === 'tried' && before.joinedId === joinedId;
+  const isTried = wasTried || step.do === 'wait' || (step.do === 'claim' && written !== undefined);
+  return { ...kept, stage: isTried ? 'tried' : 'joined', joinedId };
 }

@@ -1,14 +1,17 @@
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import { identifyCall, isCall, type CallDraft } from '../policy/call/call-request.ts';
+import { STATUS_MARKS } from '../policy/call/call-status.ts';
 import { TEMPORAL_AWAY } from '../policy/call/temporal-away.ts';
+import { createCaller } from '../store/approval/create-caller.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { buildCallUpdate, changeCall, createCaller } from './change.ts';
+import { buildCallUpdate, changeCall } from './change.ts';
 import { endCopy, storeCopy } from './copy.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { endWorkflow } from './workflow.ts';
 
-// An action never has a second claim. One that is given back ends its action, whose successor gets the approval.
+// A caller that disconnects before it reads `run` never starts its tool. Its claim is given back. An action never has a
+// second claim, so this one ends as interrupted, and the action of the next equal call inherits the approval.
 
 export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
 
@@ -23,8 +26,14 @@ export function isGivenBack({ status, error, call }: CallDraft): boolean {
   return (status === 'completed_with_error' && call.isInterrupted === true) || error === TEMPORAL_AWAY;
 }
 
-/** Gives a claim back whose answer was not written, unless another request of its attempt may have received it. */
-export async function leaveUnanswered({ state: { requestId }, version }: StoredCall, deps: OutcomeDeps): Promise<void> {
+/**
+ * Gives a claim back whose answer was not sent. If the caller has retried, its other request may have received `run`, so
+ * the claim stays until none of its requests was answered.
+ */
+export async function giveBackUndelivered(
+  { state: { requestId }, version }: StoredCall,
+  deps: OutcomeDeps,
+): Promise<void> {
   // Each request that gets the claim writes a version of its own.
   const listUnanswered = ({ call }: CallDraft): number[] => [...new Set([...(call.unanswered ?? []), version])];
   const isUnused = (draft: CallDraft): boolean => listUnanswered(draft).length > (draft.call.repeats ?? 0);
@@ -42,9 +51,9 @@ export async function leaveUnanswered({ state: { requestId }, version }: StoredC
 
 /** Gives back the claim of an attempt that never got an answer, and so does not know its action. */
 export async function giveBackAttempt(agent: string, call: ToolCall, deps: OutcomeDeps): Promise<CallAnswer> {
-  const holder = digestOf(call.attempt ?? null);
+  const attemptDigest = digestOf(call.attempt ?? null);
   for (const { state } of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
-    if (state.draft.call.holder === holder) await giveBack(state.requestId, () => true, deps);
+    if (state.draft.call.holder === attemptDigest) await giveBack(state.requestId, () => true, deps);
   return GIVEN_BACK;
 }
 
@@ -64,7 +73,7 @@ export async function giveBack(
       return buildCallUpdate(state, (draft) => {
         draft.addLimitAlertNotifications(alerts);
         draft.recordOutcome({ error: UNSTARTED }, { source: 'attempt', by: 'attempt' });
-        return { isWithdrawn: true, isInterrupted: true };
+        return STATUS_MARKS.interrupted;
       });
     });
   } catch (error) {
@@ -72,7 +81,7 @@ export async function giveBack(
     throw error;
   }
   // Temporal may be the cause, so the caller does not wait for it. A copy without an outcome is restored as unknown.
-  void tellTemporal(id, deps).catch(() => undefined);
+  void notifyTemporal(id, deps).catch(() => undefined);
   return true;
 }
 
@@ -81,7 +90,7 @@ function isOpenClaim({ status, error }: CallDraft): boolean {
   return status === 'executing' || (status === 'needs_reconciliation' && error !== LOST_CLAIM);
 }
 
-async function tellTemporal(id: string, deps: OutcomeDeps): Promise<void> {
+async function notifyTemporal(id: string, deps: OutcomeDeps): Promise<void> {
   const stored = await deps.store.requests.get(id);
   if (stored === undefined || !isCall(stored.state)) return;
   const { state, version } = stored;

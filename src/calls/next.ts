@@ -14,42 +14,28 @@ import {
   isUnclaimed,
   type CallRequest,
 } from '../policy/call/call-request.ts';
+import { getCallStatus } from '../policy/call/call-status.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
-import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
+import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toQuestion, type Call } from './call.ts';
+import type { Progress } from './progress.ts';
 import { isUnrestricted, type Ruling } from './ruling.ts';
 
-/** What a call remembers from its earlier rounds. */
-export interface Progress {
-  /** The action of the last round. */
-  readonly joinedId?: string | undefined;
-  /** The action that the last step has written, which saves looking for it. */
-  readonly written?: StoredCall | undefined;
-  /** The action that the call has already tried to claim, or has waited for. */
-  readonly triedId?: string | undefined;
-  /** Set once the call has tried to save a new action with its claim. */
-  readonly mustSave?: true;
-  /** The terms for which the call has last withdrawn a request. */
-  readonly withdrawnFor?: string | undefined;
-  /** The edits of the withdrawn request, about which people are asked again. */
-  readonly carriedEdits?: JsonObject | undefined;
-  /** Set once the call has waited, so that its context is old. */
-  readonly hasWaited?: boolean | undefined;
-}
-
-export interface CallFacts extends Progress {
+/** Everything that the next step of a call depends on. */
+export interface Situation {
+  readonly progress: Progress;
   readonly stop?: SessionStatus['stop'] | undefined;
   /** The action that answers the call. */
   readonly action?: StoredCall | undefined;
   /** The latest action of an equal call. */
   readonly latest?: StoredCall | undefined;
   /** The request whose approval lasts for the call's session. A new action inherits it. */
-  readonly grant?: CallRequest | undefined;
+  readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
-  readonly twin?: StoredCall | undefined;
+  readonly sameArguments?: StoredCall | undefined;
   /** Set in place of `ruling` if the call's context must not decide about the action. */
   readonly isStale?: true;
   /** Set until the action is claimed or has ended. */
@@ -69,7 +55,7 @@ export type CallStep =
   | {
       readonly do: 'create';
       readonly latest: StoredCall | undefined;
-      readonly grant: CallRequest | undefined;
+      readonly sessionApproval: CallRequest | undefined;
       readonly ruling: Ruling;
       readonly edits: JsonObject | undefined;
       readonly isSavedLater: boolean;
@@ -84,29 +70,29 @@ export type CallStep =
   | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
   | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }
   | { readonly do: 'wait'; readonly action: StoredCall; readonly ruling?: Ruling }
-  | { readonly do: 'repeat claim' | 'mark overdue' | 'tell outcome' | 'block'; readonly action: StoredCall };
+  | { readonly do: 'repeat claim' | 'mark overdue' | 'answer outcome' | 'block'; readonly action: StoredCall };
 
 const IRREVERSIBLE = 'irreversible';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
-export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallStep {
-  const { stop, action, ruling, approval } = facts;
+export function nextCallStep(call: Call, situation: Situation, nowMs: number): CallStep {
+  const { progress, stop, action, ruling, approval } = situation;
   if (stop !== undefined && (action === undefined || isUnclaimed(action.state)))
     return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
   if (action !== undefined && isConflict(action.state, call))
     return { do: 'answer', answer: describeConflict(action.state) };
   if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
     return { do: 'answer', answer: NO_CONTEXT };
-  if (facts.isStale === true) return toLookUp(call, facts, nowMs);
+  if (situation.isStale === true) return toLookUp(call, situation, nowMs);
   if (ruling?.verdict === 'deny') return { do: 'deny', action, ruling };
-  if (action === undefined) return toCreation(call, facts, ruling as Ruling);
+  if (action === undefined) return toCreation(call, situation, ruling as Ruling);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
 
   const terms = findNewTerms(call, action.state, ruling);
   // Two callers with different rules would otherwise withdraw each other's requests without end.
-  if (terms !== undefined && (approval !== undefined || terms !== facts.withdrawnFor))
+  if (terms !== undefined && (approval !== undefined || terms !== progress.replaced?.terms))
     return { do: 'withdraw', action, terms, edits: findCarriedEdits(call, action.state, terms) };
-  if (approval === undefined || isDeferred(action.state, facts, nowMs)) return { do: 'wait', action, ruling };
+  if (approval === undefined || isDeferred(action.state, progress, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return { do: 'end', action, obstacle };
@@ -120,11 +106,12 @@ export function nextCallStep(call: Call, facts: CallFacts, nowMs: number): CallS
 }
 
 /** Sends a caller back to look up its context, unless the action has to wait anyway. */
-function toLookUp({ identity }: Call, facts: CallFacts, nowMs: number): CallStep {
-  const { action, latest, carriedEdits } = facts;
-  if (action === undefined) return toReady(latest?.state.requestId ?? deriveCallId(identity, 0), carriedEdits);
+function toLookUp({ identity }: Call, situation: Situation, nowMs: number): CallStep {
+  const { progress, action, latest } = situation;
+  if (action === undefined)
+    return toReady(latest?.state.requestId ?? deriveCallId(identity, 0), progress.replaced?.edits);
   const { requestId, draft } = action.state;
-  const mustWait = draft.status === 'pending' || isDeferred(action.state, facts, nowMs);
+  const mustWait = draft.status === 'pending' || isDeferred(action.state, progress, nowMs);
   return mustWait ? { do: 'wait', action } : toReady(requestId, findEdits(draft));
 }
 
@@ -132,27 +119,35 @@ function toReady(id: string, edits: JsonObject | undefined): CallStep {
   return { do: 'answer', answer: { status: 'ready', id, ...omitUndefined({ edits }) } };
 }
 
-function toCreation({ holder }: Call, { latest, grant, mustSave, carriedEdits }: CallFacts, ruling: Ruling): CallStep {
+function toCreation(
+  { attemptDigest }: Call,
+  { progress, latest, sessionApproval }: Situation,
+  ruling: Ruling,
+): CallStep {
   // The action must outlast this request if the caller has to look up the context of inherited edits.
   const mayInheritEdits = latest !== undefined && findEdits(latest.state.draft) !== undefined;
   return {
     do: 'create',
     latest,
-    grant,
+    sessionApproval,
     ruling,
-    edits: carriedEdits,
-    isSavedLater: ruling.verdict === 'allow' && holder !== undefined && !mustSave && !mayInheritEdits,
+    edits: progress.replaced?.edits,
+    isSavedLater:
+      ruling.verdict === 'allow' && attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInheritEdits,
   };
 }
 
-function nextStepAfterClaim({ holder }: Call, action: StoredCall, nowMs: number): CallStep {
+function nextStepAfterClaim({ attemptDigest }: Call, action: StoredCall, nowMs: number): CallStep {
   const { draft } = action.state;
-  if (draft.status === 'needs_reconciliation' && draft.call.holder !== holder) return { do: 'block', action };
-  if (draft.status !== 'executing') return { do: 'tell outcome', action };
+  const status = getCallStatus(action.state);
+  const isHolder = draft.call.holder === attemptDigest;
+  if (status === 'unknown' && !isHolder) return { do: 'block', action };
+  if (status !== 'running') return { do: 'answer outcome', action };
   if (nowMs > getDueMs(draft)) return { do: 'mark overdue', action };
-  return { do: draft.call.holder === holder ? 'repeat claim' : 'wait', action };
+  return { do: isHolder ? 'repeat claim' : 'wait', action };
 }
 
+/** Returns whether a call's key belongs to other arguments: order 7 is refunded with 20, and the call asks for 30. */
 function isConflict({ draft }: CallRequest, { given }: Call): boolean {
   if (given.key === undefined || (isFinalStatus(draft.status) && draft.status !== 'completed')) return false;
   // Retention removes the payloads, and keeps the digests.
@@ -160,12 +155,15 @@ function isConflict({ draft }: CallRequest, { given }: Call): boolean {
   return digests.every((digest) => !draft.digests.includes(digest));
 }
 
-/** Returns the terms that the rules require now, if people were asked under weaker ones. */
+/**
+ * Returns the terms that the rules require now, if people were asked under weaker ones: Ana was asked, and the line
+ * now needs two approvers.
+ */
 function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string | undefined {
   const { draft, question } = request;
   if (ruling.isFaulty === true || (draft.status === 'approved' && question === undefined)) return undefined;
   // An approval for the session also answers the other calls of its tool that wait.
-  if (ruling.isGranted && draft.status === 'pending' && draft.call.offersSession) return 'granted';
+  if (ruling.isApprovedForSession && draft.status === 'pending' && draft.call.offersSession) return 'granted';
   if (isUnrestricted(ruling)) return undefined;
   if (ruling.isIrreversible === true && draft.call.question.irreversible !== true) return IRREVERSIBLE;
   const isEdited = draft.edited !== undefined;
@@ -176,14 +174,19 @@ function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string 
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
 }
 
-/** Returns the edits of a withdrawn request, if they can be the cause of its new terms. */
+/**
+ * Returns the edits of a withdrawn request, if they can be the cause of its new terms. An approver chooses another
+ * order, whose facts need other approvers. These are then asked about that order, not about the first one.
+ */
 function findCarriedEdits({ given }: Call, { draft }: CallRequest, terms: string): JsonObject | undefined {
   return given.context !== undefined || terms === IRREVERSIBLE ? findEdits(draft) : undefined;
 }
 
-function isDeferred({ requestId, draft: { deferred } }: CallRequest, { triedId }: Progress, nowMs: number): boolean {
+/** Returns whether a pause or a limit is known to hold an approved action. */
+function isDeferred({ requestId, draft: { deferred } }: CallRequest, progress: Progress, nowMs: number): boolean {
+  const isTried = progress.stage === 'tried' && progress.joinedId === requestId;
   // A pause has no known end, so each new call checks it.
-  return deferred !== undefined && deferred.untilMs > nowMs && (deferred.result !== 'frozen' || triedId === requestId);
+  return deferred !== undefined && deferred.untilMs > nowMs && (deferred.result !== 'frozen' || isTried);
 }
 
 /** Returns why people must decide about an action that a line or a standing approval has approved. */

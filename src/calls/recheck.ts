@@ -1,11 +1,11 @@
 import { existsSync } from 'node:fs';
-import { loadCodingAgentRules } from '../rules/file.ts';
 import { createLocalContext, findProjectFolder } from '../judge/local-context.ts';
 import { judgeCall, type LoadedRules } from '../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../judge/tool-rules.ts';
 import { getArguments, type CallRequest } from '../policy/call/call-request.ts';
 import { readRepeatedCall } from '../policy/call/repeated-call.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
+import { loadCodingAgentRules } from '../rules/file.ts';
 import type { CallDeps } from './deps.ts';
 import { withdrawAction } from './end.ts';
 

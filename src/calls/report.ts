@@ -1,3 +1,5 @@
+import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
+import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
 import type { CallAnswer, CallOutcome, OutcomeAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { Json, JsonObject } from '../contract/json.ts';
@@ -8,13 +10,11 @@ import { describeOverdue } from '../policy/call/unknown-groups.ts';
 import { draftIdentity, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
 import type { Store } from '../store/open.ts';
-import { markOutcomeUnknown } from '../activities/dispatch/look-up-outcome.ts';
-import { recordOutcome } from '../activities/dispatch/settle-outcome.ts';
 import type { CallerLink } from './call.ts';
-import type { OutcomeDeps } from './deps.ts';
-import { endWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
 import { endCopy } from './copy.ts';
+import type { OutcomeDeps } from './deps.ts';
 import { giveBack } from './give-back.ts';
+import { endWorkflow, startMissingWorkflow, wakeWorkflow } from './workflow.ts';
 
 // A receipt is also in the ledger and in Temporal.
 const MAX_RECEIPT_BYTES = 60_000;
@@ -103,7 +103,11 @@ async function createReceipt(id: string, result: Json | undefined, { toolCalls }
 }
 
 /** Returns how an action stands, with the stored result of its tool. */
-export async function tellOutcome({ state }: StoredCall, callId: string, { store }: OutcomeDeps): Promise<CallAnswer> {
+export async function readCallAnswer(
+  { state }: StoredCall,
+  callId: string,
+  { store }: OutcomeDeps,
+): Promise<CallAnswer> {
   const { result, resultDigest } = state.draft.receipt ?? {};
   return describeCall(
     state,

@@ -41,7 +41,7 @@ export interface Ruling extends Pick<
   /** Set if the line allows the call, but a concern or an approval rule requires people. */
   readonly isRaised?: true;
   /** Set if people have allowed the tool for the session. */
-  readonly isGranted?: true;
+  readonly isApprovedForSession?: true;
   /** What the lines say, if a concern, an approval rule or an approval for the session has changed the verdict. */
   readonly byLines?: Pick<Ruling, 'verdict' | 'rule' | 'line'>;
   /** Unset if the line does not say. A hook has it in its question. */

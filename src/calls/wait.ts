@@ -76,7 +76,7 @@ export class Wait {
 
   /** Shows approvers the facts of the latest call. A request without an attempt may repeat old ones. */
   private async refreshFacts(requestId: string, ruling: Ruling): Promise<void> {
-    if (this.hasSavedFacts || this.call.holder === undefined) return;
+    if (this.hasSavedFacts || this.call.attemptDigest === undefined) return;
     this.hasSavedFacts = true;
     for (const record of listFactRecords(requestId, this.call, ruling)) await this.deps.store.callLog.add(record);
   }

@@ -45,7 +45,7 @@ export async function endWorkflow(client: Client, { workflowId }: CallRequest): 
 }
 
 /** Tells the workflow that a step has passed its action to people, or has ended it. Returns `changed` as it is. */
-export async function tellWorkflow(client: Client, changed: Changed): Promise<Changed> {
+export async function notifyWorkflow(client: Client, changed: Changed): Promise<Changed> {
   if (changed === 'changed') return changed;
   const { state } = changed;
   // Operators settle a held action through its workflow.

@@ -1,5 +1,5 @@
 import type { Command } from 'commander';
-import { acceptLostWorkflows, type AcceptedWorkflow } from '../activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows, type AcceptedWorkflow } from '../worker/accept-lost.ts';
 import { guardAgainstLoss } from '../activities/recovery/compare.ts';
 import { readConfig } from '../config/config.ts';
 import type { Gap } from '../contract/global-stop.ts';

@@ -1,7 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
-import { needsGate, withdrawDeniedCall } from '../activities/agent/calls/ask-people.ts';
+import { needsGate, withdrawDeniedCall } from '../calls/hook/ask-people.ts';
 import { toRecordedCall, toSessionId } from '../activities/agent/calls/describe-call.ts';
 import { explainPause, explainStop } from '../activities/agent/calls/explain.ts';
 import type { HookDecision } from '../calls/entrances/hook.ts';

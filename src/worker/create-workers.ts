@@ -3,6 +3,7 @@ import path from 'node:path';
 import { Client } from '@temporalio/client';
 import { Runtime, Worker, type NativeConnection, type WorkerOptions } from '@temporalio/worker';
 import { createCalls } from '../calls/gate.ts';
+import { createTaskGate } from '../calls/hook/ask-people.ts';
 import { attendCalls } from '../calls/report.ts';
 import { createCheckActivities } from '../activities/check-activities.ts';
 import { omitFacts } from '../activities/omit-facts.ts';
@@ -298,7 +299,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               user: config.agentUser,
               ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl)],
               loadRules: (project) => loadHookRules(project, config.dataFolder),
-              calls: createCalls({ ...shared, client }),
+              gate: createTaskGate({ calls: createCalls({ ...shared, client }), store: shared.store }),
               // The agents' user cannot use the home folder of this user.
               hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },
             }),

@@ -3,15 +3,16 @@ import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as fc from 'fast-check';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { needsGate } from '../../src/activities/agent/calls/ask-people.ts';
+import { needsGate } from '../../src/calls/hook/ask-people.ts';
 import { createCall, type Call, type Entrance } from '../../src/calls/call.ts';
 import type { CallDeps } from '../../src/calls/deps.ts';
 import { createFrameworkEntrance } from '../../src/calls/entrances/framework.ts';
 import { createHookEntrance } from '../../src/calls/entrances/hook.ts';
 import { createServerToolEntrance } from '../../src/calls/entrances/mcp.ts';
-import { readFacts } from '../../src/calls/facts.ts';
+import { readSituation } from '../../src/calls/situation.ts';
 import { createCalls, remember, takeStep } from '../../src/calls/gate.ts';
-import { nextCallStep, type CallStep, type Progress } from '../../src/calls/next.ts';
+import { nextCallStep, type CallStep } from '../../src/calls/next.ts';
+import { START, type Progress } from '../../src/calls/progress.ts';
 import { reportOutcome } from '../../src/calls/report.ts';
 import { raiseRuling, type Ruling } from '../../src/calls/ruling.ts';
 import { Wait } from '../../src/calls/wait.ts';
@@ -152,7 +153,7 @@ class Caller {
   asked: CallRequest | undefined;
   readonly call: Call;
   private readonly deps: CallDeps;
-  private progress: Progress = {};
+  private progress: Progress = START;
   private step: CallStep | undefined;
 
   constructor(call: Call, its: CallDeps) {
@@ -163,13 +164,14 @@ class Caller {
   async advance(nowMs = Date.now()): Promise<void> {
     const { call, step, deps: its } = this;
     this.answer = undefined;
-    this.step = step === undefined ? nextCallStep(call, await readFacts(call, this.progress, its), nowMs) : undefined;
+    this.step =
+      step === undefined ? nextCallStep(call, await readSituation(call, this.progress, its), nowMs) : undefined;
     if (step === undefined) return;
     if (step.do === 'wait' && step.action.state.draft.status === 'pending') this.asked = step.action.state;
     const result =
       step.do === 'wait' ? { status: 'waiting' as const } : await takeStep(step, call, new Wait(call, its), its);
     if (result === 'changed' || !('status' in result)) this.progress = remember(this.progress, step, result);
-    else Object.assign(this, { answer: result.status, id: 'id' in result ? result.id : '', progress: {} });
+    else Object.assign(this, { answer: result.status, id: 'id' in result ? result.id : '', progress: START });
   }
 
   async finish(): Promise<CallAnswer['status']> {

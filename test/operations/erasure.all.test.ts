@@ -11,6 +11,7 @@ import type { AgentDeps } from '../../src/activities/agent/agent-deps.ts';
 import { getWorkspacePath } from '../../src/activities/agent/agent-user.ts';
 import { TurnCalls } from '../../src/activities/agent/coding/calls.ts';
 import { viewCodingAgentSession } from '../../src/activities/agent/view-agent-session.ts';
+import { createTaskGate } from '../../src/calls/hook/ask-people.ts';
 import { exportLedger } from '../../src/client/api-client.ts';
 import { createApiAccessProof } from '../../src/client/prove-order.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
@@ -272,7 +273,13 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
       agent,
       coding,
       events: { updateAgent: (change) => store.agents.update(id, change) },
-      deps: { store, calls: world.calls, dataFolder, workspaces, hostEnv: {} } as AgentDeps,
+      deps: {
+        store,
+        gate: createTaskGate({ calls: world.calls, store }),
+        dataFolder,
+        workspaces,
+        hostEnv: {},
+      } as AgentDeps,
     });
     const send = (command: string): Promise<string | undefined> => {
       const message = { session_id: 't', cwd: project, tool_name: 'Bash', tool_input: { command } };

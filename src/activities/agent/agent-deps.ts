@@ -2,8 +2,8 @@ import type { HookRules } from '../../judge/hook/faults.ts';
 import type { TierRules } from '../../policy/agent/tier.ts';
 import type { PassedSecret } from '../../policy/passed-secrets.ts';
 import type { ArtifactStore } from '../artifact-store.ts';
-import type { Calls } from '../../calls/gate.ts';
 import type { EnforcementDeps } from '../enforcement/enforce.ts';
+import type { TaskGate } from './calls/task-gate.ts';
 import type { Copies } from './coding/copies.ts';
 
 /** Dependencies of the role `agents`. They include neither the draft key nor a provider's credentials. */
@@ -26,5 +26,5 @@ export interface AgentDeps extends EnforcementDeps {
   /** Returns the rules for coding agents of a checkout, and the mistakes in their file. */
   readonly loadRules: (project: string) => HookRules;
   /** Governs the calls of coding agents that need a person. */
-  readonly calls: Calls;
+  readonly gate: TaskGate;
 }

@@ -1,5 +1,4 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { takeBack } from '../../calls/take-back.ts';
 import {
   isTaken,
   orderSchema,
@@ -17,6 +16,7 @@ import { describePauseResult } from '../../policy/run/run-lifecycle.ts';
 import { verifyOperator, verifyOperatorOfRunOrder, type OrderVerification } from '../run/verify-order.ts';
 import { applyOrder, type OrderDeps } from './apply-order.ts';
 import { HANDLERS } from './handlers.ts';
+import { takeBack } from './take-back.ts';
 
 /** The way to the workers. It is opened only if an order needs it. */
 export interface Workers {

@@ -1,4 +1,3 @@
-import { takeBack } from '../../calls/take-back.ts';
 import { actionWorkflowId } from '../../contract/ids.ts';
 import type { OrderName } from '../../contract/orders.ts';
 import { signalRunWorkflowToContinue } from '../run/continue-run.ts';
@@ -7,6 +6,7 @@ import { askAgain } from './ask-again.ts';
 import type { OrderHandler } from './handler.ts';
 import { changePause, orderAll } from './pause.ts';
 import { orderAgent } from './revoke.ts';
+import { takeBack } from './take-back.ts';
 
 /** What each order does. */
 export const HANDLERS: { readonly [Name in OrderName]: OrderHandler<Name> } = {

@@ -1,24 +1,10 @@
-import { ActivityNotFoundError, Client, type ActivityExecutionInfo, type WorkflowClient } from '@temporalio/client';
+import { Client, type ActivityExecutionInfo, type WorkflowClient } from '@temporalio/client';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { callActivityId } from '../../contract/ids.ts';
-import { isCall, type CallDraft } from '../../policy/call/call-request.ts';
-import { NO_WORKFLOW } from '../../store/call/tool-calls.ts';
-import type { LimitTerms } from '../../store/dispatch/permits.ts';
 import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
-import { buildCallUpdate, createCaller } from '../../calls/change.ts';
-import { toClaimRequest } from '../../calls/claim.ts';
-import { readCopy } from '../../calls/copy.ts';
-import { isGivenBack, UNSTARTED } from '../../calls/give-back.ts';
-import { wakeWorkflow } from '../../calls/workflow.ts';
 
 const PAGE = 500;
-
-// Temporal has neither results nor errors.
-const RESTORED = { happened: { receipt: {} }, failed: { error: 'The agent reported that nothing happened.' } } as const;
-
-const UNKNOWN =
-  'The database was restored to a time before this call was claimed, and Temporal does not have its outcome.';
 
 /**
  * Returns the claims of tool calls that Temporal has copied since a time and that the database lacks, and the time of
@@ -50,57 +36,6 @@ export async function findLostCalls(
   return { lost, lastMs };
 }
 
-interface RestoreDeps {
-  readonly workflows: WorkflowClient;
-  readonly store: Pick<Store, 'requests'>;
-  readonly limits: LimitTerms;
-}
-
-/** Writes a lost claim with its outcome, or as unknown. Returns false if Temporal no longer has its copy. */
-export async function restoreCall(activityId: string, { workflows, store, limits }: RestoreDeps): Promise<boolean> {
-  const client = toClient(workflows);
-  const { copy, outcome } = await readCopy(client, activityId).catch((error: unknown) => {
-    if (error instanceof ActivityNotFoundError) return { copy: undefined, outcome: undefined };
-    throw error;
-  });
-  if (copy === undefined) return false;
-  const { state, version, budget } = copy;
-  const { requestId: draftId, draft } = state;
-  const existing = (await store.requests.get(draftId))?.state;
-  const known = existing !== undefined && isCall(existing) ? existing.draft : undefined;
-  if (known !== undefined && isAsGood(known, draft, outcome !== undefined)) return true;
-  const caller = createCaller(draftId);
-  // A copy that was made after the end of its call belongs to a claim that no caller received.
-  const ended = draft.status === 'executing' ? outcome && RESTORED[outcome] : { error: UNSTARTED };
-  const status = ended === undefined ? 'unknown' : 'receipt' in ended ? 'completed' : 'completed_with_error';
-  const update = buildCallUpdate(state, (changing) => {
-    if (existing === undefined) changing.recordCreation();
-    if (draft.status !== 'executing') return;
-    if (ended === undefined) changing.markUnknown(UNKNOWN, caller.nowMs);
-    else changing.recordOutcome(ended, { source: 'witness', by: 'temporal' });
-  });
-  await store.requests.settleRequestEffect(
-    caller,
-    { draftId, outcome: status, by: 'temporal', time: new Date(caller.nowMs).toISOString(), ...ended },
-    limits,
-    () => update,
-    {
-      claim: toClaimRequest(state, draft.begunAtMs ?? state.createdAtMs),
-      terms: { ...limits, attestations: [], mandate: draft.mandate, budget },
-      request: { version, execution: NO_WORKFLOW, given: draft.call.identity, lastCall: '', state },
-    },
-  );
-  if (ended === undefined) await wakeWorkflow(client, state);
-  return true;
-}
-
-/** Returns whether the database already says as much about a claim as its copy. */
-function isAsGood(known: CallDraft, copied: CallDraft, hasOutcome: boolean): boolean {
-  if (known.call.holder === undefined) return false;
-  const isSameClaim = known.call.holder === copied.call.holder && known.begunAtMs === copied.begunAtMs;
-  return isSameClaim || (!hasOutcome && !isGivenBack(known));
-}
-
-function toClient({ connection, options }: WorkflowClient): Client {
+export function toClient({ connection, options }: WorkflowClient): Client {
   return new Client({ connection, namespace: options.namespace, dataConverter: options.dataConverter });
 }

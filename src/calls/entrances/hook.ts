@@ -52,7 +52,7 @@ export function createHookEntrance(
       const result = readDecision(request);
       return result === undefined || appliesToSession(result, sessionId);
     },
-    isGrant(request) {
+    isSessionApproval(request) {
       const result = readDecision(request);
       return result?.status === 'approved' && result.action.payload[ALLOWED_FOR] === sessionId;
     },

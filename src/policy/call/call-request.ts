@@ -70,11 +70,11 @@ export function digestAsRequested({ request, call }: CallDraft, input: JsonObjec
 }
 
 /** Returns whether approvers have allowed the tool of an action for the rest of its session. */
-export function isSessionGrant({ call, edited }: CallDraft): boolean {
+export function approvesToolForSession({ call, edited }: CallDraft): boolean {
   return call.offersSession === true && edited?.payload[ALLOWED_FOR] === call.sessionId;
 }
 
-export function toGrantKey(sessionId: string, tool: string): string {
+export function toSessionToolKey(sessionId: string, tool: string): string {
   return digestOf([sessionId, tool]);
 }
 

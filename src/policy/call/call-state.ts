@@ -7,8 +7,14 @@ export type CallQuestion = Omit<ApprovalRequestInput, 'action' | 'approvers'> & 
   readonly approvers?: ApprovalRequestInput['approvers'];
 };
 
-/** The part of a draft that its caller executes. Only Mandate writes it: no workflow takes it as input. */
-export interface CallState {
+/**
+ * What the action of a tool call stores beside the fields of any draft. Only Mandate writes it: no workflow takes it as
+ * input. It is stored as JSON, so its fields keep their names.
+ */
+export interface CallState extends CallOrigin, CallJudgement, CallClaim, CallEnd {}
+
+/** Which call the action belongs to. */
+interface CallOrigin {
   /** The digest that equal calls share. */
   readonly identity: string;
   /** The number of earlier actions with this identity. */
@@ -18,6 +24,12 @@ export interface CallState {
   readonly callId: string;
   /** Whether the result is stored. */
   readonly store: boolean;
+  /** The approvers' changes in an earlier request, which the arguments of this action already contain. */
+  readonly edits?: JsonObject | undefined;
+}
+
+/** What the rules said about the call. */
+interface CallJudgement {
   readonly rule: string;
   /** The number of the line that decided. Built-in rules and defaults have none. */
   readonly line?: number | undefined;
@@ -35,28 +47,33 @@ export interface CallState {
   readonly followsApplied?: true | undefined;
   /** The digest of the facts by which the call was last judged. The facts themselves are stored apart. */
   readonly contextDigest?: string | undefined;
-  /** The approvers' changes in an earlier request, which the arguments of this action already contain. */
-  readonly edits?: JsonObject | undefined;
   /** When an equal call was executed, if people decide about each repetition. */
   readonly doneAt?: string | undefined;
   /** Set if approvers can allow the tool for the rest of the session. */
   readonly offersSession?: true | undefined;
-  /** Set by the claim if the deciding line says that the call can be undone. */
-  readonly isReversible?: true | undefined;
-  /** Set by the claim of changed arguments: the digest that calls with these arguments share. */
-  readonly editedIdentity?: string | undefined;
-  /** Set by the claim if no other action may execute the same arguments. */
-  readonly isSole?: true | undefined;
-  /** The digest of the attempt that has learned that the action ended without a claim. */
-  readonly toldTo?: string;
+}
+
+/** What the claim writes. */
+interface CallClaim {
   /** The digest of the attempt that has claimed the call. */
   readonly holder?: string | undefined;
-  /** How often the holder has asked for its claim again. */
+  /** Set if the deciding line says that the call can be undone. */
+  readonly isReversible?: true | undefined;
+  /** The identity of a call with the edited arguments: after an edit from 90 to 9, that of a call for 9. */
+  readonly editedIdentity?: string | undefined;
+  /** Set if the call must not be repeated. A unique index then keeps other actions from claiming the same arguments. */
+  readonly isSole?: true | undefined;
+  /** How often the holder has asked for its claim again, because an answer was lost. */
   readonly repeats?: number;
-  /** The versions written for those of the holder's requests whose answer was never sent. */
+  /** One version of the action for each request of the holder whose answer `run` was never sent. */
   readonly unanswered?: readonly number[];
-  /** Set with `isWithdrawn` if an outage has ended the action. Its successor gets its approval. */
-  readonly isInterrupted?: true;
-  /** Set if a change of the rules or an outage has ended the action. It answers no call, so that an equal one is judged anew. */
+}
+
+/** How an action ended without an execution. */
+interface CallEnd {
+  /** Read these two with `getCallStatus`, and write them with `STATUS_MARKS`. */
   readonly isWithdrawn?: true;
+  readonly isInterrupted?: true;
+  /** The digest of the attempt whose model has read of the end. A later call with the same call id starts anew. */
+  readonly toldTo?: string;
 }

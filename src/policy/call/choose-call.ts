@@ -1,12 +1,13 @@
 import { isFinalStatus } from '../dispatch/draft-state.ts';
 import type { CallRequest } from './call-request.ts';
+import { getCallStatus } from './call-status.ts';
 
-export interface Seeker {
+/** What a call knows when it looks for its action. */
+export interface CallLookup {
   readonly callId: string;
   readonly repeatable: boolean;
-  /** The digest of the call's attempt. */
-  readonly holder?: string | undefined;
-  /** Set if the call id can be that of an earlier call, whose action must then not fail this one too. */
+  readonly attemptDigest?: string | undefined;
+  /** Set if call ids recur, as `call_0` does in each turn of some models. The failure of one then spares the next. */
   readonly mayReuseId?: boolean | undefined;
   /** The action for which the call has waited so far. */
   readonly joinedId: string | undefined;
@@ -20,35 +21,53 @@ export interface Seeker {
  */
 export function chooseCall<Equal extends { readonly state: CallRequest }>(
   equal: readonly Equal[],
-  seeker: Seeker,
+  lookup: CallLookup,
 ): Equal | undefined {
   const latest = equal.at(-1);
-  if (!seeker.repeatable) return latest && answers(latest.state, seeker) ? latest : undefined;
+  if (!lookup.repeatable) return latest && answers(latest.state, lookup) ? latest : undefined;
   const candidates = [
-    ...equal.filter(({ state }) => isOwn(state, seeker)).reverse(),
+    ...equal.filter(({ state }) => isOwn(state, lookup)).reverse(),
     ...equal.filter(({ state }) => !isFinalStatus(state.draft.status)),
-    ...equal.filter(({ state }) => state.requestId === seeker.joinedId),
+    ...equal.filter(({ state }) => state.requestId === lookup.joinedId),
     ...equal.slice(-1),
   ];
-  return candidates.find(({ state }) => answers(state, seeker));
+  return candidates.find(({ state }) => answers(state, lookup));
 }
 
 export function isRejectedByPeople({ question }: CallRequest): boolean {
   return question?.approval.status === 'rejected';
 }
 
-function isOwn({ draft }: CallRequest, { callId }: Seeker): boolean {
+function isOwn({ draft }: CallRequest, { callId }: CallLookup): boolean {
   return callId !== '' && draft.call.callId === callId;
 }
 
-function answers(request: CallRequest, seeker: Seeker): boolean {
-  const { status, call } = request.draft;
-  if (call.isWithdrawn) return false;
-  if (status === 'pending' || status === 'needs_reconciliation') return true;
-  if (status === 'approved' || isRejectedByPeople(request)) return seeker.isDecidedFor(request);
-  if (status === 'executing' || status === 'completed') return !seeker.repeatable || isOwn(request, seeker);
-  // Each call learns once that its action ended without an effect.
-  if (request.requestId === seeker.joinedId) return true;
-  const informed = call.holder ?? call.toldTo;
-  return isOwn(request, seeker) && (seeker.mayReuseId !== true || informed === undefined || informed === seeker.holder);
+/** Returns whether a call gets its answer from this action, so that it needs no new one. */
+function answers(request: CallRequest, lookup: CallLookup): boolean {
+  switch (getCallStatus(request)) {
+    case 'pending':
+    case 'unknown':
+      return true;
+    case 'approved':
+    case 'rejected':
+      return lookup.isDecidedFor(request);
+    case 'running':
+    case 'done':
+      return !lookup.repeatable || isOwn(request, lookup);
+    case 'failed':
+    case 'lapsed':
+      return mustReadEnd(request, lookup);
+    case 'withdrawn':
+    case 'interrupted':
+      return false;
+  }
+}
+
+/** A call whose request has expired reads that once. If the model then calls again, people are asked again. */
+function mustReadEnd(request: CallRequest, lookup: CallLookup): boolean {
+  if (request.requestId === lookup.joinedId) return true;
+  const { holder, toldTo } = request.draft.call;
+  const reader = holder ?? toldTo;
+  const wasReadByOther = lookup.mayReuseId === true && reader !== undefined && reader !== lookup.attemptDigest;
+  return isOwn(request, lookup) && !wasReadByOther;
 }

@@ -1,5 +1,5 @@
 import { basename } from 'node:path';
-import { askAboutCall, type AskingDeps } from '../../activities/agent/calls/ask-people.ts';
+import { askAboutCall, type AskingDeps } from '../../calls/hook/ask-people.ts';
 import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
 import { NO_OBJECTION, formatRefusalAnswer, type HookCall } from '../../judge/hook/message.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';

@@ -1,5 +1,5 @@
 import type { Context } from 'hono';
-import { mayTakeBack } from '../../calls/take-back.ts';
+import { mayTakeBack } from '../../activities/order/take-back.ts';
 import { isFullyReversible } from '../../contract/dispatch/kinds.ts';
 import type { StandingApprovalRecord } from '../../contract/standing-approval.ts';
 import { isOpen } from '../../policy/approval/request-state.ts';

@@ -1,5 +1,5 @@
 import { findPatchProblem, type Patch } from '../../activities/review/read-patches.ts';
-import { mayTakeBack } from '../../calls/take-back.ts';
+import { mayTakeBack } from '../../activities/order/take-back.ts';
 import type { Action } from '../../contract/action.ts';
 import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
 import type { AgentSessionView } from '../../contract/agent/session.ts';

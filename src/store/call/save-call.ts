@@ -1,5 +1,11 @@
 import type { Transaction } from 'kysely';
-import { getDueMs, getTool, isSessionGrant, toGrantKey, type CallRequest } from '../../policy/call/call-request.ts';
+import {
+  getDueMs,
+  getTool,
+  approvesToolForSession,
+  toSessionToolKey,
+  type CallRequest,
+} from '../../policy/call/call-request.ts';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
 import { isFinalStatus, type DraftState } from '../../policy/dispatch/draft-state.ts';
 import type { RecordedCall } from '../agent/agent-sessions.ts';
@@ -28,7 +34,7 @@ export async function saveCall(
     ended: isFinalStatus(status) ? 1 : 0,
     dueAt: status === 'executing' ? new Date(getDueMs(draft)).toISOString() : null,
     editedIdentity: status === 'completed_with_error' ? null : (call.editedIdentity ?? null),
-    grantKey: isSessionGrant(draft) ? toGrantKey(sessionId, getTool(draft)) : null,
+    grantKey: approvesToolForSession(draft) ? toSessionToolKey(sessionId, getTool(draft)) : null,
     // Only the gate writes a running claim, so restoring a lost one never conflicts with another.
     ...(status === 'executing' && call.isSole === true && { soleIdentity: call.editedIdentity ?? identity }),
     ...(isFinalStatus(status) && status !== 'completed' && { soleIdentity: null }),

@@ -62,7 +62,7 @@ export function createToolCalls(database: Database) {
       ),
 
     /** Returns the actions whose approval was given for a tool in a whole session. */
-    listGrants: (grantKey: string): Promise<StoredCall[]> =>
+    listToolApprovals: (grantKey: string): Promise<StoredCall[]> =>
       list((db) => selectCalls(db).where('grantKey', '=', grantKey).execute()),
 
     /** Returns claimed calls whose report is overdue, and other open calls from before `before` without a workflow. */

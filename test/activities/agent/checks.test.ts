@@ -32,7 +32,7 @@ async function check(script: string, timeoutSeconds = 600, signal?: AbortSignal)
     hostEnv: process.env,
     dataFolder: '',
     loadRules: undefined as never,
-    calls: undefined as never,
+    gate: undefined as never,
   };
   const [result] = await runPhaseChecks(input, 'PREFLIGHT', deps, signal ?? new AbortController().signal);
   return result;

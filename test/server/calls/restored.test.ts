@@ -4,7 +4,7 @@ import { Client, Connection } from '@temporalio/client';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { getCopyId } from '../../../src/calls/copy.ts';
 import type { Calls } from '../../../src/calls/gate.ts';
-import { acceptLostWorkflows } from '../../../src/activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { ToolCall, type ToolCallInput } from '../../../src/contract/call/call.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { createDirectSender } from '../../../src/activities/order/direct-orders.ts';
 import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
-import { takeBack } from '../../../src/calls/take-back.ts';
+import { takeBack } from '../../../src/activities/order/take-back.ts';
 import type { ToolCallInput } from '../../../src/contract/call/call.ts';
 import { actionWorkflowId } from '../../../src/contract/ids.ts';
 import { unappliedAnswer, type OrderSender } from '../../../src/contract/orders.ts';

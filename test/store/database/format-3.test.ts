@@ -6,8 +6,9 @@ import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { createCall } from '../../../src/calls/call.ts';
 import type { CallDeps } from '../../../src/calls/deps.ts';
 import { createFrameworkEntrance } from '../../../src/calls/entrances/framework.ts';
-import { readFacts } from '../../../src/calls/facts.ts';
+import { readSituation } from '../../../src/calls/situation.ts';
 import { nextCallStep } from '../../../src/calls/next.ts';
+import { START } from '../../../src/calls/progress.ts';
 import { readConfig } from '../../../src/config/config.ts';
 import { ToolCall } from '../../../src/contract/call/call.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
@@ -61,7 +62,7 @@ describe('a database of version 0.1.0', () => {
   });
 
   it.each([
-    [90, 'tell outcome'],
+    [90, 'answer outcome'],
     [200, 'wait'],
     [300, 'claim'],
   ])('answers the repeated refund of %d with the step "%s"', async (amount, step) => {
@@ -70,6 +71,6 @@ describe('a database of version 0.1.0', () => {
     const call = createCall({ agent: 'support', given, entrance, connection: {} }, [{ id: 'ana' }]);
     const deps = { ...readConfig({ MANDATE_DATA: folder }), trustNamespace: true, store } as unknown as CallDeps;
 
-    expect(nextCallStep(call, await readFacts(call, {}, deps), Date.now()).do).toBe(step);
+    expect(nextCallStep(call, await readSituation(call, START, deps), Date.now()).do).toBe(step);
   });
 });

@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import path from 'node:path';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss } from '../../../src/activities/recovery/compare.ts';
 import { createMandate } from '../../../src/client.ts';
 import { agentWorkflowId, runWorkflowId } from '../../../src/contract/ids.ts';

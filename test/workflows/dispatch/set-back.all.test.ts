@@ -3,7 +3,7 @@ import path from 'node:path';
 import type { WorkflowExecutionInfo } from '@temporalio/client';
 import Sqlite from 'libsql';
 import { afterAll, afterEach, beforeAll, describe, expect, it, vi } from 'vitest';
-import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/activities/recovery/accept-lost.ts';
+import { acceptLostWorkflows, type AcceptedWorkflow } from '../../../src/worker/accept-lost.ts';
 import { guardAgainstLoss, findWorkflowsLostFromStore } from '../../../src/activities/recovery/compare.ts';
 import { tryRecordingWorkflowEnd } from '../../../src/activities/recovery/record-end.ts';
 import { createMandate } from '../../../src/client.ts';

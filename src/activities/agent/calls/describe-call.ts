@@ -1,6 +1,7 @@
-import type { Ruling } from '../../../calls/ruling.ts';
 import { truncate } from '../../../contract/truncate.ts';
 import type { HookCall, HookSession } from '../../../judge/hook/message.ts';
+import type { LoadedRules } from '../../../judge/rule-set.ts';
+import type { CallState } from '../../../policy/call/call-state.ts';
 import { redactSecrets } from '../../../policy/secrets.ts';
 import type { RecordedCall } from '../../../store/agent/agent-sessions.ts';
 
@@ -23,9 +24,14 @@ function findText(input: HookCall['input'], ...fields: readonly string[]): strin
   return fields.map((field) => input[field]).find((value) => typeof value === 'string');
 }
 
+/** The line that has decided about a call, and the rules that contain it. */
+interface Cause extends Pick<CallState, 'rule' | 'line' | 'because'> {
+  readonly source?: { readonly loaded: LoadedRules } | undefined;
+}
+
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, source, because }: Pick<Ruling, 'rule' | 'line' | 'source' | 'because'>,
+  { rule, line, source, because }: Cause,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),

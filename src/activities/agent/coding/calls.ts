@@ -16,7 +16,6 @@ import { isAgentWorking, type AgentRecord, type CodingState } from '../../../pol
 import { CALL_DENIED, describeForbiddenCall } from '../../../policy/call/denial-text.ts';
 import { maskSecrets } from '../../../policy/passed-secrets.ts';
 import type { AgentDeps } from '../agent-deps.ts';
-import { askAboutCall, needsGate } from '../calls/ask-people.ts';
 import { createCallTitle, toSessionId } from '../calls/describe-call.ts';
 import { explainPause } from '../calls/explain.ts';
 import type { TurnEvents } from '../turn/turn-events.ts';
@@ -83,7 +82,7 @@ export class TurnCalls {
     const called = { agent: agent.spec.stage.agent.id, tool: call.tool };
     const { pause } = await deps.store.agentSessions.getStatus(toSessionId(call), called);
     if (pause !== undefined) return explainPause(pause);
-    const rejection = needsGate(call, decision, deps.calls) ? await this.askPeople(call, decision, gone) : undefined;
+    const rejection = deps.gate.isNeeded(call, decision) ? await this.askPeople(call, decision, gone) : undefined;
     if (rejection === undefined) this.allowed += 1;
     return rejection;
   }
@@ -132,9 +131,8 @@ export class TurnCalls {
     };
     if ((this.waiting += 1) === 1) this.onWaiting(true);
     try {
-      // The version was stored when the run began.
-      const source = { loaded: { rules: this.rules, ...omitUndefined({ version: this.version }) }, folder: '' };
-      const answer = await askAboutCall(call, { ...decision, source }, terms, deps, gone);
+      const rules = { rules: this.rules, ...omitUndefined({ version: this.version }) };
+      const answer = await deps.gate.ask({ call, decision, rules }, terms, gone);
       if (answer.verdict !== 'allow') return answer.reason;
       // The agent may have been revoked while the call waited.
       return isAgentWorking(await events.updateAgent(() => undefined)) ? undefined : STOPPED;

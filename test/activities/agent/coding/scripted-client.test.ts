@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, it } from 'vitest';
 import type { AgentDeps } from '../../../../src/activities/agent/agent-deps.ts';
 import { ensureAgentRecord, requireAgentRecord } from '../../../../src/activities/agent/agent-record.ts';
 import { TurnCalls } from '../../../../src/activities/agent/coding/calls.ts';
+import { createTaskGate } from '../../../../src/calls/hook/ask-people.ts';
 import { finishStage } from '../../../../src/activities/agent/finish.ts';
 import { runPreflight } from '../../../../src/activities/agent/preflight.ts';
 import { takeTurn } from '../../../../src/activities/agent/turn/turn.ts';
@@ -74,7 +75,7 @@ async function prepareStage(script: string, settings: object = {}): Promise<Stag
     hostEnv: options.env,
     dataFolder: mandate.folder,
     loadRules: loadCodingAgentRules,
-    calls: createCallsOn(mandate),
+    gate: createTaskGate({ calls: createCallsOn(mandate), store: mandate.store }),
   };
   const id = agentWorkflowId(runId, 'work');
   const run = (step: () => Promise<AgentRecord>): Promise<AgentRecord> =>

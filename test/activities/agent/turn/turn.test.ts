@@ -47,7 +47,7 @@ describeOnSqlite('a turn of an agent', (fresh) => {
       hostEnv: process.env,
       dataFolder: '',
       loadRules: undefined as never,
-      calls: undefined as never,
+      gate: undefined as never,
     };
     const work = { signal: new AbortController().signal, hasWaited: false, setWaiting: () => undefined };
 

@@ -1,32 +1,26 @@
 import { randomUUID } from 'node:crypto';
-import type { CallerLink } from '../../../calls/call.ts';
-import { createHookEntrance, toPlace, type HookDecision } from '../../../calls/entrances/hook.ts';
-import type { Calls } from '../../../calls/gate.ts';
-import { ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
-import type { ApprovalRequestInput } from '../../../contract/approval/request.ts';
-import type { CallAnswer, ToolCall } from '../../../contract/call/call.ts';
-import { digestOf } from '../../../contract/canonical.ts';
-import type { JsonObject } from '../../../contract/json.ts';
-import type { HookCall } from '../../../judge/hook/message.ts';
-import { isMcpTool } from '../../../judge/mcp.ts';
-import { INCIDENTAL_FIELDS, isShellTool } from '../../../judge/tools.ts';
-import { listTexts } from '../../../policy/run/template.ts';
-import { hidesCommands, redactSecrets, redactSecretsIn } from '../../../policy/secrets.ts';
-import type { Store } from '../../../store/open.ts';
-import { readDecision } from './decision-validity.ts';
-import { toRecordedCall, toSessionId } from './describe-call.ts';
+import { readDecision } from '../../activities/agent/calls/decision-validity.ts';
+import { toRecordedCall, toSessionId } from '../../activities/agent/calls/describe-call.ts';
+import { explainEnd, explainPause, explainStop } from '../../activities/agent/calls/explain.ts';
+import type { AskedCallAnswer, QuestionTerms, TaskGate } from '../../activities/agent/calls/task-gate.ts';
+import { ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
+import type { CallAnswer, ToolCall } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { HookCall } from '../../judge/hook/message.ts';
+import { isMcpTool } from '../../judge/mcp.ts';
+import { INCIDENTAL_FIELDS, isShellTool } from '../../judge/tools.ts';
+import { listTexts } from '../../policy/run/template.ts';
+import { hidesCommands, redactSecrets, redactSecretsIn } from '../../policy/secrets.ts';
+import type { Store } from '../../store/open.ts';
+import type { CallerLink } from '../call.ts';
+import { createHookEntrance, toPlace, type HookDecision } from '../entrances/hook.ts';
+import type { Calls } from '../gate.ts';
 import { findEarlierRequest } from './earlier-requests.ts';
-import { explainEnd, explainPause, explainStop } from './explain.ts';
 
-export interface AskingTerms extends Omit<CallerLink, 'signal'> {
-  /** Who decides if the rules name nobody. */
-  readonly approvers: ApprovalRequestInput['approvers'];
-  /** How long the call waits for the decision. The request stays open afterwards. */
-  readonly waitSeconds: number;
+export interface AskingTerms extends QuestionTerms, Pick<CallerLink, 'checkKey'> {
   /** How long a hook on another machine will go on asking. */
   readonly totalWaitSeconds?: number | undefined;
-  /** Further fields of the request. With `run`, a decision applies only to calls of that run. */
-  readonly request?: Partial<Omit<ApprovalRequestInput, 'action' | 'approvers' | 'digest' | 'editable' | 'title'>>;
   /** Returns the decision by the current rules. Default: the rules do not change. */
   readonly judgeAgain?: () => Promise<HookDecision>;
 }
@@ -36,11 +30,14 @@ export interface AskingDeps {
   readonly store: Pick<Store, 'agentSessions' | 'gaps' | 'requests' | 'toolCalls' | 'usedApprovals'>;
 }
 
-/** The model reads `reason`. After `waiting`, the same call finds its request again. */
-export type AskedCallAnswer =
-  | { readonly verdict: 'allow' }
-  | { readonly verdict: 'deny'; readonly reason: string }
-  | { readonly verdict: 'waiting'; readonly requestId: string; readonly reason: string };
+export function createTaskGate(deps: AskingDeps): TaskGate {
+  return {
+    isNeeded: (call, decision) => needsGate(call, decision, deps.calls),
+    // The version of the rules was stored when the run began, so their source needs no folder.
+    ask: ({ call, decision, rules }, terms, signal) =>
+      askAboutCall(call, { ...decision, source: { loaded: rules, folder: '' } }, terms, deps, signal),
+  };
+}
 
 /** Returns whether a call must pass the gate. The allowed calls of a client's own tools never do. */
 export function needsGate(

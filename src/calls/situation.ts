@@ -1,6 +1,5 @@
 import { findRejection } from '../activities/approval/earlier-rejections.ts';
 import { readClaimFacts, type ApprovedAction } from '../activities/dispatch/claim-facts.ts';
-import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
 import {
   digestAsRequested,
   findEdits,
@@ -8,30 +7,32 @@ import {
   isUnclaimed,
   type CallRequest,
 } from '../policy/call/call-request.ts';
-import { isAnsweredByTwin, isSameEdit, listTwins } from '../policy/call/twin.ts';
+import { chooseCall, isRejectedByPeople } from '../policy/call/choose-call.ts';
+import { preventsRepetition, isSameEdit, listExecutions } from '../policy/call/executed-arguments.ts';
 import { currentAction } from '../policy/dispatch/draft-state.ts';
 import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
-import { canHaveTwins, identifyEdited, type Call } from './call.ts';
+import { isIdentifiedByArguments, identifyEdited, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
-import { applyToolGrant, findGrant } from './grant.ts';
-import type { CallFacts, Progress } from './next.ts';
+import type { Situation } from './next.ts';
+import type { Progress } from './progress.ts';
 import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
+import { applyToolApproval, findSessionApproval } from './session-approval.ts';
 
-type Found = Pick<CallFacts, 'stop' | 'action' | 'latest' | 'grant' | 'twin'>;
+type Found = Pick<Situation, 'stop' | 'action' | 'latest' | 'sessionApproval' | 'sameArguments'>;
 
 /** Reads everything that the next step of a call depends on. Changes nothing. */
-export async function readFacts(call: Call, progress: Progress, deps: CallDeps): Promise<CallFacts> {
+export async function readSituation(call: Call, progress: Progress, deps: CallDeps): Promise<Situation> {
   const { store } = deps;
   const found: Found = progress.written ? { action: progress.written } : await findAction(call, progress, deps);
   const { action } = found;
-  const known = { ...progress, ...found };
+  const known = { progress, ...found };
   if ((action !== undefined && !isUnclaimed(action.state)) || call.given.contextFailed === true) return known;
   if (isContextStale(call, known)) return { ...known, isStale: true };
   const ruling = await judge(call, known, deps);
   if (action?.state.draft.status !== 'approved') return { ...known, ruling };
   const claim = await readClaimFacts(toApproved(action), deps);
-  const mayClaim = call.holder !== undefined && call.connection.signal?.aborted !== true;
+  const mayClaim = call.attemptDigest !== undefined && call.connection.signal?.aborted !== true;
   const budget = findBudget(action.state, ruling);
   // A claim checks its budget and the gap in its own transaction.
   const isOverBudget = !mayClaim && budget !== undefined && !(await store.toolCalls.fitsBudget(call.agent, budget));
@@ -40,27 +41,29 @@ export async function readFacts(call: Call, progress: Progress, deps: CallDeps):
 }
 
 /** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */
-function isContextStale({ given, holder }: Call, { action, carriedEdits, hasWaited }: CallFacts): boolean {
+function isContextStale({ given, attemptDigest }: Call, { action, progress }: Situation): boolean {
   if (given.context === undefined) return false;
-  if (!isSameEdit(given.edits, action === undefined ? carriedEdits : findEdits(action.state.draft))) return true;
-  const isPoll = holder === undefined && given.waitSeconds > 0;
-  return action?.state.draft.status === 'approved' && (hasWaited === true || isPoll);
+  if (!isSameEdit(given.edits, action === undefined ? progress.replaced?.edits : findEdits(action.state.draft)))
+    return true;
+  const isPoll = attemptDigest === undefined && given.waitSeconds > 0;
+  return action?.state.draft.status === 'approved' && (progress.hasWaited === true || isPoll);
 }
 
-async function judge(call: Call, facts: CallFacts, deps: CallDeps): Promise<Ruling> {
-  const { action, carriedEdits } = facts;
-  const input = action === undefined ? { ...call.given.input, ...carriedEdits } : getArguments(action.state.draft);
+async function judge(call: Call, situation: Situation, deps: CallDeps): Promise<Ruling> {
+  const { action, progress } = situation;
+  const input =
+    action === undefined ? { ...call.given.input, ...progress.replaced?.edits } : getArguments(action.state.draft);
   const judged = await call.entrance.judge(input);
-  const doneAt = call.given.repeatable === 'ask' ? findExecution(facts) : undefined;
+  const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
   const concern = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
   const ruling = doneAt === undefined ? judged : { ...judged, doneAt, concern };
-  return applyToolGrant(call, raiseRuling(ruling, call.action, deps.approvalRules), deps);
+  return applyToolApproval(call, raiseRuling(ruling, call.action, deps.approvalRules), deps);
 }
 
-/** Returns when an equal call was last executed. Each action passes this on to its successor. */
-function findExecution({ action, latest, twin }: CallFacts): string | undefined {
+/** Returns when an equal call was last executed. Each action passes this on to the next one. */
+function findExecution({ action, latest, sameArguments }: Situation): string | undefined {
   if (action !== undefined) return action.state.draft.call.doneAt;
-  const times = [latest, twin].flatMap((each) => {
+  const times = [latest, sameArguments].flatMap((each) => {
     if (each === undefined) return [];
     const { status, begunAtMs = each.state.createdAtMs, call } = each.state.draft;
     return status === 'completed' || status === 'executing' ? new Date(begunAtMs).toISOString() : (call.doneAt ?? []);
@@ -68,25 +71,27 @@ function findExecution({ action, latest, twin }: CallFacts): string | undefined 
   return times.sort().at(-1);
 }
 
+/** Returns the action that answers a call, if any, and the earlier actions from which a new one would inherit. */
 async function findAction(call: Call, { joinedId }: Progress, deps: CallDeps): Promise<Found> {
-  const { identity, callId, holder, sessionId, given, entrance } = call;
+  const { identity, callId, attemptDigest, sessionId, given, entrance } = call;
   const { store } = deps;
   const { stop } = await store.agentSessions.getStatus(sessionId);
   const related = await store.toolCalls.listEqual(identity, callId, joinedId);
   const equal = related.filter(({ state }) => state.draft.call.identity === identity);
   const mayReuseId = entrance.mayReuseId ?? (entrance.awaitsSettlement && isSettled(equal.at(-1)));
-  const seeker = { callId, holder, mayReuseId, repeatable: given.repeatable !== false, joinedId };
-  const grant = await findGrant(call, deps);
-  // A session with a grant neither waits for the requests of others, nor uses up their approvals.
-  const usable = grant === undefined ? equal : equal.filter(({ state }) => entrance.isGrant?.(state));
-  const chosen = chooseCall(usable, { ...seeker, isDecidedFor: (request) => entrance.isDecidedFor(request) });
+  const lookup = { callId, attemptDigest, mayReuseId, repeatable: given.repeatable !== false, joinedId };
+  const sessionApproval = await findSessionApproval(call, deps);
+  // A session whose call is approved for all its length neither waits for the requests of others, nor uses up their approvals.
+  const usable =
+    sessionApproval === undefined ? equal : equal.filter(({ state }) => entrance.isSessionApproval?.(state));
+  const chosen = chooseCall(usable, { ...lookup, isDecidedFor: (request) => entrance.isDecidedFor(request) });
   const action = chosen && !(await isRejectionLifted(chosen.state, call, deps)) ? chosen : undefined;
-  const found = { stop, action, latest: equal.at(-1), grant };
-  if (!canHaveTwins(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
+  const found = { stop, action, latest: equal.at(-1), sessionApproval };
+  if (!isIdentifiedByArguments(call) || (action !== undefined && !isUnclaimed(action.state))) return found;
   const edited = action && identifyEdited(call, action.state.draft);
-  const twins = listTwins(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
-  const answering = twins.find(({ state }) => isAnsweredByTwin(state, seeker));
-  return { ...found, action: answering ?? action, twin: twins.at(-1) };
+  const executions = listExecutions(edited ? await store.toolCalls.listEqual(edited, '') : related, edited ?? identity);
+  const answering = executions.find(({ state }) => preventsRepetition(state, lookup));
+  return { ...found, action: answering ?? action, sameArguments: executions.at(-1) };
 }
 
 function isSettled(action: StoredCall | undefined): boolean {

@@ -1,13 +1,13 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../../contract/agent/agent-call.ts';
-import type { CallAnswer } from '../../../contract/call/call.ts';
-import { digestOf } from '../../../contract/canonical.ts';
-import type { JsonObject } from '../../../contract/json.ts';
-import type { HookCall } from '../../../judge/hook/message.ts';
-import { deriveCallId } from '../../../policy/call/call-request.ts';
-import { redactSecretsIn } from '../../../policy/secrets.ts';
-import type { Store } from '../../../store/open.ts';
-import { appliesToSession, readDecision } from './decision-validity.ts';
+import { appliesToSession, readDecision } from '../../activities/agent/calls/decision-validity.ts';
+import { AGENT_CALL_KIND, ALLOWED_FOR, ONE_CALL } from '../../contract/agent/agent-call.ts';
+import type { CallAnswer } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import type { HookCall } from '../../judge/hook/message.ts';
+import { deriveCallId } from '../../policy/call/call-request.ts';
+import { redactSecretsIn } from '../../policy/secrets.ts';
+import type { Store } from '../../store/open.ts';
 
 // Earlier releases asked about the calls of hooks with requests of the kind `agent_call`, which have no action to claim.
 // Their decisions still count after an upgrade.

@@ -1,9 +1,9 @@
 import { WorkflowNotFoundError } from '@temporalio/client';
-import type { Store } from '../../store/open.ts';
-import type { LostWorkflow } from '../../store/recovery.ts';
-import { checkGap } from './check-gap.ts';
-import { restoreCall } from './lost-calls.ts';
-import { tryRecordingWorkflowEnd, type RecoveryDeps } from './record-end.ts';
+import { checkGap } from '../activities/recovery/check-gap.ts';
+import { tryRecordingWorkflowEnd, type RecoveryDeps } from '../activities/recovery/record-end.ts';
+import { restoreCall } from '../calls/restore.ts';
+import type { Store } from '../store/open.ts';
+import type { LostWorkflow } from '../store/recovery.ts';
 
 export interface AcceptedWorkflow extends LostWorkflow {
   /** The reason why its outcome could not be written. */

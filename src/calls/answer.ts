@@ -6,17 +6,17 @@ import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { Call } from './call.ts';
 import { changeCall } from './change.ts';
 import type { CallDeps } from './deps.ts';
-import { tellOutcome } from './report.ts';
+import { readCallAnswer } from './report.ts';
 import type { Wait } from './wait.ts';
 
 /** Answers a call with the outcome of its action, or of another action that has executed the same arguments. */
 export async function answerCall(call: Call, action: StoredCall, deps: CallDeps): Promise<CallAnswer | 'changed'> {
   const { draft } = action.state;
-  if (isFirstToLearn(call, action)) {
-    const told = await changeCall(action, deps.store, () => ({ toldTo: call.holder ?? '' }));
+  if (isEndUnread(call, action)) {
+    const told = await changeCall(action, deps.store, () => ({ toldTo: call.attemptDigest ?? '' }));
     if (told === 'changed') return told;
   }
-  const answer = await tellOutcome(action, call.callId, deps);
+  const answer = await readCallAnswer(action, call.callId, deps);
   if (draft.call.identity === call.identity || (answer.status !== 'done' && answer.status !== 'unknown')) return answer;
   const { edits: _others, ...plain } = answer;
   return { ...plain, ...omitUndefined({ edits: findChanges(call.given.input, getArguments(draft)) }) };
@@ -35,10 +35,10 @@ export async function blockCall(
 }
 
 /** Returns whether a call's own action has ended without a claim, and no model has read that yet. */
-function isFirstToLearn({ entrance, holder, callId, given }: Call, { state }: StoredCall): boolean {
+function isEndUnread({ entrance, attemptDigest, callId, given }: Call, { state }: StoredCall): boolean {
   const { call, begunAtMs } = state.draft;
   // A request without an attempt that does not wait only asks whether the framework must pause.
-  const reachesModel = holder !== undefined || given.waitSeconds > 0;
+  const reachesModel = attemptDigest !== undefined || given.waitSeconds > 0;
   if (entrance.mayReuseId !== true || !reachesModel || call.callId !== callId) return false;
   return begunAtMs === undefined && call.toldTo === undefined && !isRejectedByPeople(state);
 }

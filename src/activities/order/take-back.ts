@@ -1,13 +1,13 @@
-import type { Verified } from '../activities/order/handler.ts';
-import type { OrderAnswer } from '../contract/orders.ts';
-import { readCodingAgentCall } from '../policy/approval/agent-call-request.ts';
-import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
-import { toInboxItem } from '../policy/approval/inbox-item.ts';
-import { createEmptyChanges, type RequestState } from '../policy/approval/request-state.ts';
-import { isEnded } from '../policy/approval/state.ts';
-import { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
-import type { Store } from '../store/open.ts';
-import { createCaller } from './change.ts';
+import type { OrderAnswer } from '../../contract/orders.ts';
+import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
+import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
+import { toInboxItem } from '../../policy/approval/inbox-item.ts';
+import { createEmptyChanges, type RequestState } from '../../policy/approval/request-state.ts';
+import { isEnded } from '../../policy/approval/state.ts';
+import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
+import { createCaller } from '../../store/approval/create-caller.ts';
+import type { Store } from '../../store/open.ts';
+import type { Verified } from './handler.ts';
 
 type Answer = OrderAnswer<'takeBack'>;
 
