@@ -8,13 +8,14 @@ import type { ActivityFigures } from './activity.tsx';
 import { splitPeriod } from './buckets.ts';
 import { OverviewPage } from './overview.tsx';
 import { findProblems } from './problems.ts';
-import { suggestRules } from './suggest-rules.ts';
+import { createSuggester } from './suggest-rules.ts';
 
 const MAX_ROWS = 4;
 const DAYS: Readonly<Record<string, number>> = { '24h': 1, '7d': 7, '30d': 30 };
 
 export function addOverviewRoute(app: Page, options: ServerOptions, readReadiness: () => Promise<Readiness>): void {
   const { store } = options;
+  const suggestRules = createSuggester(options);
   app.get('/overview', async (context) => {
     const viewer = context.get('viewer');
     const { person, clock, counts } = viewer;
@@ -27,7 +28,7 @@ export function addOverviewRoute(app: Page, options: ServerOptions, readReadines
       store.roster.listByActivity({ nowMs: clock.nowMs, limit: MAX_ROWS, isBusy: true }),
       readActivity(DAYS[shown.query.period] ?? 7, clock),
       // An open page does not replace them, so that a selected line stays selected.
-      context.req.header('X-Live-Update') === undefined ? suggestRules(options) : [],
+      context.req.header('X-Live-Update') === undefined ? suggestRules() : [],
     ]);
     const items = await loadItems(store.requests, waiting);
     return context.html(

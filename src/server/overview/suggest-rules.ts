@@ -33,16 +33,29 @@ const MIN_APPROVALS = 3;
 const MAX_JUDGED = 20;
 const MAX_SHOWN = 5;
 
-/** Returns lines for calls that people keep approving, the most frequent first. */
-export async function suggestRules(sources: Sources): Promise<Suggestion[]> {
-  const habits = await sources.store.overview.listHabits({ minCount: MIN_APPROVALS, limit: MAX_JUDGED });
-  const found: Suggestion[] = [];
-  for (const habit of habits.sort((one, other) => other.count - one.count)) {
-    const next = await suggestRule(habit, sources);
-    if (next === undefined || found.some((each) => isSameSuggestion(each, next))) continue;
-    if (found.push(next) === MAX_SHOWN) break;
-  }
-  return found;
+// Habits and versions of the rules change slowly, so this is rarely reached.
+const MAX_REMEMBERED = 10 * MAX_JUDGED;
+
+/** Whether a line would lift a call, by its request and the version of the rules. */
+type Trials = Map<string, boolean>;
+
+/**
+ * Returns a function that lists lines for calls that people keep approving, the most frequent first. It remembers what it
+ * has judged, because judging twenty commands takes longer than the rest of the overview.
+ */
+export function createSuggester(sources: Sources): () => Promise<Suggestion[]> {
+  const trials: Trials = new Map();
+  return async () => {
+    if (trials.size > MAX_REMEMBERED) trials.clear();
+    const habits = await sources.store.overview.listHabits({ minCount: MIN_APPROVALS, limit: MAX_JUDGED });
+    const found: Suggestion[] = [];
+    for (const habit of habits.sort((one, other) => other.count - one.count)) {
+      const next = await suggestRule(habit, sources, trials);
+      if (next === undefined || found.some((each) => isSameSuggestion(each, next))) continue;
+      if (found.push(next) === MAX_SHOWN) break;
+    }
+    return found;
+  };
 }
 
 function isSameSuggestion(one: Suggestion, other: Suggestion): boolean {
@@ -52,6 +65,7 @@ function isSameSuggestion(one: Suggestion, other: Suggestion): boolean {
 async function suggestRule(
   { state, ...habit }: Habit,
   { approvalRules = {}, loadRules }: Sources,
+  trials: Trials,
 ): Promise<Suggestion | undefined> {
   const { requestId, question, draft } = state;
   const call = readRepeatedCall(state);
@@ -69,7 +83,10 @@ async function suggestRule(
   const line = createAllowLine(call);
   // People approve a denied call only if its agent has asked with a reason.
   const mayBeDenied = isFromHook && question.subject.context['reason'] !== undefined;
-  if (line === undefined || loaded === undefined || !isLiftedBy(line, call, loaded, mayBeDenied)) return undefined;
+  if (line === undefined || loaded === undefined || loaded.faults !== undefined) return undefined;
+  const trial = `${requestId} ${loaded.version}`;
+  if (!trials.has(trial)) trials.set(trial, isLiftedBy(line, call, loaded, mayBeDenied));
+  if (trials.get(trial) !== true) return undefined;
   return {
     ...habit,
     title: call.command ?? question.subject.title,
@@ -82,8 +99,8 @@ async function suggestRule(
 }
 
 /** Returns whether a call needs people now, and would not with the line at the top of the file's list `allow`. */
-function isLiftedBy(text: string, call: RepeatedCall, { rules, faults }: LoadedRules, mayBeDenied: boolean): boolean {
-  if (faults !== undefined || (rules.isShadow && call.isFromHook)) return false;
+function isLiftedBy(text: string, call: RepeatedCall, { rules }: LoadedRules, mayBeDenied: boolean): boolean {
+  if (rules.isShadow && call.isFromHook) return false;
   const before = judge(call, rules);
   if (before.some(({ verdict, budget }) => budget !== undefined || (verdict === 'deny' && !mayBeDenied))) return false;
   const line = before.every(isAllowed) ? undefined : parseLine(text);

@@ -132,13 +132,16 @@ export function getDayStart(date: string, zone: string | undefined): string | un
   return new Date(utcMs - getUtcOffsetMs(guess, zone)).toISOString();
 }
 
+// Creating a formatter is slow, and the overview needs two offsets for each day. Most readers share one zone.
+let offsets: { readonly zone: string | undefined; readonly format: Intl.DateTimeFormat } | undefined;
+
 /** Returns how far a zone is ahead of UTC, in milliseconds. */
 function getUtcOffsetMs(ms: number, zone: string | undefined): number {
-  const format = new Intl.DateTimeFormat('en-US', {
-    timeZoneName: 'longOffset',
-    ...(zone !== undefined && { timeZone: zone }),
-  });
-  const name = format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
+  if (offsets === undefined || offsets.zone !== zone) {
+    const place = zone === undefined ? {} : { timeZone: zone };
+    offsets = { zone, format: new Intl.DateTimeFormat('en-US', { timeZoneName: 'longOffset', ...place }) };
+  }
+  const name = offsets.format.formatToParts(ms).find(({ type }) => type === 'timeZoneName')?.value ?? '';
   const [, sign, hours = '0', minutes = '0'] = /GMT([+-])(\d\d):(\d\d)/.exec(name) ?? [];
   return (sign === '-' ? -1 : 1) * (Number(hours) * HOUR + Number(minutes) * 60_000);
 }
