@@ -59,9 +59,13 @@ const SERVER: Readonly<Record<ShownStatus['server'], string>> = {
 export function statusText(status: ShownStatus): string {
   const { server, page, error, clients, team, outages } = status;
   const names = clients.filter(({ hasHook }) => hasHook).map(({ client }) => displayNameOfCodingAgent(client));
-  const problems = clients.flatMap(({ client, problem }) =>
-    problem === undefined ? [] : [`${displayNameOfCodingAgent(client)}: ${problem}`],
-  );
+  const listProblems = (label: string, hasHook: boolean): Row[] =>
+    clients
+      .filter((each) => each.problem !== undefined && each.hasHook === hasHook)
+      .map(({ client, problem }, index) => [
+        index === 0 ? label : '',
+        `${displayNameOfCodingAgent(client)}: ${problem}`,
+      ]);
   const agents = status.agents.map(({ agent, rules }) => `${agent}: ${rules}`);
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
@@ -83,7 +87,8 @@ export function statusText(status: ShownStatus): string {
         ? 'no coding agent. If you use one here, run: mandate init'
         : `${names.join(', ')}. Test the hooks with: mandate doctor`,
     ],
-    ...problems.map((problem, index): Row => [index === 0 ? 'without rules' : '', problem]),
+    ...listProblems('outdated', true),
+    ...listProblems('without rules', false),
   ];
   return formatTwoColumns(rows.map(([label, text]) => [label, text && escapeControls(text)]));
 }
@@ -104,7 +109,12 @@ function listActivityRows({ server, requests, sessions, runs, pauses, unknowns }
   return [
     ...listRows('waits for you', requests.map(describeRequest), 'mandate inbox --mine'),
     ['unknown outcomes', unknowns === 0 ? undefined : `${unknowns} to settle: mandate inbox --unknown`],
-    ...listRows('working', working, 'mandate runs, mandate runs --sessions'),
+    // A stopped Mandate hears of no call and of no end, so it cannot know who still works.
+    ...listRows(
+      isStopped && working.length > 0 ? 'last seen' : 'working',
+      working,
+      'mandate runs, mandate runs --sessions',
+    ),
     ...(isStopped && running.length > 0 ? listRows('waits for Mandate', running, 'mandate runs') : []),
     ...listRows('paused', paused, 'mandate paused'),
   ];

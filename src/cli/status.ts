@@ -10,22 +10,13 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
-import { containsMandateHook } from '../judge/hook/folder.ts';
-import type { AgentClient } from '../judge/hook/message.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { DEFAULT_RULES, describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
+import { describeRulesOff } from '../judge/rule-set.ts';
 import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
-import { findHookFault } from './agent/check/hook-state.ts';
+import { listClientHooks } from './agent/check/hook-state.ts';
 import { findRunningHookServer, HOOK_FOLDER } from './agent/hook-server.ts';
-import {
-  hasTeamHook,
-  listHookFiles,
-  listInstalledClients,
-  readSettings,
-  type SetupFolders,
-} from './agent/setup/client-settings.ts';
 import { readTeamStatus } from './agent/setup/team.ts';
 import { findStartingServerPid } from './agent/start-in-background.ts';
 import { resolveCurrentPerson } from './approval/inbox.ts';
@@ -137,43 +128,12 @@ function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
   const { rules, faults, isKept } = loadHookRules(folder, dataFolder);
-  const hooks = listInstalledClients(home, project).map((client) => readHook(client, { project, home, dataFolder }));
-  // Most clients have one hook for all projects, so only the rules tell what this project uses.
-  const wantsHooks = hooks.some(
-    ({ place }) => place === 'project' || (place === 'home' && file !== undefined && !isForToolsOnly(rules)),
-  );
-  const clients = hooks.map(({ client, problem, isAbsent }) => ({
+  const hooks = listClientHooks({ project, home, dataFolder }, file === undefined ? undefined : rules);
+  const clients = hooks.map(({ client, fault, isUnused }) => ({
     client,
-    hasHook: problem === undefined,
-    ...omitUndefined({ problem: isAbsent && !wantsHooks ? undefined : problem }),
+    hasHook: fault === undefined || fault.kind === 'outdated',
+    ...(fault !== undefined && !isUnused && { problem: `${fault.detail}; ${fault.todo}` }),
   }));
   const off = hooks.some(({ place }) => place !== undefined) ? describeRulesOff(rules) : undefined;
   return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults, isKept, off }) }, clients };
-}
-
-interface Hook {
-  readonly client: AgentClient;
-  /** Where the client has a hook of Mandate, current or not. */
-  readonly place?: 'project' | 'home' | undefined;
-  readonly problem?: string | undefined;
-  readonly isAbsent: boolean;
-}
-
-function readHook(client: AgentClient, given: Omit<SetupFolders, 'isShared'>): Hook {
-  try {
-    const folders = { ...given, isShared: hasTeamHook(given.project) };
-    const fault = findHookFault(client, folders);
-    const files = listHookFiles(client, folders).filter(({ file }) => containsMandateHook(readSettings(file) ?? ''));
-    const place = files.length === 0 ? undefined : files.every(({ isUsers }) => isUsers) ? 'home' : 'project';
-    const problem = fault && `${fault.detail}; ${fault.todo}`;
-    return { client, place, problem, isAbsent: fault?.isMissing === true && place === undefined };
-  } catch (error) {
-    return { client, problem: `a settings file ${errorMessage(error)}`, isAbsent: false };
-  }
-}
-
-/** Returns whether the user's own lines are all about tools, as in a project that uses only `govern` or MCP. */
-function isForToolsOnly({ lines }: RuleSet): boolean {
-  const own = lines.filter((line) => !DEFAULT_RULES.lines.includes(line) && line.text !== 'unreadable');
-  return own.length > 0 && own.every(({ kind }) => kind === 'tool');
 }

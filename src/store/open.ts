@@ -5,7 +5,8 @@ import { createAttestations } from './dispatch/attestations.ts';
 import { createCallAttemptLog } from './dispatch/calls.ts';
 import { createEffectClaimQueries } from './dispatch/claims.ts';
 import { createDatabase, type Connection, type Database } from './database/database.ts';
-import { requireCompatibleSchema, migrate } from './database/migrate.ts';
+import { requireCompatibleSchema, migrate, type Migrated } from './database/migrate.ts';
+import { MIGRATIONS } from './database/migrations.ts';
 import { createExecutorRegistry } from './dispatch/executors.ts';
 import { createIdentities } from './approval/identities.ts';
 import type { ConfiguredRoutes } from '../contract/notification.ts';
@@ -50,7 +51,7 @@ import { createUsedApprovals } from './approval/used-approvals.ts';
 import { createOverviewQueries } from './overview/figures.ts';
 import { createStoreHealth } from './operations/health.ts';
 import { readStatus } from './operations/status.ts';
-import { createPruning } from './operations/retention.ts';
+import { applyDefaultsToAll, createPruning } from './operations/retention.ts';
 import { readPeriodReport } from './operations/period-report.ts';
 
 /** A PostgreSQL URL, or the path of a SQLite file. */
@@ -138,7 +139,11 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     readPeriodReport: (since: string, until: string) => readPeriodReport(database, since, until),
     overview: createOverviewQueries(database),
     readStatus: (nowMs: number) => readStatus(database, nowMs),
-    migrate: () => migrate(database),
+    async migrate(): Promise<Migrated> {
+      const migrated = await migrate(database);
+      if (migrated.applied.length === Object.keys(MIGRATIONS).length) await applyDefaultsToAll(database);
+      return migrated;
+    },
     requireCompatibleSchema: () => requireCompatibleSchema(database),
     health: createStoreHealth(database),
     close: () => database.close(),

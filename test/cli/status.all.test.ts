@@ -17,3 +17,35 @@ it('reports a missing hook only in a project that uses hooks', async () => {
     /^without rules +Copilot.* is missing or outdated; run: mandate init/m,
   );
 });
+
+it('reports no failing hook in a project that has only rules for tools', async () => {
+  const home = new HookHome('.claude');
+  home.write('shop/mandate.rules.yaml', 'ask:\n  - tool: refund\n');
+
+  const checks = JSON.parse(await home.mandate(['doctor', '--json'])) as { check: string; status: string }[];
+
+  expect(checks.filter(({ status }) => status === 'fail')).toEqual([]);
+  expect(checks.map(({ check }) => check)).toContain('coding agents');
+});
+
+it('tells a working hook of another version from one that judges no calls', async () => {
+  const home = new HookHome('.claude');
+  await home.init();
+  const file = 'shop/.claude/settings.local.json';
+  const settings = JSON.parse(home.read(file) ?? '');
+  const script = home.path('data/judge/hook.sh');
+
+  settings.hooks.PreToolUse[0].hooks[0].command = `sh ${script} claude`;
+  home.write(file, JSON.stringify(settings));
+  const older = await home.mandate(['status']);
+  const checks = JSON.parse(await home.mandate(['doctor', '--json']));
+  delete settings.hooks.PreToolUse;
+  home.write(file, JSON.stringify(settings));
+  const onlyEvents = await home.mandate(['status']);
+
+  expect(older).toMatch(/^under rules +Claude Code/m);
+  expect(older).toMatch(/^outdated +Claude Code: .*mandate init/m);
+  expect(older).not.toContain('without rules');
+  expect(checks).toContainEqual(expect.objectContaining({ check: 'hook claude', status: 'warn' }));
+  expect(onlyEvents).toMatch(/^without rules +Claude Code/m);
+});

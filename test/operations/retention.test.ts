@@ -197,8 +197,18 @@ describeOnEachDatabase('retention', (fresh) => {
     expect(await pruneIn(10_000, store)).toMatchObject({ counts: { workspaces: 0, runs: 0 }, kept: { count: 1 } });
   });
 
-  it('spares the data of an earlier release until its retention is set', async () => {
+  it('has no data of an earlier release in a new database', async () => {
     const store = await openFresh(fresh);
+    await addRun(store, 'before-the-first-start', { atMs: Date.now() - 500 * DAY });
+
+    expect(await describeEarlierData(store, readConfig({ MANDATE_DATA: dataFolder }))).toBeUndefined();
+    expect((await pruneIn(0, store)).counts).toMatchObject({ workspaces: 1, runs: 1 });
+  });
+
+  it('spares the data of an earlier release until its retention is set', async () => {
+    const database = await fresh();
+    const store = await openFresh(async () => database);
+    await database.execute(`update retention set since = '${new Date().toISOString()}'`);
     await addRun(store, 'old', { atMs: Date.now() - 500 * DAY });
     const config = readConfig({ MANDATE_DATA: dataFolder });
 

@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
-import { errorMessage } from '../../contract/text.ts';
 import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
 import { nameFallback } from '../../judge/hook/faults.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
@@ -19,14 +18,13 @@ import {
   type Diagnosis,
   type CheckOutcome,
 } from '../setup/diagnosis.ts';
-import { findHookFault } from './check/hook-state.ts';
+import { listClientHooks, type ClientHook } from './check/hook-state.ts';
 import { makeRealCall, readClientVersion } from './check/real-call.ts';
 import { HOOK_FOLDER } from './hook-server.ts';
 import {
   findClientProgram,
   hasTeamHook,
   listHookFiles,
-  listInstalledClients,
   type HookFile,
   type SetupFolders,
 } from './setup/client-settings.ts';
@@ -41,16 +39,14 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
   const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile, dataFolder) }];
-  const checks = listInstalledClients(homedir(), project).map(async (client): Promise<readonly Diagnosis[]> => {
-    const check = `hook ${client}`;
-    try {
-      const folders = { project, home: homedir(), dataFolder, isShared: hasTeamHook(project) };
-      const found = await checkClient(client, folders, rulesFile !== undefined);
-      return found === undefined ? [] : [{ check, ...found }, ...checkTools(client, dataFolder)];
-    } catch (error) {
-      return [{ check, ...failureWithFix(`a settings file ${errorMessage(error)}`, 'correct the file') }];
-    }
-  });
+  const folders = { project, home: homedir(), dataFolder };
+  const inFile = rulesFile === undefined ? undefined : loadHookRules(process.cwd(), dataFolder).rules;
+  const checks = listClientHooks(folders, inFile)
+    .filter(({ isUnused }) => !isUnused)
+    .map(async (hook) => [
+      { check: `hook ${hook.client}`, ...(await checkClient(hook, folders)) },
+      ...checkTools(hook.client, dataFolder),
+    ]);
   const hooks = (await Promise.all(checks)).flat();
   const none = unusedFeature('no hooks for coding agents found; add hooks with: mandate init');
   return [
@@ -76,17 +72,15 @@ function checkTools(client: AgentClient, dataFolder: string): readonly Diagnosis
   return [{ check: `tools ${client}`, ...warningWithFix(detail, todo) }];
 }
 
-/** Returns undefined if neither the client nor the repository is set up. */
 async function checkClient(
-  client: AgentClient,
-  folders: SetupFolders,
-  hasRules: boolean,
-): Promise<CheckOutcome | undefined> {
+  { client, fault }: ClientHook,
+  given: Omit<SetupFolders, 'isShared'>,
+): Promise<CheckOutcome> {
   // Runs only a command that `init` would write, because the settings can come from other people.
-  const fault = findHookFault(client, folders);
-  if (fault?.isMissing === true && !hasRules) return undefined;
+  if (fault?.kind === 'outdated') return warningWithFix(fault.detail, fault.todo);
   if (fault !== undefined)
     return failureWithFix(`${fault.detail}, so ${displayNameOfCodingAgent(client)} has no rules`, fault.todo);
+  const folders = { ...given, isShared: hasTeamHook(given.project) };
   const [hook] = listHookFiles(client, folders);
   const problem = tryCommand(hook.command, folders);
   if (problem !== undefined) return failureWithFix(`the hook in ${hook.file} ${problem}`, REPAIR);

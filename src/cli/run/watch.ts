@@ -23,6 +23,8 @@ export interface WatchOptions {
   /** Author of decisions at the prompt. Undefined if the command does not ask. */
   readonly decider: Decider | undefined;
   readonly isBrief: boolean;
+  /** The command that starts workers for the server of the run. */
+  readonly startCommand: string;
   readonly viewRequest: (item: InboxItem) => Promise<RequestDetails>;
   /** Returns the address of a request on the page, if there is a page. */
   readonly linkTo: (requestId: string) => Promise<string | undefined>;
@@ -99,7 +101,7 @@ export class Watcher {
       this.options.screen.printLine(
         isUnavailableError(error)
           ? `${escapeControls(error.message)} Retrying ...`
-          : 'No worker answers. The run continues when you start one with: mandate worker',
+          : `No worker answers. The run continues when you start one with: ${this.options.startCommand}`,
       );
     }
     this.workerMissed = true;

@@ -53,17 +53,19 @@ export async function checkSetUp(env: NodeJS.ProcessEnv): Promise<Diagnosis[]> {
     return [{ check: 'settings', status: 'fail', detail: errorMessage(error) }];
   }
   requireDirectDatabaseAccess(config);
+  const server = await checkTemporalServer(config, env);
+  const isReached = !server.some(({ check, status }) => ['server', 'namespace'].includes(check) && status === 'fail');
   return [
     { check: 'settings', ...passedCheck(`data folder ${config.dataFolder}`) },
     await runCheck('data folder', () => checkExistingFolder(config)),
     ...(await checkOutages(config)),
-    ...(await checkTemporalServer(config, env)),
+    ...server,
     await runCheck('temporal program', () => checkTemporalCliPath(env)),
     await runCheck('database', () => checkDatabase(config)),
     ...(config.isTraced ? [await runCheck('traces', () => checkTraces(config))] : []),
     await runCheck('retention', () => checkRetention(config)),
     await runCheck('executor', () => checkExecutorAvailability(config, env)),
-    await runCheck('draft key', () => checkDraftSigningKey(config, env)),
+    await runCheck('draft key', () => checkDraftSigningKey(config, env, isReached)),
     await runCheck('kinds', () => checkConfiguredActionKinds(config)),
     await runCheck('web hooks', () => checkWebhooks(config)),
     await runCheck('channels', () => listNotificationChannels(config)),
@@ -202,7 +204,11 @@ async function checkExecutorAvailability(config: Config, env: NodeJS.ProcessEnv)
   return warningWithFix('no executor is running, so approved actions wait', 'run: mandate worker --roles executor');
 }
 
-async function checkDraftSigningKey(config: Config, env: NodeJS.ProcessEnv): Promise<CheckOutcome> {
+async function checkDraftSigningKey(
+  config: Config,
+  env: NodeJS.ProcessEnv,
+  isTemporalReached: boolean,
+): Promise<CheckOutcome> {
   if (config.draftKeys !== undefined) {
     const { current, byId } = parseDraftKeys(config.draftKeys);
     return passedCheck(`MANDATE_DRAFT_KEYS: ${current} signs, ${Object.keys(byId).length} verify`);
@@ -212,6 +218,8 @@ async function checkDraftSigningKey(config: Config, env: NodeJS.ProcessEnv): Pro
     // Only the executor has the keys, and it may be another process.
     if (status !== undefined && status.alive.length > 0)
       return passedCheck('the running executors have the draft keys, which sign actions');
+    // No executor can start without Temporal, whatever keys it has.
+    if (!isTemporalReached) return unusedFeature('not checked, because executors cannot start without Temporal');
     const todo = 'for the role executor, set: MANDATE_DRAFT_KEYS=first:$(openssl rand -hex 32)';
     return failureWithFix('MANDATE_DRAFT_KEYS is not set, but executors need these keys to sign actions', todo);
   }

@@ -10,6 +10,7 @@ import { findEnvironment, type TemporalEnvironment } from '../../dev/environment
 import type { HookCall } from '../../judge/hook/message.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import type { AgentRules } from '../../rules/agent-rules.ts';
+import { isInvitationAlive } from '../../policy/approval/default-approvers.ts';
 import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
@@ -213,11 +214,13 @@ async function followRules({ rulesFile, dataFolder }: Config, store: Store): Pro
   return createAgentRules(store, rulesFile, await prepareFallback({ rulesFile, dataFolder, startedIn }, store));
 }
 
-async function readInvited({ principals }: Store): Promise<string[]> {
-  const people = await principals.list();
-  return people.flatMap(({ id, signedUpWith, disabledAt }) =>
-    signedUpWith === INVITATION && disabledAt === null ? [id] : [],
-  );
+async function readInvited({ principals, tokens }: Store): Promise<string[]> {
+  const invited: string[] = [];
+  for (const { id, signedUpWith, disabledAt } of await principals.list()) {
+    if (signedUpWith !== INVITATION || disabledAt !== null) continue;
+    if (isInvitationAlive(await tokens.list({ principal: id }), new Date().toISOString())) invited.push(id);
+  }
+  return invited;
 }
 
 /** Returns whether decisions count without proof. */

@@ -1,3 +1,5 @@
+import { INVITATION_LABEL, type TokenRecord } from '../../contract/approval/principal.ts';
+
 /** The people who decide a call if its rules name no approvers. */
 export interface DefaultApprovers {
   /** The user of this machine, in a trusted namespace. */
@@ -9,4 +11,11 @@ export interface DefaultApprovers {
 export function listDefaultApprovers({ user, listInvited }: DefaultApprovers): { id: string }[] {
   const people = [...(user === undefined ? [] : [user]), ...(listInvited?.() ?? [])];
   return [...new Set(people)].map((id) => ({ id }));
+}
+
+/** Returns whether an invited person with these tokens has signed in, or still can. */
+export function isInvitationAlive(tokens: readonly TokenRecord[], now: string): boolean {
+  return tokens.some(
+    ({ label, revokedAt, expiresAt }) => label !== INVITATION_LABEL || (revokedAt === null && expiresAt > now),
+  );
 }

@@ -149,7 +149,9 @@ const STATES: ReadonlySet<NotificationClass> = new Set(['everything_stopped', 'e
  * Returns the same key for notifications that are combined if they follow each other shortly. Returns undefined for
  * those that are always sent at once.
  */
-export function similarityKey({ class: its, run, agent, severity }: NewNotification): string | undefined {
+export function similarityKey({ class: its, run, agent, severity, details }: NewNotification): string | undefined {
+  // A revocation by policy is told with its violation, and must not wait behind earlier warnings.
+  if (its === 'agent_revoked' || (its === 'violation_detected' && details['response'] === 'revoke')) return undefined;
   if (severity === 'critical' || STATES.has(its) || (its === 'run_paused' && agent === null)) return undefined;
   return `${ACROSS_RUNS.has(its) ? '' : run}/${its}/${severity}`;
 }

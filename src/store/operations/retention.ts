@@ -29,6 +29,14 @@ const CREDENTIALS_MS = 2 * 86_400_000;
 
 export type Pruning = ReturnType<typeof createPruning>;
 
+/**
+ * Lets the default retention cover all data of a new database. Hooks judge calls before Mandate's first start, and those
+ * would otherwise count as data of an earlier release.
+ */
+export async function applyDefaultsToAll(database: Database): Promise<void> {
+  await database.write((tx) => tx.updateTable('retention').set({ since: '' }).execute());
+}
+
 /** Removes ended things in short transactions, which several processes can repeat. */
 export function createPruning(database: Database) {
   const deleteRows = (table: string, key: string, due: RawBuilder<unknown>, options: PruneOptions) =>
@@ -60,7 +68,7 @@ export function createPruning(database: Database) {
   };
 
   return {
-    /** Returns the time of the upgrade or installation since which the defaults apply. */
+    /** Returns the time of the upgrade since which the defaults apply. Empty if they have always applied. */
     async getDefaultsSince(): Promise<string> {
       return (await database.read((db) => db.selectFrom('retention').select('since').executeTakeFirstOrThrow())).since;
     },

@@ -86,6 +86,13 @@ it('names the roles that no process has, and the missing draft key, with the com
   expect(withKey['draft key']).toMatchObject({ status: 'ok' });
 });
 
+it('blames no draft key while Temporal cannot be used', async () => {
+  const found = await findingsOf({ TEMPORAL_ADDRESS: inject('temporalAddress'), TEMPORAL_NAMESPACE: 'unheard-of' });
+
+  expect(found['namespace']).toMatchObject({ status: 'fail' });
+  expect(found['draft key']).toMatchObject({ status: 'ok', detail: expect.stringContaining('not checked') as string });
+});
+
 it('warns about unencrypted web hooks to other machines', async () => {
   const local = ['http://localhost:8080/in', 'http://127.0.0.1/', 'http://[::1]/', 'https://hooks.example/'];
   const remote = ['http://localhost.example.org/', 'http://127.0.0.1.example.org/'];

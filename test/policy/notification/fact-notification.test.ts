@@ -1,7 +1,11 @@
 import { expect, it } from 'vitest';
 import type { JsonObject } from '../../../src/contract/json.ts';
 import type { LedgerEntryType } from '../../../src/contract/ledger.ts';
-import { combineNotifications, createNotificationForFact } from '../../../src/policy/notification/fact-notification.ts';
+import {
+  combineNotifications,
+  createNotificationForFact,
+  similarityKey,
+} from '../../../src/policy/notification/fact-notification.ts';
 import { aNotification } from '../../support/notifications.ts';
 
 const fact = (type: LedgerEntryType, body: JsonObject) =>
@@ -45,6 +49,14 @@ it('ignores entries that need no action', () => {
   expect(fact('draft.ended', { status: 'expired' })).toBeUndefined();
   // Written by an agent.
   expect(fact('message.refused', { line: 3 })).toBeUndefined();
+});
+
+it('never combines a revocation with other notifications', () => {
+  const keyOf = (type: LedgerEntryType, body: JsonObject) => similarityKey(fact(type, body)!);
+
+  expect(keyOf('violation', { type: 'LOCK_EXPIRED', severity: 'high', response: 'warn' })).toBeDefined();
+  expect(keyOf('violation', { type: 'LOCK_EXPIRED', severity: 'high', response: 'revoke' })).toBeUndefined();
+  expect(keyOf('agent.revoked', { by: 'policy', reason: 'LOCK_EXPIRED' })).toBeUndefined();
 });
 
 it('combines several notifications and counts them', () => {
