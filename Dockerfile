@@ -28,6 +28,7 @@ COPY docs docs
 COPY examples examples
 COPY tools/temporal tools/temporal
 ENV NODE_ENV=production MANDATE_DATA=/var/lib/mandate
-USER node
+# The user node, as a number, because Kubernetes can check only a number for runAsNonRoot.
+USER 1000:1000
 ENTRYPOINT ["node", "/app/bin/mandate.js"]
 CMD ["--help"]

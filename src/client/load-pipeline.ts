@@ -9,8 +9,9 @@ import { MandateError } from './error.ts';
 export async function loadPipeline(file: string): Promise<Pipeline> {
   // Programs that do not read files should not load the parser.
   const { readValidPipeline } = await import('../pipeline/load-pipeline.ts');
+  const { readConfig } = await import('../config/config.ts');
   try {
-    return await readValidPipeline(file);
+    return await readValidPipeline(file, readConfig(process.env));
   } catch (cause) {
     if (!(cause instanceof Error) || cause.name !== 'InvalidPipelineFile') throw cause;
     const { faults = [] } = cause as { readonly faults?: MandateError['faults'] };

@@ -1,8 +1,11 @@
+import { explainRefusal } from '../temporal/refusal.ts';
 import { GRPC, getGrpcCode } from '../temporal/status-codes.ts';
 import { MandateError } from './error.ts';
 
-/** Returns `Unavailable` for an error that means that Temporal does not answer, with the consequence and the next step. */
+/** Returns `Unavailable` for an error that means that Temporal does not answer or refuses, with the consequence and the next step. */
 export function explainMissingServer(error: unknown, advice: string): MandateError | undefined {
+  const refusal = explainRefusal(error);
+  if (refusal !== undefined) return new MandateError('Unavailable', `${refusal} ${advice}`, { cause: error });
   const code = getGrpcCode(error);
   if (code !== GRPC.UNAVAILABLE && code !== GRPC.DEADLINE_EXCEEDED) return undefined;
   return new MandateError('Unavailable', `The Temporal server does not answer. ${advice}`, { cause: error });

@@ -10,6 +10,7 @@ import { WebhookChannels } from '../activities/notification/webhook-setting.ts';
 import { LOG_CHANNEL } from '../contract/notification.ts';
 import { parsePersonalToken, TOKEN_FORM } from '../policy/approval/token.ts';
 import { AddressSetting } from './address.ts';
+import { getCacheFolder } from './cache-folder.ts';
 import { CHANNEL_SECRETS, CHANNEL_VARIABLES, toChannelSettings } from './channels.ts';
 import {
   BadConfiguration,
@@ -20,11 +21,12 @@ import {
 import { findDataFolder } from './data-folder.ts';
 import { readConfigFile, getDefaultFileSettings, type ConfigFile } from './file.ts';
 import { expandHome } from '../files/home.ts';
-import { describeReadError, readUserFile } from '../files/read-file.ts';
 import type { StoreLocation } from '../store/open.ts';
+import { isServiceVariable } from './kubernetes.ts';
 import type { LogLevel, LogSettings } from './log.ts';
 import { MAIL_VARIABLES } from './mail.ts';
 import { parsePayloadKeys } from './payload-keys.ts';
+import { readSecret } from './secret-files.ts';
 
 /** All settings from the environment and the configuration file. */
 export type Config = Readonly<ReturnType<typeof createConfig>>;
@@ -101,7 +103,9 @@ const KNOWN = new Set([...Object.keys(Variables.shape), 'MANDATE_CACHE', 'MANDAT
  */
 export function readConfig(env: Environment): Config {
   const given = addSecretsFromFiles(env);
-  const unknown = Object.keys(given).filter((name) => name.startsWith('MANDATE_') && !KNOWN.has(name));
+  const unknown = Object.keys(given).filter(
+    (name) => name.startsWith('MANDATE_') && !KNOWN.has(name) && !isServiceVariable(name, given[name]),
+  );
   if (unknown.length > 0) {
     throw new BadConfiguration(`Unknown setting ${unknown.join(', ')}; known: ${[...KNOWN].sort().join(', ')}.`);
   }
@@ -139,6 +143,10 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
   return {
     /** Folder for the database, the draft key, artifacts, workspaces and the embedded server's file. */
     dataFolder,
+    /** Folder for downloads and builds. */
+    cacheFolder: getCacheFolder(env),
+    /** Whether commands use the Temporal server and the workers of this machine. */
+    isLocal: isNoServerConfigured(env),
     /** The rules for the calls of agents with a key. Default: the nearest `mandate.rules.yaml`. */
     rulesFile: variables.MANDATE_RULES === undefined ? undefined : path.resolve(variables.MANDATE_RULES),
     /** Address of a PostgreSQL database. Default: a SQLite file in the data folder. */
@@ -163,6 +171,7 @@ function createConfig(variables: z.infer<typeof Variables>, file: ConfigFile, en
       url: variables.MANDATE_GITHUB_URL,
       token: variables.MANDATE_GITHUB_TOKEN,
       repos: variables.MANDATE_GITHUB_REPOS,
+      userToken: (env['GH_TOKEN'] || env['GITHUB_TOKEN'])?.trim(),
     },
     /** Events that start runs, and the secret with which GitHub signs them. */
     events: { ...events, githubSecret: variables.MANDATE_GITHUB_EVENTS_SECRET },
@@ -329,19 +338,8 @@ function addSecretsFromFiles(env: Environment): Record<string, string | undefine
   // Compose files pass unset variables as empty text.
   const given = Object.fromEntries(Object.entries(env).filter(([, value]) => value !== ''));
   for (const name of SECRETS) {
-    const file = given[`${name}_FILE`];
     delete given[`${name}_FILE`];
-    if (file === undefined) continue;
-    if (given[name] !== undefined)
-      throw new BadConfiguration(`Both ${name} and ${name}_FILE are set. Remove one of the two settings.`);
-    try {
-      given[name] = readUserFile(file).toString().trim() || undefined;
-    } catch (error) {
-      throw new BadConfiguration(
-        `${name}_FILE names ${file}, which ${describeReadError(error)}. Correct the path or the permissions of the file.`,
-        { cause: error },
-      );
-    }
+    given[name] = readSecret(env, name);
   }
   return given;
 }

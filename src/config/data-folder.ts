@@ -1,7 +1,6 @@
 import { access, constants, mkdir, stat } from 'node:fs/promises';
-import os from 'node:os';
 import path from 'node:path';
-import { expandHome } from '../files/home.ts';
+import { expandHome, getHomeFolder } from '../files/home.ts';
 import { BadConfiguration } from './configuration-errors.ts';
 
 /** Returns MANDATE_DATA, or `mandate` in the user's folder for data. */
@@ -10,7 +9,7 @@ export function findDataFolder(env: NodeJS.ProcessEnv): string {
 }
 
 function getDefaultDataFolder(env: NodeJS.ProcessEnv): string {
-  const home = os.homedir();
+  const home = getHomeFolder();
   switch (process.platform) {
     case 'darwin':
       return path.join(home, 'Library', 'Application Support', 'mandate');

@@ -3,7 +3,7 @@ import { replaceConfiguredKinds } from '../activities/kinds/table.ts';
 import { errorMessage } from '../contract/text.ts';
 import type { Config } from './config.ts';
 import { BadConfiguration } from './configuration-errors.ts';
-import { describeReadError, readUserFile } from '../files/read-file.ts';
+import { readSecretFile } from './secret-files.ts';
 
 /**
  * Loads the modules of the configured kinds, which workers of all roles need. Returns the names of the environment
@@ -32,18 +32,7 @@ export function takeCredentials(env: NodeJS.ProcessEnv, names: readonly string[]
     delete env[name];
     delete env[`${name}_FILE`];
     if (value) taken.set(name, value);
-    else if (file) taken.set(name, readCredentialFile(name, file));
+    else if (file) taken.set(name, readSecretFile(name, file));
   }
   return Object.fromEntries(names.flatMap((name) => (taken.has(name) ? [[name, taken.get(name) ?? '']] : [])));
-}
-
-function readCredentialFile(name: string, file: string): string {
-  try {
-    return readUserFile(file).toString().trim();
-  } catch (cause) {
-    throw new BadConfiguration(
-      `${name}_FILE names ${file}, which ${describeReadError(cause)}. Correct the path or the permissions of the file.`,
-      { cause },
-    );
-  }
 }

@@ -6,6 +6,7 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { TemporalConnection } from './connect.ts';
 import { isProcessAlive } from './is-alive.ts';
 import { loadExtensions, type Extensions } from '../temporal/extensions.ts';
+import { explainRefusal } from '../temporal/refusal.ts';
 
 export interface TemporalEnvironment extends TemporalConnection {
   readonly address: string;
@@ -39,7 +40,7 @@ export interface DevServer {
 /**
  * Returns the running server: the one in `TEMPORAL_ADDRESS` or in a profile of Temporal's configuration, or the
  * embedded server of this data folder. Loads Temporal's client only if a server is found, because loading it is slow.
- * @throws NoServer if the configured server cannot be reached.
+ * @throws NoServer if the configured server cannot be reached, or refuses the credentials.
  */
 export async function findEnvironment(
   config: Config,
@@ -59,7 +60,8 @@ async function connectToConfiguredServer(env: NodeJS.ProcessEnv, extensions: Ext
     return { ...(await connectToTemporal(connectionOptions, namespace, extensions)), address, source: 'given' };
   } catch (cause) {
     throw new NoServer(
-      `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
+      explainRefusal(cause, address) ??
+        `The Temporal server at ${address} does not answer. Check TEMPORAL_ADDRESS, or unset TEMPORAL_ADDRESS to use a server on this machine.`,
       { cause },
     );
   }

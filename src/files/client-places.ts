@@ -1,6 +1,6 @@
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { CODING_CLIENTS, type AgentClient, type ClientWith, type Place } from '../contract/coding-clients.ts';
+import { getHomeFolder } from './home.ts';
 
 export type Env = Readonly<Record<string, string | undefined>>;
 
@@ -13,7 +13,7 @@ export function listMovedPaths({ path, variables }: Place, env: Env): string[] {
 }
 
 /** Returns where a client with these variables looks for a place. */
-export function locate(place: Place, env: Env, home = env['HOME'] ?? homedir()): string {
+export function locate(place: Place, env: Env, home = env['HOME'] ?? getHomeFolder()): string {
   return listMovedPaths(place, env)[0] ?? join(home, place.path);
 }
 

@@ -1,9 +1,9 @@
 import { constants, existsSync } from 'node:fs';
 import { cp, mkdir, mkdtemp, readdir, rename, rm, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { readOptionalText } from '../files/read-file.ts';
 import type { Base } from '../contract/agent/change.ts';
+import { getHomeFolder } from '../files/home.ts';
 import { listTree, SUBMODULE, type TreeEntry } from './diff.ts';
 import { askGit, git, GitError, type GitCall, type GitOptions } from './git.ts';
 import { removeCredentials } from './address.ts';
@@ -192,7 +192,7 @@ async function packHistory(ids: readonly string[], own: GitCall): Promise<void> 
 /** Returns the patterns that the user ignores outside .gitignore, such as the files of an editor. */
 async function readExcludes(checkout: GitCall): Promise<string> {
   if (!existsSync(checkout.cwd)) return '';
-  const { XDG_CONFIG_HOME, HOME = homedir() } = checkout.env;
+  const { XDG_CONFIG_HOME, HOME = getHomeFolder() } = checkout.env;
   const global = await askGit(['config', '--type=path', 'core.excludesFile'], checkout);
   const files = [
     global ?? path.join(XDG_CONFIG_HOME || path.join(HOME, '.config'), 'git', 'ignore'),

@@ -1,6 +1,7 @@
 import { existsSync } from 'node:fs';
-import { homedir, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { getHomeFolder } from '../files/home.ts';
 import { parseRemoteAddress, removeCredentials } from './address.ts';
 import { askGit, git, GitError, splitEntries, tryGit, type GitCall, type GitOptions, type Setting } from './git.ts';
 
@@ -41,7 +42,7 @@ async function resolveUrl(written: string, args: readonly string[], checkout: Gi
   const url = await git(['remote', 'get-url', ...args], checkout);
   if (url.includes('://') || parseRemoteAddress(url) !== undefined) return url;
   const root = await askGit(['rev-parse', '--show-toplevel'], checkout);
-  return path.resolve(root ?? checkout.cwd, url.replace(/^~(?=\/)/, checkout.env['HOME'] ?? homedir()));
+  return path.resolve(root ?? checkout.cwd, url.replace(/^~(?=\/)/, checkout.env['HOME'] ?? getHomeFolder()));
 }
 
 /**

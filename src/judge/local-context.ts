@@ -1,6 +1,6 @@
 import { existsSync, readdirSync, realpathSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
+import { getHomeFolder } from '../files/home.ts';
 import type { AskGit, Context, Repository } from './context.ts';
 import { findProjectFolder, findRepository, readSmallFile } from './project.ts';
 
@@ -20,7 +20,7 @@ export function createLocalContext(folder: string, isDirty?: boolean): Context {
   const project = findProjectFolder(folder);
   return {
     project: toPosixPath(project),
-    home: toPosixPath(homedir()),
+    home: toPosixPath(getHomeFolder()),
     folder: toPosixPath(folder),
     branch: findRepository(project)?.branch,
     isDirty: isDirty ?? true,

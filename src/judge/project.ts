@@ -1,6 +1,6 @@
 import { existsSync, lstatSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
+import { getHomeFolder } from '../files/home.ts';
 import { readRegularFile } from '../files/read-file.ts';
 import type { Repository } from './context.ts';
 
@@ -14,7 +14,7 @@ export function findProjectFolder(folder: string): string {
   const isProject = (each: string): boolean => hasRulesFile(each) || readRepository(each) !== undefined;
   // Some people keep their home folder in git, which does not make it the project of every folder.
   const found = listParents(folder).find(isProject);
-  return found === undefined || found === homedir() ? resolve(folder) : found;
+  return found === undefined || found === getHomeFolder() ? resolve(folder) : found;
 }
 
 /**

@@ -1,4 +1,4 @@
-import { isNoServerConfigured, readConfig, type Config } from '../config/config.ts';
+import type { Config } from '../config/config.ts';
 import { loadConfiguredKinds } from '../config/kinds.ts';
 import { findClosestName } from '../contract/closest-name.ts';
 import { createFault, type Fault } from '../contract/issues.ts';
@@ -9,19 +9,18 @@ import { validatePipelineWithoutInputs } from '../policy/run/admission.ts';
 import { describeFirstPipelineFaults, InvalidPipelineFile, parsePipeline, readPipelineFile } from './pipeline-file.ts';
 
 /** Reads and validates a pipeline file. Throws {@link InvalidPipelineFile}. */
-export async function readValidPipeline(file: string): Promise<Pipeline> {
+export async function readValidPipeline(file: string, config: Config): Promise<Pipeline> {
   const source = await readPipelineFile(file);
   const parsed = parsePipeline(source);
-  const faults = parsed.faults ?? (await validateWithConfig(parsed.pipeline));
+  const faults = parsed.faults ?? (await validateWithConfig(parsed.pipeline, config));
   if (parsed.faults === undefined && faults.length === 0) return parsed.pipeline;
   throw new InvalidPipelineFile(describeFirstPipelineFaults(file, source, faults), faults);
 }
 
-async function validateWithConfig(pipeline: Pipeline): Promise<readonly Fault[]> {
-  const config = readConfig(process.env);
+async function validateWithConfig(pipeline: Pipeline, config: Config): Promise<readonly Fault[]> {
   await loadConfiguredKinds(config);
   // The workers of a server may have other handlers than this machine.
-  const handler = validateHandler(pipeline, isNoServerConfigured(process.env) ? config : undefined);
+  const handler = validateHandler(pipeline, config.isLocal ? config : undefined);
   return handler.length > 0 ? handler : validatePipelineWithoutInputs(pipeline, config);
 }
 

@@ -21,13 +21,13 @@ export async function startEventRun(
   runId: string,
   rule: GithubEvent,
   event: EventPayload,
-  { store, mandate, page }: EventDeps,
+  { store, mandate, page, config }: EventDeps,
 ): Promise<string | undefined> {
   if ((await store.runs.get(runId)) !== undefined) {
     await store.githubRuns.retryRefused(runId);
     return undefined;
   }
-  const pipeline = await readEventPipeline(rule);
+  const pipeline = await readEventPipeline(rule, config);
   const inputs = renderEventInputs(rule.inputs, pipeline, event as unknown as JsonObject);
   const subject = readSubject(event);
   const outdated = await store.githubRuns.add({

@@ -17,12 +17,13 @@ interface Opened {
 
 /** Returns the configured handlers of signed requests from other services. Throws if an event could not start its run. */
 export async function createIncomingOptions(
-  { notifications: { slack }, events }: Pick<Config, 'events' | 'notifications'>,
+  config: Config,
   { client, mandate, store }: Opened,
 ): Promise<Pick<ServerOptions, 'slack' | 'github'>> {
-  const { githubSecret: secret, github: rules } = events;
-  if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule);
-  const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate };
+  const { slack } = config.notifications;
+  const { githubSecret: secret, github: rules } = config.events;
+  if (secret !== undefined) for (const rule of rules) await readEventPipeline(rule, config);
+  const github = secret === undefined && rules.length === 0 ? undefined : { secret, rules, mandate, config };
   if (slack?.signingSecret === undefined) return { github };
   const answerKey = createMailCodeDeriver(await store.addresses.ensureSigningSecret());
   return {

@@ -1,5 +1,6 @@
 import type { InteractionHandler } from '../activities/notification/slack/interaction.ts';
 import type { Mandate } from '../client.ts';
+import type { Config } from '../config/config.ts';
 import type { GithubEvent } from '../contract/github-events.ts';
 
 /** Handles button presses that Slack sends to the page. */
@@ -13,4 +14,6 @@ export interface GithubEvents {
   readonly secret: string | undefined;
   readonly rules: readonly GithubEvent[];
   readonly mandate: Pick<Mandate, 'start'>;
+  /** The pipelines of the rules are validated against it. */
+  readonly config: Config;
 }

@@ -1,6 +1,7 @@
 import { accessSync, constants } from 'node:fs';
 import { loadClientConfig, loadClientConnectConfig, type ClientConnectConfig } from '@temporalio/envconfig';
 import { BadConfiguration } from '../config/configuration-errors.ts';
+import { readSecret } from '../config/secret-files.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 
 /** The default of Temporal's SDK. */
@@ -12,7 +13,8 @@ export const DEFAULT_ADDRESS = 'localhost:7233';
  */
 export function readTemporalSettings(env: NodeJS.ProcessEnv): ClientConnectConfig {
   const { TEMPORAL_CONFIG_FILE: file = '', TEMPORAL_PROFILE: profile = '' } = env;
-  const options = { overrideEnvVars: omitUndefined(env) as Record<string, string> };
+  const variables = { ...env, TEMPORAL_API_KEY: readSecret(env, 'TEMPORAL_API_KEY') };
+  const options = { overrideEnvVars: omitUndefined(variables) as Record<string, string> };
   // The library treats a missing file as an empty one.
   if (file !== '')
     throwBadConfigurationOnError(

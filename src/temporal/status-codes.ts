@@ -8,6 +8,7 @@ export const GRPC = {
   FAILED_PRECONDITION: 9,
   UNIMPLEMENTED: 12,
   UNAVAILABLE: 14,
+  UNAUTHENTICATED: 16,
 } as const;
 
 /** Returns the gRPC status code of an error or its cause. Undefined for errors that did not come from a server. */

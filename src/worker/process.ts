@@ -17,10 +17,12 @@ import { prepareDataFolder } from '../config/data-folder.ts';
 import { createLog, type LogSettings } from '../config/log.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
 import { openStore, type Store } from '../store/open.ts';
+import { explainRefusal } from '../temporal/refusal.ts';
 import { findMissingSearchAttributes } from '../temporal/registration.ts';
 import { DEFAULT_ADDRESS, readTemporalSettings } from '../temporal/settings.ts';
 import { supportsStandaloneActivities, STANDALONE_ACTIVITIES_SETTING } from '../temporal/standalone-activities.ts';
 import { SEARCH_ATTRIBUTES } from '../contract/ids.ts';
+import { errorMessage } from '../contract/text.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES, type WorkerRole } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
@@ -51,6 +53,7 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
   requireChannelSettings(roles, config);
   const working = resolveRoles(roles, config);
   const { connectionOptions, namespace = 'default' } = readTemporalSettings(process.env);
+  const { address = DEFAULT_ADDRESS } = connectionOptions;
   warnAboutTraces(config, say);
   const extensions = await loadExtensions(config);
   const store = await openStoreForRoles(roles, config, say);
@@ -66,7 +69,6 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       let isWorking = false;
       const temporal = { connection, namespace };
       monitoring = await startMonitoring(config, { roles: working, store, temporal, isWorking: () => isWorking });
-      const { address = DEFAULT_ADDRESS } = connectionOptions;
       const common = { connection, namespace, config };
       const workers =
         store === undefined
@@ -86,6 +88,9 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       } finally {
         signals.removeSignalListeners();
       }
+    } catch (cause) {
+      const refusal = explainRefusal(cause, address);
+      throw refusal === undefined ? cause : new NotReady(refusal, { cause });
     } finally {
       await monitoring?.stop();
       await connection.close();
@@ -126,6 +131,11 @@ async function openStoreForRoles(
   if (roles.every((role) => role === 'mail')) return undefined;
   const where = getStoreLocation(config);
   if ('file' in where) await prepareDataFolder(config.dataFolder, say, config.agentUser !== undefined);
+  // The other roles of this process need no folder, so they still start.
+  else if (roles.includes('agents'))
+    await prepareDataFolder(config.dataFolder, () => undefined, config.agentUser !== undefined).catch(
+      (error: unknown) => say(`Tasks and pipelines will fail on this worker. ${errorMessage(error)}`),
+    );
   return openStore(where, config.notifications.approvals.notify, config.notifications.routes);
 }
 
@@ -178,11 +188,13 @@ function describeNamespaceTrust(trustsNamespace: boolean): string {
 }
 
 async function connectToTemporal(options: NativeConnectionOptions): Promise<NativeConnection> {
+  const { address = DEFAULT_ADDRESS } = options;
   try {
     return await NativeConnection.connect(options);
   } catch (cause) {
     throw new NotReady(
-      `The Temporal server at ${options.address ?? DEFAULT_ADDRESS} does not answer; check your TEMPORAL_* settings.`,
+      explainRefusal(cause, address) ??
+        `The Temporal server at ${address} does not answer; check your TEMPORAL_* settings.`,
       { cause },
     );
   }

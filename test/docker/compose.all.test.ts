@@ -192,7 +192,7 @@ describe('Dockerfile', () => {
     const images = lines.filter((line) => line.startsWith('FROM ')).map((line) => line.split(' ')[1]);
 
     expect(new Set(images)).toEqual(new Set([expect.stringMatching(/^node:\d+\.\d+\.\d+-bookworm-slim$/)]));
-    expect(lines.filter((line) => line.startsWith('USER '))).toEqual(['USER node']);
+    expect(lines.filter((line) => line.startsWith('USER '))).toEqual(['USER 1000:1000']);
   });
 
   it('copies only existing files that .dockerignore allows', async () => {

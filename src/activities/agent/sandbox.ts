@@ -1,7 +1,6 @@
 import { execFile } from 'node:child_process';
 import { mkdir, rm, writeFile } from 'node:fs/promises';
 import { createRequire } from 'node:module';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { promisify } from 'node:util';
@@ -11,6 +10,7 @@ import { CODE_FOLDER } from '../../code-folder.ts';
 import type { AgentSpec } from '../../contract/run/pipeline.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { listDeclaredHosts, LOCAL_NAMES, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import type { StartOptions } from './command/process.ts';
 import { findProgram } from '../../lib/find-program.ts';
@@ -95,7 +95,7 @@ export async function withSandbox<T>(
   const runtime = findRuntime();
   if (runtime === undefined) throw new Error(await findSandboxFault(launch.env));
   const { cache, closed, homeFiles = new Map() } = confinement;
-  const realHome = launch.env['HOME'] ?? homedir();
+  const realHome = launch.env['HOME'] ?? getHomeFolder();
   const registry = launch.env['npm_config_registry'] ?? readNpmRegistry(realHome);
   const named = [...confinement.hosts, ...listDeclaredHosts(agent), ...listHosts([registry])];
   const hosts = named.filter((host) => !spell(host).some((each) => closed.includes(each)));

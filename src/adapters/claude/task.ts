@@ -1,8 +1,8 @@
 import { mkdir } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { z } from 'zod';
 import { getClientFolder } from '../../files/client-places.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { quoteForShell } from '../../policy/plain-text.ts';
 import { BEDROCK, isSwitchedOn, VERTEX } from '../shared/clouds.ts';
 import { causeOfStatus, HOOK_SECONDS, type ClientEvent, type TaskAdapter } from '../shared/task.ts';
@@ -116,7 +116,7 @@ export const task: TaskAdapter = {
       env: {},
       write: [...state, path.join(getClientFolder('claude', env), '.credentials.json')],
       // On macOS, its login is in the keychain.
-      read: [path.join(env['HOME'] ?? homedir(), 'Library/Keychains')],
+      read: [path.join(env['HOME'] ?? getHomeFolder(), 'Library/Keychains')],
     };
   },
 

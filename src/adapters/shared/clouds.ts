@@ -1,10 +1,10 @@
 import { execFile } from 'node:child_process';
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { promisify } from 'node:util';
 import { z } from 'zod';
 import type { Env } from '../../files/client-places.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 
 /** A cloud that serves a client's models with credentials of its own. */
@@ -36,7 +36,7 @@ export const BEDROCK: Cloud = {
   variables: ['AWS_*', 'CLAUDE_CODE_SKIP_BEDROCK_AUTH'],
   async open(env) {
     const profile = env['AWS_PROFILE'] || 'default';
-    const inHome = (name: string): string => path.join(env['HOME'] ?? homedir(), '.aws', name);
+    const inHome = (name: string): string => path.join(env['HOME'] ?? getHomeFolder(), '.aws', name);
     const section = profile === 'default' ? profile : `profile ${profile}`;
     const settings = readSection(env['AWS_CONFIG_FILE'] ?? inHome('config'), section);
     const region = env['AWS_REGION'] || env['AWS_DEFAULT_REGION'] || settings['REGION'] || 'us-east-1';
@@ -68,7 +68,7 @@ export const VERTEX: Cloud = {
     'CLAUDE_CODE_SKIP_VERTEX_AUTH',
   ],
   async open(env) {
-    const folder = env['CLOUDSDK_CONFIG'] || path.join(env['HOME'] ?? homedir(), '.config/gcloud');
+    const folder = env['CLOUDSDK_CONFIG'] || path.join(env['HOME'] ?? getHomeFolder(), '.config/gcloud');
     const file = env['GOOGLE_APPLICATION_CREDENTIALS'] || path.join(folder, 'application_default_credentials.json');
     const needsFile = !isSwitchedOn(env['CLAUDE_CODE_SKIP_VERTEX_AUTH']) && !env['GOOGLE_API_KEY'];
     if (needsFile && !existsSync(file))

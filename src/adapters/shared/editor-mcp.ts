@@ -1,7 +1,7 @@
-import { homedir } from 'node:os';
 import { sep } from 'node:path';
 import { mapTexts } from '../../contract/mcp.ts';
 import { PROJECT_NAME, PROJECT_PATH } from '../../contract/mcp-settings.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { readCommon, withEnv, type McpAdapter } from './mcp.ts';
 
 /** Begins the variables in which an editor passes on what only it knows, such as `${input:token}`. */
@@ -22,7 +22,7 @@ export const editorMcp: McpAdapter = {
       workspaceRoot: PROJECT_PATH,
       cwd: PROJECT_PATH,
       workspaceFolderBasename: PROJECT_NAME,
-      userHome: homedir(),
+      userHome: getHomeFolder(),
       pathSeparator: sep,
       '/': sep,
     };

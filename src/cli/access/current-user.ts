@@ -14,10 +14,17 @@ export function currentUser(as: string | undefined): string {
       });
     return as.trim();
   }
+  const name = findLoginName();
+  if (name === undefined) throw usageError('Your login name is unknown. Set your name with --as.', { field: 'as' });
+  return name;
+}
+
+/** Returns undefined for a user without an entry in /etc/passwd, as in many containers. */
+export function findLoginName(): string | undefined {
   try {
     return os.userInfo().username;
-  } catch (cause) {
-    throw usageError('Your login name is unknown. Set your name with --as.', { field: 'as', cause });
+  } catch {
+    return undefined;
   }
 }
 

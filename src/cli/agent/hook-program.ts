@@ -1,5 +1,4 @@
 import { existsSync, readFileSync, statSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { dirname } from 'node:path';
 import { readRegularFile } from '../../files/read-file.ts';
 import { isBehindGateway } from '../../config/mcp/gateways.ts';
@@ -7,6 +6,7 @@ import { keepSessionProject } from '../../config/session-project.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import { CLIENT_IDS, CODING_CLIENTS } from '../../contract/coding-clients.ts';
 import { getUserHookFile } from '../../files/client-places.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { CHECK_ANSWER, isCheckCall } from '../../judge/hook/check.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
@@ -106,7 +106,7 @@ function isInsideRun(): boolean {
 /** Returns whether the message comes from another client, whose own hook receives it too. */
 function hasOwnHook({ client: sender }: HookCall | HookEvent): boolean {
   if (sender === hookClient || sender === 'claude') return false;
-  const file = getUserHookFile(sender, env, homedir());
+  const file = getUserHookFile(sender, env, getHomeFolder());
   return existsSync(file) && containsMandateHook(readRegularFile(file).toString());
 }
 

@@ -1,5 +1,4 @@
 import { rmSync, writeFileSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join, relative } from 'node:path';
 import { Option, type Command } from 'commander';
 import { createTwoFilesPatch, OMIT_HEADERS } from 'diff';
@@ -9,6 +8,7 @@ import { getCacheFolder } from '../../config/cache-folder.ts';
 import { isTemporalConfigured, readConfig } from '../../config/config.ts';
 import { CLIENT_IDS, joinClientNames, type AgentClient } from '../../contract/coding-clients.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import { displayNameOfCodingAgent } from '../../policy/approval/agent-call-request.ts';
@@ -78,7 +78,12 @@ async function updateHooks(options: InitOptions): Promise<void> {
   const config = readConfig(process.env);
   const { dataFolder } = config;
   const hookFolder = join(dataFolder, HOOK_FOLDER);
-  const folders = { project, home: homedir(), dataFolder, isShared: options.shared === true || hasTeamHook(project) };
+  const folders = {
+    project,
+    home: getHomeFolder(),
+    dataFolder,
+    isShared: options.shared === true || hasTeamHook(project),
+  };
   if (options.undo === true) {
     undoInstallation(folders);
     if (findRunningHookServer(hookFolder) !== undefined)
@@ -166,7 +171,13 @@ function printNextSteps(
   changed: readonly AgentClient[],
 ): void {
   const { project } = folders;
-  const report = judgePastCalls(project, homedir(), Date.now() - PAST_MS, { ...rules, isShadow: false }, process.env);
+  const report = judgePastCalls(
+    project,
+    getHomeFolder(),
+    Date.now() - PAST_MS,
+    { ...rules, isShadow: false },
+    process.env,
+  );
   if (report.calls > 0) print(`\nRecorded calls of the last 14 days:\n${pastReportText(report)}\n`);
   print('The rules apply from the next start of a coding agent. Check the hooks with: mandate doctor');
   print('Remove the hooks with: mandate init --undo');

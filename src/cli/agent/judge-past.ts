@@ -1,7 +1,7 @@
-import { homedir } from 'node:os';
 import { basename } from 'node:path';
 import { readConfig } from '../../config/config.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { toPosixPath } from '../../judge/local-context.ts';
 import { DEFAULT_RULES, describeRulesOff, type LoadedRules } from '../../judge/rule-set.ts';
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
@@ -45,7 +45,7 @@ export async function printPastJudgements(past: string, options: PastOptions): P
   });
   const sessions =
     agent === undefined
-      ? judgePastCalls(project, homedir(), Date.now() - days * MS_PER_DAY, loaded.rules, process.env)
+      ? judgePastCalls(project, getHomeFolder(), Date.now() - days * MS_PER_DAY, loaded.rules, process.env)
       : undefined;
   printAnswer(json, { ...sessions, recorded }, () => {
     const hasRecorded = recorded !== undefined && (recorded.calls + recorded.pruned > 0 || sessions === undefined);

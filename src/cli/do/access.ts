@@ -1,12 +1,11 @@
 import { realpathSync } from 'node:fs';
-import { homedir } from 'node:os';
 import path from 'node:path';
 import { findRoot, readCopies } from '../../activities/agent/coding/copies.ts';
 import { findPortFault, listDatabaseHosts } from '../../activities/agent/sandbox-ports.ts';
 import { saveShell } from '../../activities/agent/shell.ts';
 import { isNoServerConfigured, type Config } from '../../config/config.ts';
 import { isOwnSetting } from '../../contract/agent/agent.ts';
-import { expandHome } from '../../files/home.ts';
+import { expandHome, getHomeFolder } from '../../files/home.ts';
 import { quoteInvalidValue } from '../../policy/plain-text.ts';
 import { ALL_PORTS_RISK, opensAllPorts, parseHost } from '../../policy/sandbox-access.ts';
 import { usageError } from '../errors.ts';
@@ -46,7 +45,7 @@ export async function resolveCopies(given: readonly string[], folder: string, co
   const root = await findRoot(folder, options);
   const names = given.map((text) => {
     const file = path.resolve(realpathSync(folder), expandHome(text));
-    const [inRoot = '', inHome = ''] = [root, homedir()].map((each) => path.relative(each, file));
+    const [inRoot = '', inHome = ''] = [root, getHomeFolder()].map((each) => path.relative(each, file));
     return inRoot.startsWith('../') && !inHome.startsWith('../') ? `~/${inHome}` : inRoot;
   });
   const copies = await readCopies(names, { folder, dataFolder: config.dataFolder }, options);

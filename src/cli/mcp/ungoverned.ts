@@ -1,6 +1,6 @@
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { getClientFolder } from '../../files/client-places.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { readOptionalText } from '../../files/read-file.ts';
 import { CLIENT_FORMATS, isUngoverned } from './clients.ts';
 import { print } from './report.ts';
@@ -35,7 +35,7 @@ function listNames(place: ServersPlace): string[] {
 }
 
 function listUserPlaces(project: string, env: NodeJS.ProcessEnv): ServersPlace[] {
-  const home = env['HOME'] ?? homedir();
+  const home = env['HOME'] ?? getHomeFolder();
   const claude = join(env['CLAUDE_CONFIG_DIR'] || home, '.claude.json');
   const applications =
     process.platform === 'darwin'

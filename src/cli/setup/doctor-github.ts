@@ -13,7 +13,7 @@ export function usesGithubEvents({ events }: Config): boolean {
 /** Checks the way from an event to a commit status, and names the statuses that a branch can require. */
 export async function checkGithubEvents(config: Config): Promise<CheckOutcome> {
   const names = new Set<string>();
-  for (const rule of config.events.github) names.add(`mandate/${(await readEventPipeline(rule)).name}`);
+  for (const rule of config.events.github) names.add(`mandate/${(await readEventPipeline(rule, config)).name}`);
   if (config.events.githubSecret === undefined)
     return failureWithFix('events are refused', "set MANDATE_GITHUB_EVENTS_SECRET to the web hook's secret");
   const { url, token } = config.commitStatus;

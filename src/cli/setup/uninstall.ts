@@ -1,5 +1,4 @@
 import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { getCacheFolder } from '../../config/cache-folder.ts';
@@ -7,6 +6,7 @@ import { readConfig } from '../../config/config.ts';
 import { followWrappedFiles } from '../../config/mcp/moved.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { saveSharing } from '../../dev/sharing.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { findProjectFolder } from '../../judge/local-context.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
@@ -38,7 +38,7 @@ async function uninstall({ yes = false }: { yes?: boolean }): Promise<void> {
   // The record is gone if the data folder was deleted, and lacks a project that was renamed.
   const projects = [...new Set([...recorded, findProjectFolder(process.cwd())])].map((project): SetupFolders => ({
     project,
-    home: homedir(),
+    home: getHomeFolder(),
     dataFolder,
     isShared: hasTeamHook(project),
   }));

@@ -7,7 +7,9 @@ import {
   PostgresQueryCompiler,
   sql,
   type DatabaseConnection,
+  type DatabaseMetadataOptions,
   type PostgresPool,
+  type TableMetadata,
   type Transaction,
 } from 'kysely';
 import { type CustomTypesConfig, Pool, TypeOverrides, types } from 'pg';
@@ -15,6 +17,7 @@ import { addQueryTimeout } from './bounded-pool.ts';
 import { COLUMN_NAMES } from './column-names.ts';
 import type { Connection } from './database.ts';
 import { sendAndWait, transactInPipeline } from './pipeline.ts';
+import { describeDatabase, replaceVerifyFullAliases } from './postgresql-url.ts';
 import { PreparedStatements } from './prepared-statements.ts';
 import type { Tables } from './tables.ts';
 import { getErrorCode, retryDatabaseWork, StoreUnavailable } from './unavailable.ts';
@@ -72,7 +75,11 @@ export async function openPostgresql(
   // once.
   const slow = createKysely(pool, BEGIN_SLOW);
   try {
-    await retryDatabaseWork(where, () => sql`select 1`.execute(kysely));
+    if ((await retryDatabaseWork(where, () => listSearchedSchemas(kysely))).length === 0) {
+      throw new StoreUnavailable(
+        `${where} has no schema that this user may use. Create the schema of its search_path, or run: GRANT USAGE, CREATE ON SCHEMA name TO user`,
+      );
+    }
   } catch (error) {
     await kysely.destroy();
     throw error instanceof StoreUnavailable
@@ -104,11 +111,32 @@ function createKysely(pool: PostgresPool, begin: string): Kysely<Tables> {
     dialect: {
       createAdapter: () => new PostgresAdapter(),
       createDriver: () => new PoolDriver(pool, begin),
-      createIntrospector: (db) => new PostgresIntrospector(db),
+      createIntrospector: (db) => new SearchPathIntrospector(db),
       createQueryCompiler: () => new Compiler(),
     },
     plugins: [COLUMN_NAMES],
   });
+}
+
+/** Returns the schemas of the search path that exist, and that the user may use. */
+async function listSearchedSchemas(db: Kysely<Tables>): Promise<string[]> {
+  const { rows } = await sql<{ name: string }>`select unnest(current_schemas(false))::text as name`.execute(db);
+  return rows.map(({ name }) => name);
+}
+
+/** Lists only the tables that queries find by their name. Another schema may hold another installation. */
+class SearchPathIntrospector extends PostgresIntrospector {
+  readonly #db: Kysely<Tables>;
+
+  constructor(db: Kysely<Tables>) {
+    super(db);
+    this.#db = db;
+  }
+
+  override async getTables(options?: DatabaseMetadataOptions): Promise<TableMetadata[]> {
+    const schemas = await listSearchedSchemas(this.#db);
+    return (await super.getTables(options)).filter(({ schema = '' }) => schemas.includes(schema));
+  }
 }
 
 class Compiler extends PostgresQueryCompiler {
@@ -135,28 +163,6 @@ function parseBigintsAsNumbers(): CustomTypesConfig {
   const overrides = new TypeOverrides();
   overrides.setTypeParser(types.builtins.INT8, Number);
   return overrides;
-}
-
-/** Returns the host and the database of a URL, without user, password and parameters. */
-function describeDatabase(url: string): string {
-  const parsed = URL.canParse(url) ? new URL(url) : undefined;
-  if (parsed === undefined || !['postgres:', 'postgresql:'].includes(parsed.protocol)) {
-    // The message does not contain the URL, which may include a password.
-    throw new StoreUnavailable(
-      'DATABASE_URL is not a PostgreSQL URL. Set DATABASE_URL to: postgresql://user:password@host:5432/database',
-    );
-  }
-  return `PostgreSQL at ${parsed.host === '' ? 'the local socket' : parsed.host}${parsed.pathname}`;
-}
-
-/**
- * The pg package verifies the certificate in all of these modes, but warns that a later version will not. An explicit
- * mode keeps the meaning of the URL.
- */
-function replaceVerifyFullAliases(url: string): string {
-  return url.includes('uselibpqcompat=')
-    ? url
-    : url.replace(/([?&]sslmode=)(?:prefer|require|verify-ca)\b/, '$1verify-full');
 }
 
 function explainConnectionError(where: string, error: unknown): string {

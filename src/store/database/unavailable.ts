@@ -16,7 +16,7 @@ const LONGEST_PAUSE_MS = 100;
 /**
  * Retries database work for some seconds while the error is temporary. The work must be idempotent, because an earlier
  * attempt may have succeeded without an answer.
- * @throws StoreUnavailable after that time; other errors unchanged.
+ * @throws StoreUnavailable after that time, or if the user lacks a privilege; other errors unchanged.
  */
 export async function retryDatabaseWork<T>(where: string, work: () => Promise<T>): Promise<T> {
   const start = performance.now();
@@ -25,6 +25,7 @@ export async function retryDatabaseWork<T>(where: string, work: () => Promise<T>
     try {
       return await work();
     } catch (error) {
+      if (getErrorCode(error) === NO_PRIVILEGE) throw createPrivilegeError(where, error);
       if (!isTransientDatabaseError(error)) throw error;
       const patienceMs = getErrorCode(error) === LOCK_TIMEOUT ? LOCK_PATIENCE_MS : PATIENCE_MS;
       // Detecting a lost connection or a pause of this process can take longer. The work is then tried once more.
@@ -66,19 +67,36 @@ export function isStaleStatement(error: unknown): boolean {
   );
 }
 
+function createPrivilegeError(where: string, error: unknown): StoreUnavailable {
+  const message = getErrorMessage(error);
+  const [, schema] = /for schema (\S+)$/.exec(message) ?? [];
+  const advice =
+    schema === undefined
+      ? "Grant the privilege, or name the owner of Mandate's database and tables in DATABASE_URL."
+      : `As the owner of the database, run: GRANT USAGE, CREATE ON SCHEMA ${schema} TO user`;
+  return new StoreUnavailable(`${where} refuses this user: ${message}. ${advice}`, { cause: error });
+}
+
 function createUnavailableError(where: string, error: unknown, patienceMs: number): StoreUnavailable {
   const seconds = patienceMs / 1_000;
-  const message = explainTransientDatabaseError(where, getErrorCode(error), `tried for ${seconds} seconds`);
+  const message = explainTransientDatabaseError(where, error, `tried for ${seconds} seconds`);
   return new StoreUnavailable(message, { cause: error });
 }
 
-function explainTransientDatabaseError(where: string, code: string, retryDuration: string): string {
+function explainTransientDatabaseError(where: string, error: unknown, retryDuration: string): string {
+  const code = getErrorCode(error);
   if (isSqliteLockErrorCode(code))
     return `${where} is locked by another process (${retryDuration}). Find that process with lsof, end it, and try again.`;
   if (DISK_FULL_CODES.has(code)) return `${where} has no disk space left (${retryDuration}). Free some space.`;
   switch (code) {
     case 'ENOTFOUND':
       return `${where} has an unknown host name (${retryDuration}). Correct the host in DATABASE_URL, or check your DNS.`;
+    case '53300':
+      return `${where} refuses more connections (${retryDuration}). Raise its limit, or put a pooler such as PgBouncer in front.`;
+    // Poolers use these codes for a wrong password, database or parameter.
+    case '08P01':
+    case '08004':
+      return `${where} refuses the connection (${retryDuration}): ${getErrorMessage(error)}. Check DATABASE_URL and the pooler.`;
     case '25006':
       return `${where} is read-only (${retryDuration}). Check that DATABASE_URL points to the primary server.`;
     case LOCK_TIMEOUT:
@@ -138,5 +156,6 @@ const PASSING_MESSAGES =
   /^(Connection terminated|Client has encountered a connection error|timeout exceeded when trying to connect)/;
 const LOST_CONNECTION = /^(Connection terminated|Client has encountered a connection error)/;
 const LOCK_TIMEOUT = '55P03';
+const NO_PRIVILEGE = '42501';
 // What a process learns after it was paused within a transaction.
 const PAUSE_CODES: ReadonlySet<string> = new Set(['25P03', LOCK_TIMEOUT]);

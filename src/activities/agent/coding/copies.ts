@@ -1,6 +1,6 @@
 import { lstat, mkdir, readFile, realpath, rm, stat, writeFile } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import path from 'node:path';
+import { getHomeFolder } from '../../../files/home.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { askGit, git, type GitOptions } from '../../../git/git.ts';
 
@@ -26,7 +26,7 @@ export async function readCopies(
     const refuse = (why: string): string => `${given} cannot be copied: ${why}.`;
     if (path.isAbsolute(name) || /^(?:\.\.|\.git)(?:\/|$)/i.test(name))
       return refuse('name a file in the repository, or in your home folder');
-    const file = path.join(isInHome ? (options.env['HOME'] ?? homedir()) : call.cwd, name);
+    const file = path.join(isInHome ? (options.env['HOME'] ?? getHomeFolder()) : call.cwd, name);
     try {
       const found = await stat(file);
       if (!found.isFile()) return refuse('it is not a file. Name each file in it');

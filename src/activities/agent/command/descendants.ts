@@ -37,10 +37,10 @@ const LIST_MARKED =
 const WATCHDOG = `read -r _ && exit; kill -KILL "-$1"; for _ in 1 2 3; do kill -KILL $(${LIST_MARKED}); done`;
 
 /** Starts a process that kills a program if this process dies. Returns the function that dismisses it. */
-export function startWatchdog(groupId: number, mark: string): () => void {
+export function startWatchdog(groupId: number, mark: string, searchPath = ''): () => void {
   const watchdog = spawn('/bin/sh', ['-c', WATCHDOG, 'sh', String(groupId), mark], {
     cwd: '/',
-    env: { PATH: `/usr/bin:/bin:${process.env['PATH'] ?? ''}` },
+    env: { PATH: `/usr/bin:/bin:${searchPath}` },
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
   });

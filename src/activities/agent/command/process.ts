@@ -70,7 +70,7 @@ export async function startProgram(options: StartOptions): Promise<Program | Sta
   }
   const groupId = child.pid as number;
 
-  const dismissWatchdog = mark === undefined ? undefined : startWatchdog(groupId, mark);
+  const dismissWatchdog = mark === undefined ? undefined : startWatchdog(groupId, mark, options.env.PATH);
   const listOthers = (): number[] => (mark === undefined ? [] : listDescendants(mark));
 
   let ended: Promise<void> | undefined;

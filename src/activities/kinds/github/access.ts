@@ -9,8 +9,7 @@ export const NO_TOKEN =
 
 /** Returns GitHub's API for pull requests. Without a token of Mandate's own, they are opened as the user. */
 export function openGitHub(settings: GitHubSettings | undefined): ProviderApi | undefined {
-  const token = settings?.token ?? (process.env['GH_TOKEN'] || process.env['GITHUB_TOKEN'])?.trim();
-  const { data } = AccessToken.safeParse(token);
+  const { data } = AccessToken.safeParse(settings?.token ?? settings?.userToken);
   return settings && data !== undefined ? createProviderApi({ url: settings.url, token: data }) : undefined;
 }
 

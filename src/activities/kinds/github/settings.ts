@@ -6,6 +6,8 @@ export interface GitHubSettings {
   /** `https://api.github.com`, or `https://HOST/api/v3` of a GitHub Enterprise Server. */
   readonly url: string;
   readonly token?: string | undefined;
+  /** GH_TOKEN or GITHUB_TOKEN, with which pull requests are opened if there is no `token`. */
+  readonly userToken?: string | undefined;
   /** The repositories where the executor may comment: `owner/name`, or `owner/*` for all of an owner. */
   readonly repos: readonly string[];
 }
