@@ -6,7 +6,7 @@ import { RULES_FILE } from './project.ts';
 import { listFileGlobs, namesFile, namesFileOrFolder, type RuleLine } from './rule-line.ts';
 import { resolvePath } from './shell/scope.ts';
 
-/** A file that a call changes, in the forms in which a restricting `write` line may name it. */
+/** A file that a call changes or reads, in the forms in which a restriction may name it. */
 export interface ChangedFile {
   /** Its absolute paths, with and without symbolic links. */
   readonly paths: readonly string[];
@@ -39,7 +39,7 @@ function findRulesFolder(folder: string, context: Context): string | undefined {
 
 /** Returns whether a line of `deny` or `ask` holds a change. */
 export function restrictsChange(line: RuleLine, { paths, localPaths, isTree }: ChangedFile): boolean {
-  if (line.kind !== 'write' || line.verdict === 'allow') return false;
+  if ((line.kind !== 'write' && line.kind !== 'read') || line.verdict === 'allow') return false;
   return (
     paths.some((path) => namesFile(line, path)) ||
     localPaths.some(

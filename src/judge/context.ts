@@ -29,6 +29,8 @@ export interface Context {
   readonly readFile?: (path: string) => string | undefined;
   /** Returns the names of the folders in a folder. */
   readonly listFolders?: (path: string) => readonly string[];
+  /** Returns the names in a folder. Those of folders end in a slash. */
+  readonly listEntries?: (path: string) => readonly string[];
   /** Returns a path without symbolic links in the part of it that exists. */
   readonly resolveLinks?: (path: string) => string;
   /** Returns whether a file exists. Without this function, every file counts as existing. */

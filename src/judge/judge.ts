@@ -1,4 +1,4 @@
-import { findRisksInCode, translateToShell } from './code/effects.ts';
+import { findRisksInCode, listFilesReadByCode, translateToShell } from './code/effects.ts';
 import { parseSource } from './code/source.ts';
 import type { Context } from './context.ts';
 import { listFilesChangedByCommand, type FileChange } from './detect/changes.ts';
@@ -13,6 +13,7 @@ import { findBroadKill, findMachineDamage } from './detect/machine.ts';
 import { findMandateCommand } from './detect/mandate.ts';
 import { findRiskyFileChanges, judgeShellWrite } from './detect/paths.ts';
 import { findProductionChange } from './detect/production.ts';
+import { listFilesReadByCommand, type FileRead } from './detect/reads.ts';
 import { findUnseenText, findUnseenProgram } from './detect/script.ts';
 import { findRiskyDatabaseCommands } from './detect/sql.ts';
 import { ruleMatch, type RuleMatch } from './rules.ts';
@@ -46,6 +47,8 @@ export interface JudgedCommand {
   readonly isWrite?: boolean;
   /** The files that it changes, with absolute paths. */
   readonly changes?: readonly FileChange[];
+  /** The files whose content it shows or copies, with absolute paths. */
+  readonly reads?: readonly FileRead[];
   /** The commands that have started this one, such as `npm test`. */
   readonly callers?: readonly (readonly string[])[];
 }
@@ -53,25 +56,28 @@ export interface JudgedCommand {
 /** Judges each program that a shell command would run. */
 export function judgeCommand(command: string, context: Context): readonly JudgedCommand[] {
   const judged: JudgedCommand[] = [];
+  const redirected: FileRead[] = [];
   const record = (
     words: readonly string[],
     findings: readonly RuleMatch[],
-    files?: Pick<JudgedCommand, 'isWrite' | 'changes'>,
+    files?: Pick<JudgedCommand, 'isWrite' | 'changes' | 'reads'>,
   ): void => {
-    judged.push({ words, findings, ...files, callers: simulator.callers });
+    const reads = [...redirected.splice(0), ...(files?.reads ?? [])];
+    judged.push({ words, findings, ...files, reads, callers: simulator.callers });
   };
   const visitor: Visitor = {
     onProgram: (invocation) =>
       record(
         invocation.words,
         DETECTORS.flatMap((detect) => detect(invocation, context)),
-        { changes: listChanges(invocation, context) },
+        { changes: listChanges(invocation, context), reads: listReads(invocation) },
       ),
     onFileWrite: (write) =>
       record(['>', write.path], judgeShellWrite(write, context), {
         isWrite: true,
         changes: [{ path: write.scope.resolvePath(write.path), how: write.appends ? 'append' : 'overwrite' }],
       }),
+    onFileRead: (path) => void redirected.push({ path }),
     onUnreadablePart: (why) => record([], [ruleMatch('unreadable', why)]),
     // The shell does not run a script with a syntax error.
     onSyntaxError: () => undefined,
@@ -82,7 +88,8 @@ export function judgeCommand(command: string, context: Context): readonly Judged
         return;
       }
       const source = parseSource(text, language);
-      record([language], findRisksInCode(source, language, scope));
+      const reads = listFilesReadByCode(source, scope).map((path) => ({ path: scope.resolvePath(path) }));
+      record([language], findRisksInCode(source, language, scope), { reads });
       for (const each of translateToShell(source, language, scope)) simulator.simulateScript(each, scope.fork());
     },
     onForkBomb: () =>
@@ -90,7 +97,10 @@ export function judgeCommand(command: string, context: Context): readonly Judged
   };
   const simulator = new ScriptSimulator(visitor, new Files(context));
   simulator.simulateScript(command, new Scope(context.folder ?? context.project, context.home));
-  return judged;
+  if (redirected.length === 0) return judged;
+  // zsh prints the file of a bare `< .env`.
+  const last = judged.pop() ?? { words: [], findings: [] };
+  return [...judged, { ...last, reads: [...(last.reads ?? []), ...redirected] }];
 }
 
 function listChanges({ words, scope }: Invocation, { exists }: Context): readonly FileChange[] {
@@ -98,6 +108,15 @@ function listChanges({ words, scope }: Invocation, { exists }: Context): readonl
   return listFilesChangedByCommand(words, isFolder)
     .filter(({ path }) => path !== '')
     .map(({ path, how }) => ({ path: scope.resolvePath(path), how }));
+}
+
+function listReads({ words, input, scope }: Invocation): readonly FileRead[] {
+  return (
+    listFilesReadByCommand(words, scope.isInFile)
+      // At the end of a pipe, `rg TODO` searches its input and not the folder.
+      .filter(({ path }) => path !== '' && (path !== '.' || input === '' || words.includes('.')))
+      .map((read) => ({ ...read, path: scope.resolvePath(read.path) }))
+  );
 }
 
 export function judgePowerShell(command: string, context: Context): readonly JudgedCommand[] {

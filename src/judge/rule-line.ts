@@ -73,7 +73,7 @@ export function namesTool({ kind, text, verdict, isBare }: RuleLine, tool: strin
   return (kind === 'tool' || isBare === true) && matchesTool(text, tool, { allows: verdict === 'allow' });
 }
 
-/** Returns the globs of a `write` line. Folders in front of a glob are ignored anyway, and `build/` is all in it. */
+/** Returns the globs of a `write` or `read` line. Folders in front of a glob are ignored anyway, and `build/` is all in it. */
 export function listFileGlobs({ text, verdict }: RuleLine): string[] {
   const start = verdict === 'allow' ? /^\.\// : /^(?:\.|~|\*\*)\//;
   return splitNames(text).map((glob) => glob.replace(start, '').replace(/\/$/, '/*'));
@@ -81,7 +81,7 @@ export function listFileGlobs({ text, verdict }: RuleLine): string[] {
 
 /** Returns whether a line names a file. Restrictions ignore case, as the file systems of macOS and Windows do. */
 export function namesFile(line: RuleLine, path: string): boolean {
-  if (line.kind !== 'write') return false;
+  if (line.kind !== 'write' && line.kind !== 'read') return false;
   // The name of a file may itself contain a comma.
   const globs = [...listFileGlobs(line), ...line.text.split('|')];
   if (line.verdict === 'allow') return matchesName(globs, path, true);

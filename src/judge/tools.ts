@@ -4,6 +4,7 @@ import { judgeFileChange } from './detect/paths.ts';
 import { listPatchedFiles, type FileChange } from './detect/changes.ts';
 import { judgeCommand, judgePowerShell, type JudgedCommand } from './judge.ts';
 import { judgeMcpCall } from './mcp.ts';
+import { listFilesReadByTool } from './reading-tools.ts';
 import { ruleMatch } from './rules.ts';
 import { TEAM_KEY_FILE } from './secrets.ts';
 import { resolvePath, Scope } from './shell/scope.ts';
@@ -67,9 +68,17 @@ function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonl
     const isPowerShell = /^powershell$/i.test(tool) || isPowerShellScript(command);
     return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
   }
-  if (!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) return [{ words: [tool], findings: [] }];
-  if (![WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool)))
-    return judgeMcpCall(tool, input, context);
+  // A search names its own folder, so that one must not count twice.
+  const start = given === findText(input, ['dir_path']) ? resolvePath(session.folder ?? session.project, '') : context.folder;
+  const reads = listFilesReadByTool(tool, input).map((read) => ({
+    ...read,
+    path: resolvePath(start, read.path.replace(/^~(?=$|[/\\])/, () => context.home)),
+  }));
+  const isChanging = [WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool));
+  if ((!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) || (isChanging && reads.length > 0))
+    return [{ words: [tool], findings: [], reads }];
+  if (!isChanging)
+    return judgeMcpCall(tool, input, context).map((each) => (each.words[0] === tool ? { ...each, reads } : each));
   const scope = new Scope(context.folder, context.home);
   return listChangedFiles(tool, input).map(({ path: written, how }) => {
     const path = written.replace(/^~(?=[/\\])/, () => context.home);

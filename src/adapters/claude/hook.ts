@@ -7,7 +7,6 @@ import {
   yieldToHookIn,
 } from '../shared/hook-command.ts';
 import {
-  allBut,
   CALL,
   createJsonFile,
   createOwnFile,
@@ -18,7 +17,7 @@ import {
 
 const HOOKS: JsonHooks = {
   hooks: [
-    { event: 'PreToolUse', matcher: allBut('Read|Glob|Grep|TodoWrite|ToolSearch|AskUserQuestion'), entry: CALL },
+    { event: 'PreToolUse', matcher: '.*', entry: CALL },
     { event: 'Stop', entry: { timeout: 180 } },
     { event: 'SessionEnd', entry: { timeout: 10 } },
   ],

@@ -2,7 +2,6 @@ import { join } from 'node:path';
 import { containsMandateHook } from '../../judge/hook/folder.ts';
 import { createProjectHookCommand, yieldToHookIn, type HookKind } from '../shared/hook-command.ts';
 import {
-  allBut,
   createJsonFile,
   createUserFile,
   hasSharedHook,
@@ -14,11 +13,7 @@ import {
 
 const HOOKS: JsonHooks = {
   hooks: [
-    {
-      event: 'BeforeTool',
-      matcher: allBut('read_file|read_many_files|list_directory|glob|grep_search|write_todos|ask_user'),
-      entry: { timeout: 3_600_000, name: STATUS },
-    },
+    { event: 'BeforeTool', matcher: '.*', entry: { timeout: 3_600_000, name: STATUS } },
     { event: 'AfterAgent', entry: { timeout: 180_000 } },
     { event: 'SessionEnd', entry: { timeout: 10_000 } },
   ],

@@ -38,9 +38,6 @@ export interface SetupFolders {
 export const STATUS = 'Mandate: a call that stays here waits for your approval. See: mandate status';
 export const CALL = { timeout: 900, onFailure: 'block', statusMessage: STATUS };
 
-/** Matches all other tools, so that new tools are judged or reported. */
-export const allBut = (readers: string): string => `^(?!(?:${readers})$).*`;
-
 /** The hooks in the JSON settings of a client. */
 export interface JsonHooks {
   /** The first judges calls. At the end of a turn, the hook waits up to 2 minutes for a decision. */

@@ -19,6 +19,8 @@ const CONNECTS = /connect|create_engine|createConnection|Database(?:Sync)?(?:\.n
 const SENDS =
   /(?:requests|httpx|axios|session|client)\.(?:post|put|patch|get|request)|urlopen|Request|fetch|axios|https?\.request|send|sendall|Net::HTTP\.\w+|(?:req|request)\.(?:write|end)|curl_setopt/;
 const READS = /open|read\w*|Path|createReadStream|file|file_get_contents/;
+const OPENS =
+  /f?open|read(?:Text)?File(?:Sync)?|createReadStream|file_get_contents|(?:File|IO)\.read(?:lines)?|dotenv_values/;
 const WHOLE_ENVIRONMENT = /(?:dumps|dict|str|stringify)\s*\(\s*(?:dict\()?(?:os\.environ|process\.env)\s*\)/;
 const MAX_CALLS = 200;
 
@@ -59,6 +61,16 @@ export function translateToShell(source: Source, language: string, scope: Scope)
     ...backticks.map(({ text }) => text),
     ...tagged,
   ];
+}
+
+/** Returns the paths that code opens for reading. */
+export function listFilesReadByCode(source: Source, scope: Scope): readonly string[] {
+  const values = (expression = '', at = 0): readonly string[] => evaluate(expression, source, at, scope);
+  return [...listCalls(source, OPENS), ...listMethodCalls(source, /read_text|read_bytes/)]
+    .slice(0, MAX_CALLS)
+    .filter(({ name, args, at }) => !name.endsWith('open') || !/^[wax>]/.test(values(args[1], at)[0] ?? ''))
+    .flatMap(({ args, at }) => values(args[0], at))
+    .filter((value) => value !== UNKNOWN);
 }
 
 /** Returns calls such as `path.unlink()`, with the object as their first argument. */

@@ -46,7 +46,7 @@ function explainRequest(call: ClientToolCall): string | undefined {
     return 'If you need exactly this command, repeat it with " # ask: REASON" at the end, and a person decides.';
   return isMcpTool(call.tool)
     ? undefined
-    : 'If you need exactly this change, make it with a shell command that ends in " # ask: REASON".';
+    : 'If you need exactly this, do it with a shell command that ends in " # ask: REASON".';
 }
 
 function findCommand({ input }: ClientToolCall): string | undefined {

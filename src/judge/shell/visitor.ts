@@ -23,6 +23,8 @@ export interface ShellWrite {
 export interface Visitor {
   onProgram(invocation: Invocation): void;
   onFileWrite(write: ShellWrite): void;
+  /** Receives the absolute path after `<`, before the commands that get its content. */
+  onFileRead?(path: string): void;
   /** Receives code of another language, such as that of `python -c`. */
   onCode(language: string, text: string, scope: Scope): void;
   onForkBomb?(): void;

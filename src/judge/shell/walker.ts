@@ -341,6 +341,7 @@ export class ScriptSimulator {
       } else if (redirect.type === 'HereString') given = expandToText(redirect.target, scope, this.#substitution);
       else if (redirect.operator === '<') {
         const path = scope.resolvePath(expandToText(redirect.target, scope, this.#substitution));
+        this.#visitor.onFileRead?.(path);
         given = predictOutput(['cat', path], '', scope, this.#files);
       }
     }

@@ -178,6 +178,7 @@ it('widens the hook of an earlier version, and leaves the other hooks of its gro
   expect(['Bash', 'NewTool', 'Read'].filter((tool) => new RegExp(own?.matcher ?? '').test(tool))).toEqual([
     'Bash',
     'NewTool',
+    'Read',
   ]);
   await home.mandate(['init', '--undo']);
   expect(JSON.parse(home.read(PERSONAL) ?? '')).toEqual({ hooks: { PreToolUse: [others] } });

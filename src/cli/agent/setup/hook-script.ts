@@ -11,6 +11,8 @@ import {
   type AgentClient,
   type CodingClient,
 } from '../../../contract/coding-clients.ts';
+import { QUIET_RULES_FOLDER, QUIET_TOOLS } from '../../../judge/hook/quiet-tools.ts';
+import { RULES_FILE } from '../../../judge/project.ts';
 import { TEAM_KEY_FILE } from '../../../judge/secrets.ts';
 import { quoteForShell } from '../../../policy/plain-text.ts';
 import { RULES_CACHE } from '../cached-rules.ts';
@@ -36,7 +38,8 @@ export function installHookFiles(dataFolder: string, hooksMayStartServer: boolea
   writeFileSync(script, createHookScript(process.execPath));
   chmodSync(script, 0o700);
   // Without the start file, the following test call only fills the code cache.
-  for (const name of [START_FILE, STOPPED_FILE, RULES_CACHE, TOLD_FILE]) rmSync(join(folder, name), { force: true });
+  for (const name of [START_FILE, STOPPED_FILE, RULES_CACHE, TOLD_FILE, QUIET_RULES_FOLDER])
+    rmSync(join(folder, name), { force: true, recursive: true });
   const call = { cwd: dataFolder, tool_name: 'Bash', tool_input: { command: 'cd . && true | cat' } };
   spawnSync(process.execPath, [join(folder, 'hook.cjs'), 'claude'], { input: JSON.stringify(call) });
   const start: StartFile = { program: MANDATE };
@@ -71,6 +74,31 @@ fi
 session=
 case $1 in
 ${listBranches(({ sessionVariable }) => sessionVariable && `session=$${sessionVariable}`)}
+esac
+# Succeeds if a folder has no rules file, or one that is known to restrict no reading tool.
+is_quiet() {
+  case $1 in *\\\\* | [!/]*) return 1 ;; esac
+  at=$1
+  while :; do
+    if [ -e "$at/${RULES_FILE}" ] || [ -L "$at/${RULES_FILE}" ]; then
+      [ -f "$at/${RULES_FILE}" ] && cmp -s "$at/${RULES_FILE}" "$folder/${QUIET_RULES_FOLDER}$at.yaml"
+      return
+    fi
+    # A worktree has the rules of its main checkout.
+    [ ! -f "$at/.git" ] || return 1
+    [ -n "$at" ] || return 0
+    at=\${at%/*}
+  done
+}
+case $message in
+  *'"tool_name"'*'"tool_name"'* | *'"cwd"'*'"cwd"'* | *'"workspace_roots"'* | *${TEAM_KEY_FILE}*) ;;
+  ${QUIET_TOOLS.map((tool) => `*'"cwd":"/'*'"tool_name":"${tool}"'*`).join(' | ')})
+    cwd=\${message#*'"cwd":"'}
+    cwd=\${cwd%%'"'*}
+    if is_quiet "$cwd" && { [ "\${session:-$cwd}" = "$cwd" ] || is_quiet "$session"; }; then
+      printf %s "$allow"
+      exit 0
+    fi ;;
 esac
 foreign=
 if [ "$1" = claude ]; then

@@ -1,0 +1,22 @@
+import { matchesLine } from '../line-match.ts';
+import type { RuleSet } from '../rule-set.ts';
+
+/**
+ * The tools of Claude Code and Gemini CLI that change nothing. Agents call them all the time, so the hook's script lets
+ * them pass by itself while no line can restrict them.
+ */
+export const QUIET_TOOLS: readonly string[] = [
+  ['Read', 'Glob', 'Grep', 'TodoWrite', 'ToolSearch', 'AskUserQuestion'],
+  ['read_file', 'read_many_files', 'list_directory', 'glob', 'grep_search', 'write_todos', 'ask_user'],
+].flat();
+
+/** The folder, within that of the hooks, with a copy of each rules file that restricts none of these tools. */
+export const QUIET_RULES_FOLDER = 'quiet-rules';
+
+export function restrictsQuietTools({ lines }: RuleSet): boolean {
+  return lines.some(
+    (line) =>
+      (line.verdict !== 'allow' || line.budget !== undefined) &&
+      (line.kind === 'read' || QUIET_TOOLS.some((tool) => matchesLine(line, { words: [tool], findings: [] }, tool))),
+  );
+}
