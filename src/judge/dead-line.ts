@@ -16,11 +16,15 @@ const IN_ANY_PATTERN: readonly Cause[] = [
 
 const SEVERAL_COMMANDS = 'each command of a call is judged alone; write one line for each command';
 
+const PIPE_TO_SHELL =
+  'each command of a pipe is judged alone; for a download that a shell runs, write "rule: run-remote-script"';
+
 const IN_COMMANDS: readonly Cause[] = [
   [/(?:^|\s)[‐-―−]|[\w-][‐‑]\w/, 'it contains a typographic dash; type - or -- instead'],
   [/(?:^|[\s=])[‘’“”„]/, 'it contains typographic quotes; type " instead'],
   [/^[$%#]\s/, 'it begins with the prompt of a shell; remove that sign'],
   [/^[A-Za-z_]\w*=/, 'variables are judged apart from their command; name only the command, or "export NAME=value"'],
+  [/(?:\s\|\s*|\|\s+)(?:sudo )?(?:ba|z)?sh\b/, PIPE_TO_SHELL],
   [/\s\||\|\s|&&|\s&(?:\s|$)|[^\s\\][,;](?:\s|$)/, SEVERAL_COMMANDS],
   [/(?:^|\s)<[\w -]+>|\s(?:…|\.{3})$|\w…/, 'it contains a placeholder; write * for any text'],
   [/\S\s+\d?>|\s<(?:\s|$)/, 'a redirection is judged apart from its command; name the file with "write" or "read"'],
@@ -51,7 +55,8 @@ function explainPermission(text: string, allows: boolean): string | undefined {
     return `only commands and files can stand in brackets; write "tool: ${tool}", and test its arguments with "when"`;
   if (allows) return `only deny and ask read the form ${tool}(…); write "${kind}: ${toPlainPattern(text)}"`;
   // In Claude Code's settings, this sign is a pipe.
-  return kind === 'run' && pattern.includes('|') ? SEVERAL_COMMANDS : undefined;
+  if (kind !== 'run' || !pattern.includes('|')) return undefined;
+  return /sh\W*$/.test(pattern) ? PIPE_TO_SHELL : SEVERAL_COMMANDS;
 }
 
 function findCause(text: string, kind: RuleLine['kind'], allows: boolean): string | undefined {

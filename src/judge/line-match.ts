@@ -71,7 +71,9 @@ export function matchesLiterally(line: RuleLine, part: Part, tool: string): bool
   if (isRead !== (line.kind === 'read')) return false;
   if (line.kind === 'tool') return namesTool(line, tool);
   if (line.kind === 'write' || isRead)
-    return ((isWrite || isRead) && namesFile(line, words[1] ?? '')) || (file !== undefined && restrictsChange(line, file));
+    return (
+      ((isWrite || isRead) && namesFile(line, words[1] ?? '')) || (file !== undefined && restrictsChange(line, file))
+    );
   if (line.kind !== 'run') return false;
   // A bare `grep` or `bash` is the program, although a client has such a tool too.
   const mayBeTool = /^mcp[_:]/i.test(tool) || /[^a-z\d/|*-]/.test(line.text);

@@ -31,10 +31,14 @@ export function listReachedFiles({ path, search }: FileRead, globs: readonly str
   const [named, above] = [new RegExp(`^${wildcard}$`), new RegExp(isWild ? `^${wildcard}/` : '^')];
   const filter = search && createFilter(search);
   const files = listCandidates(folder, globs, context)
-    .filter((file) => (named.test(file) || (filter !== undefined && above.test(file))) && filter?.isOpened(file, named) !== false)
+    .filter(
+      (file) =>
+        (named.test(file) || (filter !== undefined && above.test(file))) && filter?.isOpened(file, named) !== false,
+    )
     .slice(0, MAX_FILES);
   // ripgrep opens an ignored file if one of its globs names it.
-  const unnamed = search?.skipsIgnored === true ? files.filter((file) => !named.test(file) && !filter?.isChosen(file)) : [];
+  const unnamed =
+    search?.skipsIgnored === true ? files.filter((file) => !named.test(file) && !filter?.isChosen(file)) : [];
   const ignored = listIgnored(folder, unnamed, context);
   return files.filter((file) => !ignored.includes(file)).map((file) => `${folder}/${file}`);
 }
@@ -44,11 +48,19 @@ function createFilter({ globs, skipsHidden }: Search): {
   isOpened(file: string, named: RegExp): boolean;
 } {
   const compile = (some: readonly string[], end: string): RegExp =>
-    new RegExp(`(?:^|/)(?:${some.map((glob) => toPathSource(glob.replaceAll(/^!?(?:\.?\/)?|\/$/g, ''), false)).join('|') || '(?!)'})${end}`);
+    new RegExp(
+      `(?:^|/)(?:${some.map((glob) => toPathSource(glob.replaceAll(/^!?(?:\.?\/)?|\/$/g, ''), false)).join('|') || '(?!)'})${end}`,
+    );
   const included = globs.filter((glob) => !glob.startsWith('!'));
   // A glob may start above the folder of the search, so only its last name is certain.
-  const chosen = compile(included.map((glob) => (glob.includes('{') && /\{[^}]*\//.test(glob) ? '*' : posix.basename(glob))), '$');
-  const excluded = compile(globs.filter((glob) => glob.startsWith('!')), '(?:/|$)');
+  const chosen = compile(
+    included.map((glob) => (glob.includes('{') && /\{[^}]*\//.test(glob) ? '*' : posix.basename(glob))),
+    '$',
+  );
+  const excluded = compile(
+    globs.filter((glob) => glob.startsWith('!')),
+    '(?:/|$)',
+  );
   return {
     isChosen: (file) => chosen.test(file),
     isOpened: (file, named) =>
@@ -61,7 +73,10 @@ function createFilter({ globs, skipsHidden }: Search): {
 function toPathSource(glob: string, sparesDotFiles: boolean): string {
   const [, before, inner = '', after = ''] = /^([^{]*)\{([^{}]*)\}([^{]*)$/s.exec(glob) ?? [];
   if (before !== undefined)
-    return `(?:${inner.split(',').map((each) => toPathSource(before + each + after, sparesDotFiles)).join('|')})`;
+    return `(?:${inner
+      .split(',')
+      .map((each) => toPathSource(before + each + after, sparesDotFiles))
+      .join('|')})`;
   return glob
     .replaceAll(/\{[^{}]*\}/g, '*')
     .replaceAll(/(?:\*\*\/)+/g, '**/')
@@ -95,7 +110,8 @@ function listCandidates(folder: string, globs: readonly string[], context: Conte
       const mayBeNamed = isNamed || pattern.test(name);
       if (!name.endsWith('/')) {
         if (mayBeNamed) found.push(inner + name);
-      } else if (mayBeNamed || !SKIPPED_FOLDERS.includes(name)) folders.push({ inner: inner + name, isNamed: mayBeNamed });
+      } else if (mayBeNamed || !SKIPPED_FOLDERS.includes(name))
+        folders.push({ inner: inner + name, isNamed: mayBeNamed });
     }
   }
   listing.found.set(key, found);

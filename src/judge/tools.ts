@@ -69,10 +69,14 @@ function judgeByTool({ tool, input }: ClientToolCall, session: Context): readonl
     return isPowerShell ? judgePowerShell(command, context) : judgeCommand(command, context);
   }
   // A search names its own folder, so that one must not count twice.
-  const start = given === findText(input, ['dir_path']) ? resolvePath(session.folder ?? session.project, '') : context.folder;
+  const start =
+    given === findText(input, ['dir_path']) ? resolvePath(session.folder ?? session.project, '') : context.folder;
   const reads = listFilesReadByTool(tool, input).map((read) => ({
     ...read,
-    path: resolvePath(start, read.path.replace(/^~(?=$|[/\\])/, () => context.home)),
+    path: resolvePath(
+      start,
+      read.path.replace(/^~(?=$|[/\\])/, () => context.home),
+    ),
   }));
   const isChanging = [WRITING_TOOLS, DELETING_TOOLS, EDITING_TOOLS].some((names) => names.test(tool));
   if ((!MCP_TOOLS.test(tool) && HARMLESS_TOOLS.test(tool)) || (isChanging && reads.length > 0))

@@ -6,14 +6,7 @@ import {
   DATA_FOLDER_FILE,
   yieldToHookIn,
 } from '../shared/hook-command.ts';
-import {
-  CALL,
-  createJsonFile,
-  createOwnFile,
-  readSettings,
-  type HookAdapter,
-  type JsonHooks,
-} from '../shared/hook.ts';
+import { CALL, createJsonFile, createOwnFile, readSettings, type HookAdapter, type JsonHooks } from '../shared/hook.ts';
 
 const HOOKS: JsonHooks = {
   hooks: [

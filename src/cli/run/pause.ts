@@ -117,9 +117,14 @@ function addTargetCommand(program: Command, change: Change, description: string)
 
 async function printLimitsOfPause(options: TargetOptions): Promise<void> {
   printToStderr(REACH);
-  const { listPauseTypos } = await import('./pause-typos.ts');
-  // The pause holds even if the names cannot be read.
-  for (const typo of await listPauseTypos(options).catch(() => [])) printToStderr(`Warning: ${escapeControls(typo)}`);
+  await printWarnings(options);
+}
+
+async function printWarnings(options: ChoiceOptions): Promise<void> {
+  const { listPauseWarnings } = await import('./pause-warnings.ts');
+  // The pause holds even if the agents and tools cannot be read.
+  for (const text of await listPauseWarnings(options).catch(() => []))
+    printToStderr(`Warning: ${escapeControls(text)}`);
 }
 
 function parseTarget(change: Change, run: string | undefined, options: TargetOptions): PauseTarget {
@@ -151,6 +156,7 @@ async function changeEverything(command: string, change: Change, options: OrderO
   printAnswer(options.json ?? false, { outcome, message, ...view }, () =>
     [escapeControls(localizeTimes(message)), ...(change === 'pause' ? view.runs.map(runStopText) : [])].join('\n'),
   );
+  if (change === 'pause' && isTaken({ outcome }) && !options.json) await printWarnings({});
   process.exitCode = isTaken({ outcome }) && isDone(view.runs) ? EXIT.ok : EXIT.denied;
 }
 

@@ -125,7 +125,10 @@ const READERS: Readonly<Record<string, Reader>> = {
 };
 
 /** Returns the files whose content a command shows or copies, judged by its arguments. */
-export function listFilesReadByCommand([program = '', ...args]: readonly string[], isInFile: boolean): readonly FileRead[] {
+export function listFilesReadByCommand(
+  [program = '', ...args]: readonly string[],
+  isInFile: boolean,
+): readonly FileRead[] {
   const name = getProgramName(program);
   // The scripts of a project load their settings in this way, and print none of them.
   if (name === 'source' || name === '.') return isInFile ? [] : toReads(args.slice(0, 1));

@@ -4,23 +4,28 @@ import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import { listKindNames } from '../../contract/dispatch/kinds.ts';
 import { matchesTool } from '../../contract/tool-name.ts';
 import { withReader } from '../access/reader.ts';
+import { abbreviateNameList } from '../output.ts';
 import { readNames } from '../rules/findings.ts';
 
 const MAX_AGENTS = 1_000;
 
-/** Returns a warning for each name of a pause that Mandate has not seen, if it has seen a similar one. */
-export async function listPauseTypos({
+/** Returns what a pause does not hold: agents that are only watched, and names that are probably misspelled. */
+export async function listPauseWarnings({
   tool,
   agent,
 }: {
   readonly tool?: string;
   readonly agent?: string;
 }): Promise<string[]> {
-  const typos = [
+  const agents = await withReader((reader) => reader.agents({ limit: MAX_AGENTS }), { prefersStore: true });
+  const watched = agents.filter((each) => each.activity?.watched !== undefined && (agent ?? each.agent) === each.agent);
+  const warnings = [
+    watched.length > 0 &&
+      `the calls of ${abbreviateNameList(watched.map((each) => each.agent))} still run, because they are only watched. Stop the program, or remove "watch" from it.`,
     tool !== undefined && (await describeToolTypo(tool.replace(/^tool:/, ''))),
-    agent !== undefined && (await describeAgentTypo(agent)),
+    agent !== undefined && describeAgentTypo(agent, agents),
   ];
-  return typos.filter((text) => typeof text === 'string');
+  return warnings.filter((text) => typeof text === 'string');
 }
 
 async function describeToolTypo(name: string): Promise<string | undefined> {
@@ -30,8 +35,7 @@ async function describeToolTypo(name: string): Promise<string | undefined> {
   return meant && `no recent call has used the tool ${name}. If you meant ${meant}, run: mandate pause --tool ${meant}`;
 }
 
-async function describeAgentTypo(name: string): Promise<string | undefined> {
-  const listed = await withReader((reader) => reader.agents({ limit: MAX_AGENTS }), { prefersStore: true });
+function describeAgentTypo(name: string, listed: readonly { readonly agent: string }[]): string | undefined {
   const known = [...listed.map(({ agent }) => agent), ...CLIENT_IDS];
   const meant = known.includes(name) ? undefined : findClosestName(name, known);
   return meant && `no agent is named ${name}. If you meant ${meant}, run: mandate pause --agent ${meant}`;
