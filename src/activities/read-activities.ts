@@ -9,6 +9,7 @@ import { toDispatchOutcome } from '../policy/dispatch/draft-state.ts';
 import { buildReport, shortenReport } from '../policy/run/report.ts';
 import type { Store } from '../store/open.ts';
 import { viewCodingAgentSession } from './agent/view-agent-session.ts';
+import { readShownFacts } from './approval/shown-facts.ts';
 import { readActivity, readReview } from './review/read-review.ts';
 import { createRunEventPoller } from './run/event-reader.ts';
 
@@ -43,7 +44,7 @@ export function createReadActivities({
       const undelivered = isWaiting ? await store.notifications.describeUnreachedApprovers(requestId) : undefined;
       const item = question && toInboxItem(state, question);
       const review = item && (await readReview(item, store));
-      const facts = item && draft?.call && (await store.callLog.getFacts(requestId));
+      const facts = item && (await readShownFacts(state, store));
       return {
         workflowId,
         ...(item && { item: { ...item, ...omitUndefined({ undelivered, review, facts }) } }),

@@ -4,8 +4,7 @@ import type { LedgerEntry } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/text.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
-import { getTool } from '../../policy/call/call-request.ts';
-import { currentAction } from '../../policy/dispatch/draft-state.ts';
+import { getArguments, getTool } from '../../policy/call/call-request.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { Store } from '../../store/open.ts';
 import { summarizeCall } from '../kinds/tool-call.ts';
@@ -39,13 +38,20 @@ export async function viewCodingAgentSession(
   return { ...session, calls: calls.filter(({ result, requestId }) => result !== 'asked' || !used.has(requestId)) };
 }
 
-function describeState({ question, draft }: RequestState): object {
+/** Returns the title of an edited call. The ledger's entry about asking has the call as the model made it. */
+function describeEditedCall({ question, draft }: RequestState): string | undefined {
+  if (question?.subject.context['titleBeforeEdit'] !== undefined) return draft?.call?.question.title;
+  // Up to 0.2.0, an edit left the title as it was. The only edit of a hook's call is how long its approval lasts.
+  const isEdited = draft?.edited !== undefined && draft.request.action.target['client'] === undefined;
+  return isEdited ? summarizeCall(getTool(draft), getArguments(draft)) : undefined;
+}
+
+function describeState(state: RequestState): object {
+  const { question, draft } = state;
   const result = draft?.receipt?.['result'];
   const output = draft?.error ?? (result === undefined || typeof result === 'string' ? result : JSON.stringify(result));
-  // The ledger has the call as the model made it. The only edit of a hook's call is how long its approval lasts.
-  const isEdited = draft?.edited !== undefined && draft.request.action.target['client'] === undefined;
   return omitUndefined({
-    call: isEdited ? summarizeCall(getTool(draft), currentAction(draft).payload) : undefined,
+    call: describeEditedCall(state),
     status: question?.approval.status,
     draftStatus: draft?.status,
     output: output && truncate(redactSecrets(output), MAX_OUTPUT_LENGTH),

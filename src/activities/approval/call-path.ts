@@ -1,17 +1,11 @@
 import { basename, dirname } from 'node:path';
-import type { Action } from '../../contract/action.ts';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
-import { withConditions } from '../../judge/conditions.ts';
-import type { RuleSet } from '../../judge/rule-set.ts';
-import { judgeServerCall } from '../../judge/server-call.ts';
-import { refuseEdit } from '../../judge/tool-rules.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { tightenTerms } from '../../policy/approval/call-terms.ts';
-import { getTool, type CallDraft } from '../../policy/call/call-request.ts';
+import type { CallDraft } from '../../policy/call/call-request.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
-import type { DraftState } from '../../policy/dispatch/draft-state.ts';
 import { chooseSource } from '../../policy/rule-source.ts';
 import { askAboutGap } from './gap-path.ts';
 import { prepareQuestion } from './prepare-question.ts';
@@ -69,15 +63,4 @@ function applyApprovalRules({ request, call: { question } }: CallDraft, { approv
     minimum,
   );
   return { ...question, ...terms, rule: { ...rule, quorum } };
-}
-
-/** Judges the edit of a call like a new call. Returns why it is refused, or undefined. */
-export function refuseCallEdit(draft: DraftState | undefined, { payload }: Action): string | undefined {
-  if (draft?.call?.rules === undefined) return undefined;
-  const rules = withConditions(JSON.parse(draft.call.rules) as RuleSet);
-  const given = draft.request.action.payload;
-  const { serverTool } = draft.call;
-  if (serverTool === undefined) return refuseEdit({ tool: getTool(draft), input: given }, payload, { rules });
-  const { verdict, rule, because } = judgeServerCall(serverTool, { given, input: payload }, { rules });
-  return verdict === 'deny' ? `Rule ${rule} denies the edited arguments: ${because}.` : undefined;
 }

@@ -18,11 +18,13 @@ import {
   type RequestState,
 } from '../../policy/approval/request-state.ts';
 import { isEnded, type ApprovalState } from '../../policy/approval/state.ts';
+import type { ActionFacts } from '../../policy/call/logged-call.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import type { RequestUpdate, StoredRequest } from '../../store/approval/requests.ts';
 import { checkEditedActionForApproval } from '../dispatch/admission.ts';
 import { signalRunToContinue } from '../run/continue-run.ts';
-import { refuseCallEdit } from './call-path.ts';
+import { refuseCallEdit } from './call-edit.ts';
+import { describeEdit, followTitle } from './edited-title.ts';
 import { requireOwnWorkflow, type ActivityCall } from './activity-call.ts';
 import { findEntitled } from './current-rights.ts';
 import { buildRequestUpdate } from './request-change.ts';
@@ -63,6 +65,8 @@ export async function judgeMessages(
   const isSilent = approval !== undefined && preventDueAutoApproval(approval, nowMs) !== approval;
   const edits = ready.flatMap((each) => (each.kind === 'decision' ? [each.wire.edits ?? {}] : []));
   const rejected = await findEarlierRejections(existing?.state, edits, store);
+  const hasFacts = edits.length > 0 && existing?.state.draft?.call?.contextDigest !== undefined;
+  const facts = hasFacts ? await store.callLog.getFacts(id) : undefined;
   const isConcerned = isSilent || ready.some(({ kind }) => kind === 'decision');
   const globalStop = isConcerned ? await store.globalStops.getGlobalStop() : undefined;
   const requester = existing === undefined ? await readRequesterFromHistory(call.workflowId) : undefined;
@@ -84,7 +88,7 @@ export async function judgeMessages(
         current.state,
         ready,
         approvalPath,
-        { refusedBefore, globalStop, rejected, entitled },
+        { refusedBefore, globalStop, rejected, entitled, facts },
         untilMs,
         nowMs,
       );
@@ -175,6 +179,8 @@ interface Circumstances {
   readonly rejected: EarlierRejections;
   /** The people of each level who may decide now. Undefined unless people are being asked. */
   readonly entitled: Approver[][] | undefined;
+  /** The facts that the request of a call shows. */
+  readonly facts: Omit<ActionFacts, 'requestId'> | undefined;
 }
 
 function applyRights(state: RequestState, entitled: Circumstances['entitled'], changes: RequestChanges): RequestState {
@@ -202,22 +208,23 @@ function repeatRejection(
 function applyMessage(
   state: RequestState,
   message: PreparedMessage,
-  { refusedBefore, globalStop, rejected }: Circumstances,
+  circumstances: Circumstances,
   changes: RequestChanges,
   nowMs: number,
 ): { readonly state: RequestState; readonly answer: DecisionAnswer | null } {
+  const { refusedBefore, globalStop } = circumstances;
   const asked = state.question && new ApprovalLifecycle(state, state.question, changes);
   const draft = state.draft && new DraftLifecycle(state.draft, changes);
   let answer: DecisionAnswer | null = null;
   switch (message.kind) {
     case 'decision': {
-      const { wire, verified, atMs } = message;
+      const { wire, verified } = message;
       const before = wire.proof === undefined ? undefined : refusedBefore.get(wire.proof);
       if (asked === undefined) answer = createNobodyAskedAnswer(state);
       else if (before !== undefined) answer = before;
       else if (verified.ok && areDecisionsFrozen(globalStop) && !asked.hasAcceptedDecision(wire))
         answer = asked.countRefusal(createFrozenAnswer(asked, globalStop), { ...wire, by: verified.by });
-      else answer = asked.applyDecision(wire, verified, atMs, (action) => vetEdit(action, state, rejected));
+      else answer = judgeDecision(asked, message, state, circumstances, changes);
       // A proof counts once. If it is sent again, it gets the same answer.
       if (answer.outcome !== 'accepted' && wire.proof !== undefined && verified.genuine !== undefined) {
         changes.refusedProofs.push({ proof: wire.proof, answer });
@@ -249,19 +256,33 @@ function applyMessage(
         draft?.markUnknown(message.error, nowMs);
       break;
   }
-  return {
-    state: applyRequestEndToDraft(
-      { ...state, ...omitUndefined({ question: asked?.question, draft: draft?.draft }) },
-      changes,
-    ),
-    answer,
-  };
+  const changed = { ...state, ...omitUndefined({ question: asked?.question, draft: draft?.draft }) };
+  return { state: applyRequestEndToDraft(followTitle(state, changed), changes), answer };
+}
+
+/** Applies a decision. If it counts, the facts on which it was made are kept, because later ones replace them. */
+function judgeDecision(
+  asked: ApprovalLifecycle,
+  { wire, verified, atMs }: Extract<PreparedMessage, { kind: 'decision' }>,
+  state: RequestState,
+  circumstances: Circumstances,
+  changes: RequestChanges,
+): DecisionAnswer {
+  const { question } = asked;
+  const answer = asked.applyDecision(wire, verified, atMs, {
+    check: (action) => vetEdit(action, state, circumstances),
+    describe: (action) => describeEdit(question, state.draft, action),
+  });
+  const { facts } = circumstances;
+  if (facts !== undefined && verified.ok && answer.outcome === 'accepted' && answer.duplicate !== true)
+    changes.judged.push({ facts: { ...facts, requestId: state.requestId, seenBy: verified.by } });
+  return answer;
 }
 
 /** Refuses edits that would restore an action that people have rejected in the run, or evade a rule for calls. */
-function vetEdit(action: Action, { draft }: RequestState, rejected: EarlierRejections): EditAdmission {
+function vetEdit(action: Action, { draft }: RequestState, { rejected, facts }: Circumstances): EditAdmission {
   const earlier = rejected.get(digestOf(action));
-  const reason = earlier === undefined ? refuseCallEdit(draft, action) : earlierRejectionText(earlier);
+  const reason = earlier === undefined ? refuseCallEdit(draft, action, facts?.context) : earlierRejectionText(earlier);
   return reason === undefined ? checkEditedActionForApproval(action) : { ok: false, reason };
 }
 

@@ -32,8 +32,14 @@ const MAX_TITLE_LENGTH = 150;
 
 /** Returns one line with a tool and its arguments, such as `refund(order: "A-17", amount: 90)`. */
 export function summarizeCall(tool: string, input: JsonObject): string {
-  const values = Object.entries(redactSecretsIn(input)).map(([name, value]) => `${name}: ${summarizeValue(value)}`);
-  return toValidTitle(shorten(`${tool}(${values.join(', ')})`, MAX_TITLE_LENGTH));
+  return toValidTitle(shorten(`${tool}(${summarizeValues(input)})`, MAX_TITLE_LENGTH));
+}
+
+/** Returns, for example, `order: "A-17", amount: 90`. */
+export function summarizeValues(values: JsonObject): string {
+  return Object.entries(redactSecretsIn(values))
+    .map(([name, value]) => `${name}: ${summarizeValue(value)}`)
+    .join(', ');
 }
 
 function summarizeValue(value: Json): string {

@@ -104,7 +104,9 @@ async function runDecision(
     const by = counted ? await findOnlyNewVoter(mandate, requestId, verdict, item?.votes) : undefined;
     // The decision counts even if the request cannot be read.
     const isShown = !json && decided.outcome === 'accepted';
-    const shown = item ?? (isShown ? await mandate.request(requestId).catch(() => undefined) : undefined);
+    // An edit has changed the title.
+    const mustRead = isShown && (item === undefined || given !== undefined);
+    const shown = mustRead ? await mandate.request(requestId).catch(() => undefined) : item;
     return { shown, digest, edited, by, decided, isAlone: source === 'embedded' };
   });
   const message = 'message' in decided ? decided.message : undefined;
@@ -148,7 +150,8 @@ function describeDecided(
 ): string {
   const { summary, title } = toInboxRow(item);
   const ended = verdict === 'approve' ? 'Approved' : changes === undefined ? 'Rejected' : 'Returned';
-  return `${status === 'approved' || status === 'rejected' ? ended : `Voted to ${verdict}`}: ${escapeControls(summary ?? title)}`;
+  const what = summary === undefined ? title : `${summary}${item.digests.length > 1 ? ' (edited)' : ''}`;
+  return `${status === 'approved' || status === 'rejected' ? ended : `Voted to ${verdict}`}: ${escapeControls(what)}`;
 }
 
 function describeSessionGrant(item: InboxItem): string {

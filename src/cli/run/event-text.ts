@@ -67,7 +67,7 @@ function describeEvent({ type, body, agent }: RunEvent, run: LiveRun): string | 
     case 'approval.decision': {
       const { verb, reason } = describeVote(body);
       const why = reason === undefined ? '' : `: ${escapeControls(reason)}`;
-      const title = run.waits.find(({ id }) => id === body.requestId)?.title;
+      const title = body.title ?? run.waits.find(({ id }) => id === body.requestId)?.title;
       const what = title === undefined ? '' : `${toEscapedJson(title)}: `;
       return `${what}${verb === 'requested changes' ? 'changes requested' : verb} by ${escapeControls(body.by)}${why}`;
     }

@@ -75,7 +75,10 @@ export function applyEvent(run: LiveRun, event: RunEvent): LiveRun {
     case 'approval.escalated':
       return updateWait(run, body.requestId, () => ({ people: body.approvers, until: undefined }));
     case 'approval.decision':
-      return updateWait(run, body.requestId, ({ people }) => ({ people: people.filter((id) => id !== body.by) }));
+      return updateWait(run, body.requestId, ({ people, title }) => ({
+        people: people.filter((id) => id !== body.by),
+        title: body.title ?? title,
+      }));
     case 'approval.suspended':
       return updateWait(run, body.requestId, () => ({ isOverdue: true }));
     case 'approval.ended':

@@ -56,6 +56,12 @@ export type EditAdmission =
 
 const Strings = z.array(z.string()).readonly();
 
+const CallFacts = z.object({ context: JsonObject, read: Strings, time: z.string() });
+
+/** The facts that the request of a call showed when a person decided. */
+const SeenFacts = CallFacts.extend({ by: z.string() });
+export type SeenFacts = z.infer<typeof SeenFacts>;
+
 /** How a request ended: the result of its workflow. */
 export const ApprovalResult = z.object({
   requestId: z.string(),
@@ -115,7 +121,7 @@ export const InboxItem = z.object({
   /** Checks, cost and denied calls of the agents whose work is decided. Absent in lists. */
   review: Review.exactOptional(),
   /** The latest `context` of a tool call, and the paths in it that the tool's lines read. Absent in lists. */
-  facts: z.object({ context: JsonObject, read: Strings, time: z.string() }).exactOptional(),
+  facts: CallFacts.extend({ seen: z.array(SeenFacts).readonly().exactOptional() }).exactOptional(),
 });
 export type InboxItem = Readonly<z.infer<typeof InboxItem>>;
 

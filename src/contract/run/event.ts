@@ -39,13 +39,15 @@ interface Bodies {
     readonly timeoutSeconds: number;
     readonly stage?: string;
   };
-  'approval.edited': Readonly<Record<'requestId' | 'by' | 'from' | 'to', string>>;
+  'approval.edited': Readonly<Record<'requestId' | 'by' | 'from' | 'to', string>> & { readonly title?: string };
   /** An approval no longer counts, because its author lost the right to decide the open request. */
   'approval.vote_removed': Readonly<Record<'requestId' | 'by', string>>;
   'approval.decision': {
     readonly requestId: string;
     readonly by: string;
     readonly verdict: 'approve' | 'reject';
+    /** As the approver has left it. Missing in entries up to 0.2.0. */
+    readonly title?: string;
     readonly reason?: string;
     readonly group?: string;
   };

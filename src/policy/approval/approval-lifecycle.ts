@@ -34,6 +34,12 @@ const TAKEN_BACK = 'the approval was taken back';
 
 type RestoredEnd = Omit<ApprovalResult, 'requestId'>;
 
+/** What a decision with an edit needs from the kind of its action. */
+interface EditJudge {
+  readonly check: (action: Action) => EditAdmission;
+  readonly describe: (action: Action) => ApprovalQuestion['subject'];
+}
+
 /** Changes one question and collects the resulting facts and notifications. */
 export class ApprovalLifecycle {
   private readonly asker: RequestIdentity;
@@ -93,12 +99,7 @@ export class ApprovalLifecycle {
   }
 
   /** Judges a decision as of its arrival and returns the answer. */
-  applyDecision(
-    wire: IncomingDecision,
-    verified: AuthorVerification,
-    atMs: number,
-    checkEditedAction: (action: Action) => EditAdmission,
-  ): DecisionAnswer {
+  applyDecision(wire: IncomingDecision, verified: AuthorVerification, atMs: number, edit: EditJudge): DecisionAnswer {
     if (!verified.ok) {
       this.advanceTo(atMs);
       return this.countRefusal({ ...verified, status: this.approval.status }, wire);
@@ -111,12 +112,13 @@ export class ApprovalLifecycle {
     let admitted: EditAdmission | undefined;
     const { state, answer } = applyDecision(before, message, Math.max(atMs, before.clockMs), {
       attestedAtMs,
-      checkEditedAction: (action) => (admitted = checkEditedAction(action)),
+      checkEditedAction: (action) => (admitted = edit.check(action)),
     });
     if (answer.outcome !== 'accepted') {
       this.transition(state);
       return this.countRefusal(answer, { ...wire, by });
     }
+    if (state.digest !== before.digest) this.question = { ...this.question, subject: edit.describe(state.action) };
     if (answer.duplicate !== true) this.recordDecision(before, state, wire, verified.provenBy, admitted);
     this.transition(state);
     return toDecisionAnswer(answer, this.approval);
@@ -238,15 +240,17 @@ export class ApprovalLifecycle {
     const vote = (verdict === 'approve' ? after.approvals : after.rejections).at(-1);
     if (vote === undefined) return;
     const { by, decisionId, reason, group } = vote;
+    const { title } = this.question.subject;
     const edited = after.digest !== before.digest;
     if (edited) {
       this.question = { ...this.question, nonDelegable: admitted?.ok === true ? admitted.nonDelegable : [] };
       const changed = { from: before.digest, to: after.digest, edits: edits ?? {}, action: after.action };
-      this.addFact('approval.edited', { by, ...changed });
+      this.addFact('approval.edited', { by, title, ...changed });
     }
     this.addFact('approval.decision', {
       by,
       verdict,
+      title,
       digest: after.digest,
       decisionId,
       provenBy: { ...provenBy },
@@ -256,7 +260,7 @@ export class ApprovalLifecycle {
       ...(after.digests.length === 1 ? {} : { digests: [...after.digests] }),
     });
     if (!edited || isEnded(after)) return;
-    const message = `${this.question.subject.title}: ${by} has edited the action, and earlier votes no longer count. ${this.decideHint}`;
+    const message = `${title}: ${by} has edited the action, and earlier votes no longer count. ${this.decideHint}`;
     this.addNotification('approval_edited', eligibleApproversWithoutVote(after), message, after);
   }
 

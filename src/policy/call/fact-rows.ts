@@ -1,13 +1,28 @@
-import type { Json, JsonObject } from '../../contract/json.ts';
+import type { InboxItem, SeenFacts } from '../../contract/approval/request.ts';
+import { digestOf } from '../../contract/canonical.ts';
+import type { Json } from '../../contract/json.ts';
 import { escapeControls, toEscapedJson } from '../plain-text.ts';
 
-interface Facts {
-  readonly context: JsonObject;
-  readonly read: readonly string[];
+type Facts = NonNullable<InboxItem['facts']>;
+type Row = readonly [string, string | undefined];
+
+/** Returns the facts on which people have decided, as far as they are not the latest ones. */
+export function listOutdatedFacts({ context, seen = [] }: Facts): SeenFacts[] {
+  return seen.filter((each) => digestOf(each.context) !== digestOf(context));
 }
 
-/** Describes facts in rows: first those that the lines read, then the others. */
-export function factRows({ context, read }: Facts): readonly (readonly [string, string | undefined])[] {
+/** Describes facts in rows: first those that the lines read, then the others, then those that approvers saw instead. */
+export function factRows(facts: Facts): readonly Row[] {
+  const { lines, others } = formatFacts(facts);
+  const earlier = listOutdatedFacts(facts).map((seen): Row => {
+    const then = formatFacts(seen);
+    const heading = `${escapeControls(seen.by)} decided on other facts:`;
+    return ['earlier facts', [heading, ...then.lines, ...then.others].join('\n')];
+  });
+  return [['facts', lines.join('\n') || undefined], ['other facts', others.join('\n') || undefined], ...earlier];
+}
+
+function formatFacts({ context, read }: Pick<Facts, 'context' | 'read'>): Record<'lines' | 'others', string[]> {
   const [shown, others] = [new Map<string, Json>(), [] as string[]];
   const visit = (value: Json, path: string): void => {
     const isObject = typeof value === 'object' && value !== null && !Array.isArray(value);
@@ -18,10 +33,7 @@ export function factRows({ context, read }: Facts): readonly (readonly [string, 
   for (const [name, value] of Object.entries(context)) visit(value, name);
   const isWithinShown = (path: string): boolean => [...shown.keys()].some((each) => path.startsWith(`${each}.`));
   const lines = read.filter((path) => !isWithinShown(path)).map((path) => formatFact(path, shown.get(path)));
-  return [
-    ['facts', lines.join('\n') || undefined],
-    ['other facts', others.join('\n') || undefined],
-  ];
+  return { lines, others };
 }
 
 function formatFact(path: string, value: Json | undefined): string {

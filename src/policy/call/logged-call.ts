@@ -30,6 +30,8 @@ export interface ActionFacts {
   readonly context: JsonObject;
   /** The paths that the lines of the tool read, such as `order.status`. */
   readonly read: readonly string[];
+  /** Set for the copy that is kept of the facts on which a person has decided. */
+  readonly seenBy?: string;
 }
 
 /** What is stored beside the state of an action. */

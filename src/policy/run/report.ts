@@ -99,6 +99,7 @@ export function buildReport(entries: readonly LedgerEntry[]): RunReport {
       case 'approval.edited':
         // Earlier votes were about a different action.
         return updateExistingEntry(approvals, body.requestId, {
+          ...omitUndefined({ title: body.title }),
           decisions: [],
           digests: appendEditDigest(approvals.get(body.requestId), body),
         });

@@ -6,6 +6,7 @@ import { readReview } from '../../activities/review/read-review.ts';
 import { MandateError } from '../../client/error.ts';
 import type { IncomingDecision } from '../../contract/approval/decision.ts';
 import type { InboxItem } from '../../contract/approval/request.ts';
+import { readShownFacts } from '../../activities/approval/shown-facts.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
@@ -193,7 +194,7 @@ export function addRequestRoutes(app: Page, options: ServerOptions): void {
       readReview(item, store),
       readPatches(item.action, artifacts),
     ]);
-    const facts = item.kind === TOOL_CALL ? await store.callLog.getFacts(id) : undefined;
+    const facts = await readShownFacts(state, store);
     // An open page asks again after each change in the ledger, and keeps its diffs.
     const isUpdate = context.req.header('X-Live-Update') !== undefined;
     return context.html(

@@ -60,9 +60,10 @@ export function getRequestIcon(item: InboxItem): IconName {
 export function summarizeRequest(item: InboxItem): RequestSummary {
   const { title, action, context, risk } = item;
   const undo = findReversibilityForSummary(item);
-  // The title of a call names its command, or its arguments as they were before an edit.
   const call = readCodingAgentCall(item);
-  if (call !== undefined && (call.isFromHook || item.digest === item.digests[0]))
+  // Up to 0.2.0, an edit left the title as it was.
+  const isCurrent = item.digest === item.digests[0] || context['titleBeforeEdit'] !== undefined;
+  if (call !== undefined && (call.isFromHook || isCurrent))
     return { sentence: title, confirmation: 'approve', ...omitUndefined({ undo, risk }) };
   const read = parseActionWithItsKind(action);
   if (read.ok) {

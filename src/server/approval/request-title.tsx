@@ -13,7 +13,7 @@ export function RequestTitle({ item, title }: { item: InboxItem; title?: string 
   const sentence = call === undefined && title !== undefined ? title : summarizeRequest(item).sentence;
   const { tool, input = {}, command, isFromHook } = call ?? {};
   if (tool !== undefined && (sentence === tool || sentence.startsWith(`${tool}(`)))
-    return <CallLine tool={tool} input={input} />;
+    return <CallLine tool={tool} input={input} isEdited={item.context['titleBeforeEdit'] !== undefined} />;
   if (isFromHook !== true || item.context['isTitled'] === true)
     return <span class="title-text">{escapeMisleadingCharacters(sentence)}</span>;
   const Title = command === undefined ? 'span' : 'code';
@@ -23,11 +23,12 @@ export function RequestTitle({ item, title }: { item: InboxItem; title?: string 
 const MAX_ARGUMENTS = 6;
 const MAX_VALUE = 60;
 
-export function CallLine({ tool, input }: { tool: string; input: JsonObject }): Html {
+export function CallLine({ tool, input, isEdited }: { tool: string; input: JsonObject; isEdited?: boolean }): Html {
   const values = Object.entries(redactSecretsIn(input)).toSorted(([, a], [, b]) => rankValue(a) - rankValue(b));
   return (
     <span class="title-call">
-      <b>{escapeNonAscii(tool.replace(/^mcp__(.+?)__/, '$1/'))}</b>{' '}
+      <b>{escapeNonAscii(tool.replace(/^mcp__(.+?)__/, '$1/'))}</b>
+      {isEdited === true ? ' (edited) ' : ' '}
       <span class="arguments">
         {values.slice(0, MAX_ARGUMENTS).map(([name, value]) => (
           <>

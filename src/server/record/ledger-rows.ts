@@ -76,7 +76,8 @@ export function toEntryQuery(search: LedgerSearch, { from, to }: ShownPeriod): E
 
 /** Looks up the pipelines and titles to which entries refer. */
 export async function loadEntryNames(entries: readonly LedgerEntry[], store: Store): Promise<EntryNames> {
-  const titles = new Map(findTitles(entries));
+  // An edit may follow the other entries, and change the title.
+  const titles = new Map(findTitles(entries.filter(({ type }) => type === 'approval.ended')));
   const ids = new Set(entries.map(({ body }) => body['requestId'] ?? body['draftId']));
   for (const id of ids) {
     if (typeof id !== 'string' || titles.has(id)) continue;

@@ -1,4 +1,5 @@
 import type { Transaction } from 'kysely';
+import type { SeenFacts } from '../../contract/approval/request.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import type { ActionFacts, CallRecord, LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
@@ -64,11 +65,30 @@ export function createCallLog(database: Database) {
           .selectFrom('call_facts')
           .select(['time', 'content'])
           .where('requestId', '=', requestId)
+          .where('seenBy', 'is', null)
           .orderBy('time', 'desc')
           .limit(1)
           .executeTakeFirst(),
       );
       return row && { ...(JSON.parse(row.content) as Pick<ActionFacts, 'context' | 'read'>), time: row.time };
+    },
+
+    /** Returns the facts on which each person has last decided about a request. */
+    async listSeenFacts(requestId: string): Promise<SeenFacts[]> {
+      const rows = await database.read((db) =>
+        db
+          .selectFrom('call_facts')
+          .select(['seenBy', 'time', 'content'])
+          .where('requestId', '=', requestId)
+          .where('seenBy', 'is not', null)
+          .orderBy('seenBy')
+          .execute(),
+      );
+      return rows.map(({ seenBy, time, content }) => ({
+        by: seenBy ?? '',
+        ...(JSON.parse(content) as Pick<ActionFacts, 'context' | 'read'>),
+        time,
+      }));
     },
   };
 }
@@ -86,14 +106,16 @@ export async function saveCallRecord(tx: Transaction<Tables>, record: CallRecord
   );
 }
 
-/** Earlier facts stay, because approvers have decided on them. */
-async function saveFacts(tx: Transaction<Tables>, { requestId, time, context, read }: ActionFacts): Promise<void> {
+async function saveFacts(
+  tx: Transaction<Tables>,
+  { requestId, time, context, read, seenBy }: ActionFacts,
+): Promise<void> {
   const latest = { time, content: JSON.stringify({ context, read }) };
   await send(
     tx,
     tx
       .insertInto('call_facts')
-      .values({ requestId, digest: digestOf(context), ...latest })
+      .values({ requestId, digest: digestOf(seenBy ?? context), seenBy: seenBy ?? null, ...latest })
       .onConflict((conflict) => conflict.columns(['requestId', 'digest']).doUpdateSet(latest)),
   );
 }

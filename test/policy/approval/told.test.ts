@@ -24,7 +24,7 @@ function asked(terms: Parameters<typeof anApproval>[0] = {}, reminders: number[]
         { verdict, reason: 'so', ...(edits === undefined ? {} : { edits }) },
         { ok: true, by, provenBy: PROOF },
         1,
-        () => ({ ok: true, nonDelegable: [] }),
+        { check: () => ({ ok: true, nonDelegable: [] }), describe: () => question.question.subject },
       ),
     told: (): Pick<NewNotification, 'class' | 'to'>[] =>
       happened.notices.splice(0).map(({ class: its, to }) => ({ class: its, to })),

@@ -1,0 +1,60 @@
+import type { Action } from '../../contract/action.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { withConditions } from '../../judge/conditions.ts';
+import type { RuleLine } from '../../judge/rule-line.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { judgeServerCall } from '../../judge/server-call.ts';
+import { judgeTool, refuseEdit, type ToolJudgement } from '../../judge/tool-rules.ts';
+import { findChanges, getTool } from '../../policy/call/call-request.ts';
+import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+
+/** Judges the edit of a call like a new call, with its stored facts. Returns why it is refused, or undefined. */
+export function refuseCallEdit(
+  draft: DraftState | undefined,
+  { payload }: Action,
+  facts: JsonObject | undefined,
+): string | undefined {
+  if (draft?.call?.rules === undefined) return undefined;
+  const stored = withConditions(JSON.parse(draft.call.rules) as RuleSet);
+  const rules = { ...stored, lines: stored.lines.flatMap(assumeGoodFacts) };
+  const [tool, given] = [getTool(draft), draft.request.action.payload];
+  const { serverTool } = draft.call;
+  if (serverTool !== undefined) return explainDenial(judgeServerCall(serverTool, { given, input: payload }, { rules }));
+  const refusal = refuseEdit({ tool, input: given }, payload, { rules });
+  if (refusal !== undefined || facts === undefined) return refusal;
+
+  const changed = Object.keys(findChanges(given, payload) ?? {});
+  const lines = stored.lines.flatMap((line) =>
+    line.verdict === 'deny' && changed.every((name) => isLimited(name, line)) ? line : assumeGoodFacts(line),
+  );
+  return explainDenial(judgeTool({ tool, input: payload, context: facts }, { rules: { ...stored, lines } }));
+}
+
+/** An edit may change the facts, as one of `order` does. So a line that reads them counts in its favour until the claim. */
+function assumeGoodFacts(line: RuleLine): RuleLine[] {
+  if (line.facts === undefined) return [line];
+  const { facts: _facts, budget: _budget, ...plain } = line;
+  return line.verdict === 'deny' ? [] : [{ ...plain, verdict: 'allow', when: 'true' }];
+}
+
+/**
+ * Returns whether a line limits an argument, as `input.amount > context.order.total` does. Such an argument is a
+ * quantity, and does not choose what the facts are about.
+ */
+function isLimited(name: string, { when = '' }: RuleLine): boolean {
+  return when
+    .replaceAll(/\[(["'])(\w+)\1\]/g, '.$2')
+    .replaceAll(/"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'/g, '""')
+    .split(/&&|\|\||[?:]/)
+    .some(
+      (part) => /[<>]/.test(part) && [...part.matchAll(/(?<![\w.[])input\.(\w+)/g)].some(([, read]) => read === name),
+    );
+}
+
+function explainDenial({
+  verdict,
+  rule,
+  because,
+}: Pick<ToolJudgement, 'verdict' | 'rule' | 'because'>): string | undefined {
+  return verdict === 'deny' ? `Rule ${rule} denies the edited arguments: ${because}.` : undefined;
+}

@@ -1,0 +1,100 @@
+import type { Action } from '../../contract/action.ts';
+import { ALLOWED_FOR } from '../../contract/agent/agent-call.ts';
+import { TOOL_CALL } from '../../contract/call/call.ts';
+import type { JsonObject } from '../../contract/json.ts';
+import { toValidTitle, truncate } from '../../contract/text.ts';
+import type { RuleSet } from '../../judge/rule-set.ts';
+import { renderTitle } from '../../judge/title.ts';
+import type { ApprovalQuestion, RequestState } from '../../policy/approval/request-state.ts';
+import { findChanges, getTool } from '../../policy/call/call-request.ts';
+import type { DraftState } from '../../policy/dispatch/draft-state.ts';
+import { checkActionForApproval } from '../dispatch/admission.ts';
+import { summarizeCall, summarizeValues } from '../kinds/tool-call.ts';
+
+type Subject = ApprovalQuestion['subject'];
+type Describe = (action: Action) => string | undefined;
+
+const MAX_TITLE = 200;
+const MAX_CHANGES = 80;
+
+/**
+ * Returns the subject of a request whose action an approver has edited. A title that Mandate made from the action is
+ * made again: "Refund $60 (edited)". Any other gets the new values: "Refund for Ada (edited: amount: 60)".
+ */
+export function describeEdit(
+  { subject, approval }: ApprovalQuestion,
+  draft: DraftState | undefined,
+  edited: Action,
+): Subject {
+  const { titleBeforeEdit, ...context } = subject.context;
+  const title = typeof titleBeforeEdit === 'string' ? titleBeforeEdit : subject.title;
+  const [before, after] = [approval.terms.action, omitSessionApproval(edited, approval.terms.action, draft)];
+  const summary = typeof context['summary'] === 'string' ? summarize(after) : undefined;
+  if (summary !== undefined) context['summary'] = summary;
+  const changes = findChanges(before.payload, after.payload);
+  if (changes === undefined) return { ...subject, title, context };
+
+  const remade = remakeTitle(title, listDescribers(draft), before, after);
+  const mark = remade === title ? ` (edited: ${shorten(summarizeValues(changes), MAX_CHANGES)})` : ' (edited)';
+  const marked = toValidTitle(shorten(remade, MAX_TITLE - mark.length) + mark);
+  return { ...subject, title: marked, context: { ...context, titleBeforeEdit: title } };
+}
+
+/** Gives a call the title that its request has after an edit, so that its session and the ledger name what runs. */
+export function followTitle(before: RequestState, after: RequestState): RequestState {
+  const [was, is] = [before.question?.subject.title, after.question?.subject.title];
+  const { draft } = after;
+  if (was === undefined || is === undefined || was === is || draft?.call === undefined) return after;
+  const { question } = draft.call;
+  // A warning before the title is only for approvers.
+  const title = is.slice(was.endsWith(question.title) ? was.length - question.title.length : 0);
+  return { ...after, draft: { ...draft, call: { ...draft.call, question: { ...question, title } } } };
+}
+
+/** Returns the title as it is, unless one of the describers has made it. A warning may stand before what it made. */
+function remakeTitle(title: string, describers: readonly Describe[], before: Action, after: Action): string {
+  for (const describe of describers) {
+    const made = describe(before);
+    if (made !== undefined && title.endsWith(made))
+      return title.slice(0, -made.length) + (describe(after) ?? summarize(after) ?? made);
+  }
+  return title;
+}
+
+function listDescribers(draft: DraftState | undefined): Describe[] {
+  if (draft?.call?.rules === undefined) return [summarize];
+  const { line: deciding, rules } = draft.call;
+  const { lines } = JSON.parse(rules) as RuleSet;
+  // Beyond a budget, the title is that of another line.
+  const titled = [...lines.filter(({ line }) => line === deciding), ...lines];
+  const tool = getTool(draft);
+  return [
+    ...titled.map(
+      (line): Describe =>
+        (action) =>
+          renderTitle(line, { tool, input: action.payload }),
+    ),
+    summarize,
+  ];
+}
+
+function summarize(action: Action): string | undefined {
+  const { tool } = action.target;
+  if (action.kind === TOOL_CALL && typeof tool === 'string') return summarizeCall(tool, action.payload);
+  const admitted = checkActionForApproval(action);
+  return admitted.ok ? admitted.summary : undefined;
+}
+
+/** An approval for the session is stored as an edit, but changes no argument. */
+function omitSessionApproval(edited: Action, asked: Action, draft: DraftState | undefined): Action {
+  const isArgument = draft?.call !== undefined && draft.call.offersSession !== true && !('client' in asked.target);
+  if (isArgument) return edited;
+  const { [ALLOWED_FOR]: _session, ...others } = edited.payload;
+  const given = asked.payload[ALLOWED_FOR];
+  const payload: JsonObject = given === undefined ? others : { ...edited.payload, [ALLOWED_FOR]: given };
+  return { ...edited, payload };
+}
+
+function shorten(text: string, length: number): string {
+  return text.length > length ? `${truncate(text, length - 1)}…` : text;
+}

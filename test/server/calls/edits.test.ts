@@ -1,0 +1,87 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { viewCodingAgentSession } from '../../../src/activities/agent/view-agent-session.ts';
+import { createReadActivities } from '../../../src/activities/read-activities.ts';
+import { createReader } from '../../../src/client/reader.ts';
+import type { ToolCallInput } from '../../../src/contract/call/call.ts';
+import { readDirectly } from '../../../src/contract/read-activities.ts';
+import { requestText } from '../../../src/policy/approval/request-text.ts';
+import { describeEntry } from '../../../src/server/record/entry-sentence.tsx';
+import { loadEntryNames } from '../../../src/server/record/ledger-rows.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { findColumns, pruneContent } from '../../support/erasure.ts';
+
+const RULES = `
+approvers: [ana, ben]
+ask:
+  - { tool: refund, title: 'Refund \${{ input.amount }}', editable: [amount, order] }
+  - { tool: credit, title: 'Credit for {{ input.order }}', editable: [amount], quorum: 2 }
+  - { tool: pay, editable: [amount] }
+`;
+
+let world: CallWorld;
+beforeAll(async () => void (world = await CallWorld.start({ rules: RULES })));
+afterAll(() => world.stop());
+
+const aCall = (tool: string, more: Partial<ToolCallInput> = {}): ToolCallInput => ({
+  session: randomUUID(),
+  tool,
+  input: { order: 'A', amount: 89 },
+  ...more,
+});
+
+it('names the edited value in each entry of the ledger from the edit on', async () => {
+  const { store } = world.mandate;
+  const [call, attempt] = [aCall('refund'), randomUUID()];
+  const { id = '' } = await world.call(call);
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  expect(await world.call({ ...call, attempt })).toMatchObject({ status: 'run', edits: { amount: 60 } });
+  await world.report(id, { attempt, outcome: 'happened' });
+
+  const entries = await store.ledger.listEntries({ run: `session/support/${call.session}` });
+  const names = await loadEntryNames(entries.toReversed(), store);
+  const since = entries.slice(entries.findIndex(({ type }) => type === 'approval.edited'));
+  const texts = since.filter(({ type }) => type !== 'call.asked').map((entry) => describeEntry(entry, names).text);
+  expect(texts).toContain('ana approved Refund $60 (edited)');
+  expect(texts).toContainEqual(expect.stringContaining('made the approved call Refund $60 (edited)'));
+  expect(texts.join('\n')).not.toContain('89');
+  expect(await viewCodingAgentSession(`support/${call.session}`, store)).toMatchObject({
+    calls: [{ call: 'Refund $60 (edited)' }],
+  });
+});
+
+it('adds the new value to a title that does not show it, and keeps the inbox current', async () => {
+  const { id = '' } = await world.call(aCall('credit'));
+  const findTitle = async (): Promise<unknown> =>
+    (await world.client.inbox()).find((row) => row.requestId === id)?.title;
+
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  expect(await findTitle()).toBe('Credit for A (edited: amount: 60)');
+  const { digest } = await world.client.request(id);
+  await world.client.decide(id, { by: 'ben', verdict: 'approve', digest, edits: { amount: 50 } });
+  expect(await findTitle()).toBe('Credit for A (edited: amount: 50)');
+});
+
+it('makes the title of a line without one again', async () => {
+  const { id = '' } = await world.call(aCall('pay'));
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+
+  expect((await world.client.request(id)).title).toMatch(/^pay\(.*amount: 60.*\) \(edited\)$/);
+});
+
+it('keeps the facts that an approver saw beside those of the claim, until retention removes both', async () => {
+  const [seen, claimed] = [randomUUID(), randomUUID()];
+  const [call, attempt] = [aCall('pay', { context: { total: 150, note: seen } }), randomUUID()];
+  const { id = '' } = await world.call(call);
+  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
+  await world.call({ ...call, context: { total: 15_000, note: claimed }, attempt });
+  await world.report(id, { attempt, outcome: 'happened' });
+
+  const item = await createReader(readDirectly(createReadActivities(world.mandate))).request(id);
+  expect(item.facts).toMatchObject({ context: { total: 15_000 }, seen: [{ by: 'ana', context: { total: 150 } }] });
+  expect(requestText(item, String)).toMatch(/total: 15000\n[^]*ana decided on other facts:[^]*total: 150\n/);
+  expect(await world.client.request(id)).not.toHaveProperty('facts');
+  expect(await findColumns(world.mandate, seen)).toEqual(['call_facts.content', 'call_log.content']);
+  await pruneContent(world.mandate);
+  for (const secret of [seen, claimed]) expect(await findColumns(world.mandate, secret)).toEqual([]);
+});
