@@ -11,7 +11,7 @@ export interface Figure {
   readonly note?: string;
 }
 
-/** A bound on the ratio of Mandate to bare, or on the value of Mandate itself. */
+/** A bound on the ratio of Mandate to bare, or on a value that the machine's speed does not change, such as memory. */
 export interface Goal {
   readonly atMost?: number;
   readonly atLeast?: number;

@@ -1,62 +1,14 @@
+import { existsSync } from 'node:fs';
+import path from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { openBenchEnvironment, type BenchEnvironment } from './bench-environment.ts';
-import type { Figure } from './figure.ts';
-import { describeMachine } from './machine.ts';
-import { measureAction } from './measure-action.ts';
-import { measureCommands } from './measure-commands.ts';
-import { measureHooks } from './measure-hooks.ts';
-import { measureInbox } from './measure-inbox.ts';
-import { measureJudge } from './measure-judge.ts';
-import { measureLoad } from './measure-load.ts';
-import { measureMcp } from './measure-mcp.ts';
-import { measureOperations } from './measure-operations.ts';
-import { measurePage } from './measure-page.ts';
-import { measurePageTimes } from './measure-page-times.ts';
-import { measureRevocation } from './measure-revocation.ts';
-import { measureStartUp } from './measure-start-up.ts';
-import { measureTask } from './measure-task.ts';
-import { measureTools } from './measure-tools.ts';
-import { formatReport, toJson } from './print.ts';
-import { formatScaled } from './scale.ts';
+import { execa } from 'execa';
+import { combineRuns, compareResults, type Comparison } from './compare.ts';
+import { measurePart, ON_POSTGRESQL, PARTS, progress, type PartResult } from './parts.ts';
+import { formatComparison, formatReport, toJson } from './print.ts';
+import { FULL, QUICK } from './sizes.ts';
 
-const FULL = {
-  warmUp: 50,
-  latencySamples: 60,
-  transactions: 10,
-  rounds: 5,
-  actionsPerRound: 100,
-  parked: 500,
-  startUps: 5,
-  calls: 15,
-  revocations: 20,
-  inbox: { few: 10, many: 500, reads: 20, decisions: 50 },
-  page: { requests: 10_000, loads: 20, openPages: 100 },
-  history: { runs: 50_000, loads: 9 },
-  operations: 1_000,
-  hooks: { calls: 50, seconds: 20 },
-  mcpCalls: 300,
-  load: { callers: 32, rounds: 3, seconds: 4, warmUp: 400, uses: 100_000, waiting: 200 },
-};
-// To see that it runs; its figures say nothing.
-const QUICK = {
-  warmUp: 3,
-  latencySamples: 5,
-  transactions: 3,
-  rounds: 1,
-  actionsPerRound: 10,
-  parked: 20,
-  startUps: 1,
-  calls: 1,
-  revocations: 1,
-  inbox: { few: 3, many: 20, reads: 2, decisions: 5 },
-  page: { requests: 100, loads: 2, openPages: 5 },
-  history: { runs: 50, loads: 1 },
-  operations: 3,
-  hooks: { calls: 2, seconds: 1 },
-  mcpCalls: 5,
-  load: { callers: 4, rounds: 1, seconds: 0.3, warmUp: 4, uses: 100, waiting: 5 },
-};
-type Size = typeof FULL;
+const HERE = fileURLToPath(new URL('..', import.meta.url));
 
 const { values: options } = parseArgs({
   options: {
@@ -64,71 +16,73 @@ const { values: options } = parseArgs({
     json: { type: 'boolean', default: false },
     only: { type: 'string' },
     postgresql: { type: 'string' },
+    against: { type: 'string' },
+    rounds: { type: 'string' },
   },
 });
-const PARTS = [
-  'action',
-  'inbox',
-  'start-up',
-  'task',
-  'revocation',
-  'page',
-  'hooks',
-  'tools',
-  'load',
-  'mcp',
-  'operations',
-];
-if (options.only !== undefined && !PARTS.includes(options.only)) {
-  throw new Error(`--only takes one of ${PARTS.join(', ')}; given "${options.only}".`);
-}
-// The other parts start Mandate as a user would, with a database of its own.
-const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load'];
-const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';
-if (
-  options.postgresql !== undefined &&
-  !(ON_POSTGRESQL.includes(options.only ?? '') && URL.canParse(options.postgresql))
-) {
+const { only, postgresql, quick } = options;
+// npm runs scripts in the project's root, wherever the user is.
+const against = options.against && path.resolve(process.env['INIT_CWD'] ?? '', options.against);
+const rounds = Number(options.rounds ?? (against === undefined ? 1 : 2));
+const onlyPart = only === undefined ? undefined : PARTS[only];
+
+if (only !== undefined && onlyPart === undefined)
+  throw new Error(`--only takes one of ${Object.keys(PARTS).join(', ')}; given "${only}".`);
+if (postgresql !== undefined && !(ON_POSTGRESQL.includes(only ?? '') && URL.canParse(postgresql)))
   throw new Error(`--postgresql takes the URL of a server, and needs --only with one of ${ON_POSTGRESQL.join(', ')}.`);
-}
-const isWanted = (part: string): boolean => options.only === undefined || options.only === part;
+if (!Number.isInteger(rounds) || rounds < 1)
+  throw new Error(`--rounds takes a whole number from 1; given "${options.rounds}".`);
+if (against !== undefined && !['bench/main.ts', 'dist'].every((name) => existsSync(path.join(against, name))))
+  throw new Error(`--against takes a built checkout of Mandate; given "${options.against}". Run "npm ci" there.`);
 
-const environment = await openBenchEnvironment(progress, options.postgresql);
-try {
-  const machine = await describeMachine(environment.connection, environment.database);
-  const size = options.quick ? QUICK : FULL;
-  const figures = [
-    ...(isWanted('action') ? await measureAction(environment, size, progress) : []),
-    ...(isWanted('tools') ? await measureTools(environment, size) : []),
-    ...(isWanted('load') ? await measureLoad(options.postgresql ?? LOCAL_POSTGRESQL, size.load, progress) : []),
-    ...(isWanted('revocation') ? await measureRevocation(environment, size.revocations) : []),
-    ...(isWanted('page') ? await measurePage(size.page) : []),
-    ...(isWanted('page') ? await measurePageTimes(size.history) : []),
-    ...(isWanted('hooks') ? await measureHooks(environment, size.hooks) : []),
-    ...(isWanted('hooks') ? measureJudge(environment) : []),
-    ...(isWanted('mcp') ? await measureMcp(environment, size.mcpCalls) : []),
-    ...(isWanted('start-up') ? await measureStarts(environment, size) : []),
-    ...(isWanted('task') ? await measureTask(environment, size.startUps) : []),
+const results: PartResult[] = [];
+const compared: Comparison[] = [];
+if (onlyPart !== undefined && against === undefined && rounds === 1)
+  results.push(await measurePart(onlyPart, quick ? QUICK : FULL, postgresql));
+else for (const part of only === undefined ? Object.keys(PARTS) : [only]) await alternate(part);
+
+if (options.json) console.log(JSON.stringify({ ...toJson(results), ...(against && { compared }) }, null, 2));
+else {
+  console.log(formatReport(results));
+  if (against !== undefined) console.log(`\n${formatComparison(compared, path.basename(against))}`);
+}
+
+/** Measures a part in both checkouts. They take turns at being first, so that a drift of the machine meets both alike. */
+async function alternate(part: string): Promise<void> {
+  const [ours, theirs]: [PartResult[], PartResult[]] = [[], []];
+  const sides = [
+    { checkout: HERE, runs: ours },
+    ...(against === undefined ? [] : [{ checkout: against, runs: theirs }]),
   ];
-  const scaled = isWanted('inbox') ? await measureInbox(environment, size.inbox, progress) : [];
-  const grown = isWanted('operations') ? await measureOperations(size.operations) : [];
-  if (options.json) console.log(toJson(machine, figures, [...scaled, ...grown]));
-  else {
-    console.log(formatReport(machine, figures));
-    if (scaled.length > 0) console.log(formatScaled(scaled, size.inbox.few, size.inbox.many));
-    if (grown.length > 0) console.log(formatScaled(grown, size.operations, size.operations * 10, 'runs'));
+  for (let round = 0; round < rounds; round += 1) {
+    for (const { checkout, runs } of round % 2 === 0 ? sides : sides.toReversed()) {
+      const result = await runInProcess(part, checkout);
+      if (result !== undefined) runs.push(result);
+      else if (runs === ours) process.exitCode = 1;
+    }
   }
-} finally {
-  await environment.close();
+  const result = combineRuns(ours);
+  if (result === undefined) return;
+  results.push(result);
+  compared.push(...compareResults(result, combineRuns(theirs)));
 }
 
-async function measureStarts(environment: BenchEnvironment, size: Size): Promise<Figure[]> {
-  progress(`Start-up: ${size.startUps} times each`);
-  const startUp = await measureStartUp(environment, size.startUps);
-  progress(`Commands: ${size.calls} times each`);
-  return [...startUp, ...(await measureCommands(environment, size.calls))];
-}
-
-function progress(line: string): void {
-  process.stderr.write(`${line}\n`);
+/** Runs a checkout's own benchmark. Returns undefined if it fails, for example because an older release lacks the part. */
+async function runInProcess(part: string, checkout: string): Promise<PartResult | undefined> {
+  progress(`Part ${part}, in ${path.basename(checkout)}`);
+  const args = [
+    '--only',
+    part,
+    '--json',
+    ...(quick ? ['--quick'] : []),
+    ...(postgresql ? ['--postgresql', postgresql] : []),
+  ];
+  const { stdout, failed } = await execa(process.execPath, ['--import', 'tsx', 'bench/main.ts', ...args], {
+    cwd: checkout,
+    stdio: ['ignore', 'pipe', 'inherit'],
+    reject: false,
+  });
+  if (!failed) return JSON.parse(stdout) as PartResult;
+  progress(`Part ${part} has failed in ${checkout}, and is left out.`);
+  return undefined;
 }

@@ -8,7 +8,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { findRunningHookServer, HOOK_FOLDER, postToServer, type HookServer } from '../src/cli/agent/hook-server.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
-import type { Figure } from './figure.ts';
+import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';
+import { figureOfTimes, type Figure, type Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 import { median, percentile } from './statistics.ts';
 
@@ -36,10 +37,11 @@ export async function measureHooks({ folder }: BenchEnvironment, { calls, second
   const hookFolder = path.join(data, HOOK_FOLDER);
   const hook = ['sh', path.join(hookFolder, 'hook.sh'), 'claude'];
 
-  const alone = await repeatMeasurement(calls, async () => ({
-    node: await timeProgram([process.execPath, '-e', '0'], env, ''),
-    hook: await timeProgram(hook, env, callOf('alone', project)),
-  }));
+  const timeBoth = async (session: string): Promise<Times> => ({
+    bare: await timeEmptyNode(),
+    mandate: await timeProgram(hook, env, callOf(session, project)),
+  });
+  const alone = await repeatMeasurement(calls, () => timeBoth('alone'));
   const dev = spawn(process.execPath, [PROGRAM, 'dev'], { env, stdio: ['ignore', 'ignore', 'pipe'] });
   try {
     for await (const line of createInterface(dev.stderr)) if (line.startsWith('Ready')) break;
@@ -47,32 +49,21 @@ export async function measureHooks({ folder }: BenchEnvironment, { calls, second
     const server = findRunningHookServer(hookFolder);
     if (server === undefined) throw new Error('Mandate has ended at its start. See why with: mandate dev');
     await timeSessions(server, project, WARM_UP_SECONDS);
-    const running = await repeatMeasurement(calls, () => timeProgram(hook, env, callOf('running', project)));
+    const running = await repeatMeasurement(calls, () => timeBoth('running'));
+    const node = median(running.map(({ bare }) => bare));
     const answers = await timeSessions(server, project, seconds);
-    return [
-      {
-        name: 'hook for an allowed call, Mandate not running',
-        unit: 'ms',
-        bare: median(alone.map(({ node }) => node)),
-        mandate: median(alone.map((each) => each.hook)),
-        goal: { atMost: 1.5 },
-        note: 'bare is an empty Node process',
-      },
-      {
-        name: 'hook for an allowed call, p50',
-        unit: 'ms',
-        bare: undefined,
-        mandate: median(running),
-        goal: { valueAtMost: 30 },
-      },
+    const figures = [
+      figureOfTimes('hook for an allowed call, Mandate not running', alone, 0.5, { atMost: 1.5 }),
+      figureOfTimes('hook for an allowed call, p50', running, 0.5, { atMost: 0.75 }),
       {
         name: `answer to a hook, ${SESSIONS} sessions with ${CALLS_PER_SECOND} calls a second each, p99`,
         unit: 'ms',
-        bare: undefined,
+        bare: node,
         mandate: percentile(answers, 0.99),
-        goal: { valueAtMost: 50 },
+        goal: { atMost: 1.25 },
       },
     ];
+    return figures.map((figure) => ({ ...figure, note: EMPTY_NODE }));
   } finally {
     dev.kill('SIGTERM');
     await once(dev, 'exit');

@@ -6,6 +6,9 @@ import { installHookFiles } from '../src/cli/agent/setup/hook-script.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import type { Figure } from './figure.ts';
 
+// The judge's two attempts together. They end by the clock, so this is the same on every machine.
+const JUDGE_LIMIT_MS = 1_400;
+
 const FILES = {
   'long.sh': 'echo "$(cat a | sort)" > b; '.repeat(7_000),
   'itself.sh': 'sh ./itself.sh; sh ./long.sh\n'.repeat(5_000),
@@ -28,7 +31,7 @@ const COMMANDS = {
   'Python file': 'python long.py',
 };
 
-/** The slowest and the largest hook's program among calls that were written to be hard to judge. */
+/** The slowest and the largest hook's program among calls that are hard to judge. Bare is the judge's time limit. */
 export function measureJudge({ folder }: Pick<BenchEnvironment, 'folder'>): Figure[] {
   const root = path.join(folder, 'judge');
   mkdirSync(root);
@@ -48,12 +51,17 @@ export function measureJudge({ folder }: Pick<BenchEnvironment, 'folder'>): Figu
     if (status !== 0 || stdout.includes('cannot judge')) throw new Error(`The hook failed for ${name}: ${stdout}`);
     return { name, ms, MB: Number(readFileSync(peak, 'utf8')) * 0.001_024 };
   });
-  const worst = (name: string, unit: 'ms' | 'MB', valueAtMost: number): Figure => {
+  const findWorst = (unit: 'ms' | 'MB'): Pick<Figure, 'unit' | 'mandate' | 'note'> => {
     const [first] = taken.toSorted((one, other) => other[unit] - one[unit]);
-    return { name, unit, bare: undefined, mandate: first?.[unit], goal: { valueAtMost }, note: first?.name ?? '' };
+    return { unit, mandate: first?.[unit], note: first?.name ?? '' };
   };
   return [
-    worst(`slowest of ${taken.length} hard calls for the judge`, 'ms', 2_000),
-    worst('most memory for one of them', 'MB', 200),
+    {
+      name: `slowest of ${taken.length} hard calls for the judge`,
+      ...findWorst('ms'),
+      bare: JUDGE_LIMIT_MS,
+      goal: { atMost: 1.4 },
+    },
+    { name: 'most memory for one of them', ...findWorst('MB'), bare: undefined, goal: { valueAtMost: 200 } },
   ];
 }

@@ -58,8 +58,7 @@ export async function measureMcp({ folder }: BenchEnvironment, calls: number): P
         unit: 'ms',
         bare,
         mandate,
-        goal: { valueAtMost: Number((bare + 3).toFixed(1)) },
-        note: 'the goal is 3 ms more than bare',
+        goal: { atMost: 4 },
       },
       {
         name: 'memory of an MCP session',

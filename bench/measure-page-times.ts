@@ -6,10 +6,11 @@ import { PageWorld } from '../test/support/page-world.ts';
 import { aRunRequest, anAgentStage } from '../test/support/pipelines.ts';
 import { RunOnStore } from '../test/support/run-on-store.ts';
 import { copyHistory, nameCopy } from './copy-history.ts';
+import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';
 import type { Figure } from './figure.ts';
 import { fillInbox } from './fill-inbox.ts';
 import { fillSample, SAMPLE_RUNS } from './sample-history.ts';
-import { percentile } from './statistics.ts';
+import { median } from './statistics.ts';
 
 export interface HistorySize {
   readonly runs: number;
@@ -66,21 +67,39 @@ export async function measurePageTimes({ runs, loads }: HistorySize): Promise<Fi
       await new RunOnStore(store, `run-${index * 5}`).open(aRunRequest([anAgentStage()]));
     await fillInbox(store, OPEN_REQUESTS);
     const cookie = await world.signIn('ana');
-    const figures: Figure[] = [];
-    for (const [name, address] of Object.entries(PAGES)) {
-      const times: number[] = [];
-      for (let load = 0; load < loads; load += 1) {
+    const times = new Map(Object.keys(PAGES).map((name): [string, number[]] => [name, []]));
+    const nodeTimes: number[] = [];
+    // In turns, so that a slow moment of the machine meets all pages alike.
+    for (let load = 0; load < loads; load += 1) {
+      nodeTimes.push(await timeEmptyNode());
+      for (const [name, address] of Object.entries(PAGES)) {
         const startMs = performance.now();
         const answer = await world.get(address, cookie);
         await answer.text();
-        times.push(performance.now() - startMs);
+        times.get(name)?.push(performance.now() - startMs);
         if (answer.status !== 200) throw new Error(`${address} answered with status ${answer.status}.`);
       }
-      const mandate = percentile(times, 0.5);
-      const goal = { valueAtMost: 100 };
-      figures.push({ name: `server time, ${runs} runs, p50: ${name}`, unit: 'ms', bare: undefined, mandate, goal });
     }
-    return figures;
+    const pages = [...times].map(([page, taken]) => ({ page, ms: median(taken) })).sort((a, b) => b.ms - a.ms);
+    const overview = pages.find(({ page }) => page.startsWith('overview'));
+    const next = pages.find(({ page }) => !page.startsWith('overview'));
+    return [
+      ...[...times].map(([page, taken]) => ({
+        name: `server time, ${runs} runs, p50: ${page}`,
+        unit: 'ms',
+        bare: median(nodeTimes),
+        mandate: median(taken),
+        goal: { atMost: 2.5 },
+      })),
+      {
+        name: 'the overview against the next slowest page',
+        unit: 'ms',
+        bare: next?.ms,
+        mandate: overview?.ms,
+        goal: { atMost: 2 },
+        note: `${overview?.page} against ${next?.page}; for each page, ${EMPTY_NODE}`,
+      },
+    ];
   } finally {
     await store.close();
     await rm(folder, { recursive: true, force: true });

@@ -4,16 +4,19 @@ import { rm } from 'node:fs/promises';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { endProcessGroup } from '../src/activities/agent/command/process.ts';
 import { createMandate, type Mandate } from '../src/client.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
 import { figureOfTimes, type Figure, type Times } from './figure.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
 
 const PROGRAM = fileURLToPath(new URL('./stubborn-agent.mjs', import.meta.url));
+// What Mandate gives a program between SIGTERM and SIGKILL.
+const GRACE_MS = 500;
 
 /**
  * From the order to the end of the agent's program and its child, neither of which heeds SIGTERM; beside it, the same
- * group killed by hand. The command adds its own start, which is measured with the other commands.
+ * group ended by hand, with the same time to obey. The command adds its own start, which is measured with the other commands.
  */
 export async function measureRevocation(environment: BenchEnvironment, samples: number): Promise<Figure[]> {
   const [, variant] = environment.variants;
@@ -26,13 +29,13 @@ export async function measureRevocation(environment: BenchEnvironment, samples: 
     const pids = await pidsIn(path.join(environment.folder, 'pids'));
     await rm(path.join(environment.folder, 'pids'));
     return {
-      bare: await untilGone(pids, async () => void process.kill(-(byHand.pid ?? 0), 'SIGKILL')),
+      bare: await untilGone(pids, () => endProcessGroup(byHand.pid ?? 0, GRACE_MS)),
       mandate: await untilGone(await startAgent(mandate, agent, environment.folder), () => revoke(mandate, agent)),
     };
   });
   await worker.stop();
   const figure = (name: string, share: number): Figure =>
-    figureOfTimes(`revoke to program dead, ${name}`, times, share, { valueAtMost: 2_000 });
+    figureOfTimes(`revoke to program dead, ${name}`, times, share, { atMost: 4 });
   return [figure('p50', 0.5), figure('the slowest', 1)];
 }
 

@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { startTemporalServer } from '../test/support/temporal-server.ts';
 import { PHASES } from '../src/policy/agent/phase.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
+import { timeEmptyNode } from './empty-node.ts';
 import type { Figure } from './figure.ts';
 import { median } from './statistics.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
@@ -26,7 +27,7 @@ interface StartUp {
 export async function measureStartUp({ folder, binaryPath }: BenchEnvironment, repeats: number): Promise<Figure[]> {
   if (!existsSync(BUILT)) throw new Error('There is nothing to start; run "npm run build" first.');
   const taken = await repeatMeasurement(repeats, async (turn) => ({
-    node: await timeNode(),
+    node: await timeEmptyNode(),
     server: await timeServer(binaryPath, path.join(folder, `start-up-${turn}.db`)),
     run: await timeMandate(path.join(folder, `start-up-${turn}`)),
   }));
@@ -48,12 +49,6 @@ export async function measureStartUp({ folder, binaryPath }: BenchEnvironment, r
       note: 'bare is an empty development server, until it answers',
     },
   ];
-}
-
-async function timeNode(): Promise<number> {
-  const began = performance.now();
-  await once(spawn(process.execPath, ['-e', '0'], { stdio: 'ignore' }), 'exit');
-  return performance.now() - began;
 }
 
 async function timeServer(binary: string, dataFile: string): Promise<number> {

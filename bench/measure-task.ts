@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createShop, gitIn, SCRIPTED_AGENT } from '../test/support/shop.ts';
 import type { BenchEnvironment } from './bench-environment.ts';
+import { EMPTY_NODE, timeEmptyNode } from './empty-node.ts';
 import type { Figure } from './figure.ts';
 import { environment, PROGRAM } from './measure-start-up.ts';
 import { repeatMeasurement } from './repeat-measurement.ts';
@@ -23,7 +24,8 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
     const shell = { cwd: createShop(root).checkout, env: environment(path.join(root, 'data')) };
     try {
       const first = await timeTask(shell);
-      return { first, bare: await timeBare(root), later: await timeTask(shell), calls: await timeCalls(shell) };
+      const [bare, later] = [await timeBare(root), await timeTask(shell)];
+      return { first, bare, later, node: await timeEmptyNode(), calls: await timeCalls(shell) };
     } finally {
       await promisify(execFile)(process.execPath, [PROGRAM, 'dev', '--stop'], shell);
     }
@@ -36,21 +38,15 @@ export async function measureTask({ folder }: BenchEnvironment, repeats: number)
     note: 'with a scripted agent; bare is git clone and the agent alone',
   });
   return [
-    figure('Mandate is running', 'later'),
-    {
-      name: "added to a run's start, without the clone and the agent's own start",
-      unit: 'ms',
-      bare: undefined,
-      mandate: median(taken.map(({ later, bare }) => later - bare)),
-      goal: { valueAtMost: 3_000 },
-    },
+    { ...figure('Mandate is running', 'later'), goal: { atMost: 16 } },
     figure('with the first start of Mandate', 'first'),
     {
       name: 'hook for an allowed call in a sandboxed run, p50',
       unit: 'ms',
-      bare: undefined,
+      bare: median(taken.map(({ node }) => node)),
       mandate: median(taken.flatMap(({ calls }) => calls)),
-      goal: { valueAtMost: 30 },
+      goal: { atMost: 0.75 },
+      note: EMPTY_NODE,
     },
   ];
 }

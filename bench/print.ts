@@ -1,20 +1,44 @@
+import type { Comparison } from './compare.ts';
 import { meetsGoal, ratioOf, type Figure } from './figure.ts';
-import { growthOf, type Scaled } from './scale.ts';
+import type { PartResult } from './parts.ts';
+import { formatScaled, growthOf } from './scale.ts';
 import type { Machine } from './machine.ts';
 import { tableOf } from './table.ts';
 
-/** Where and what was measured, then the figures. */
-export function formatReport(machine: Machine, figures: readonly Figure[]): string {
+/** Returns the machine, and the tables of each part. */
+export function formatReport(results: readonly PartResult[]): string {
+  const figures = results.flatMap((result) => result.figures);
   const notes = figures.filter(({ note }) => note !== undefined).map(({ name, note }) => `${name}: ${note}`);
-  const table = tableOf(['figure', 'bare', 'Mandate', 'ratio', 'goal', ''], figures.map(row));
-  return [describe(machine), ...(figures.length === 0 ? [] : ['', table, '']), ...notes].join('\n');
+  return [
+    ...results.slice(0, 1).map(({ machine }) => describe(machine)),
+    ...(figures.length === 0 ? [] : [tableOf(['figure', 'bare', 'Mandate', 'ratio', 'goal', ''], figures.map(row))]),
+    ...(notes.length === 0 ? [] : [notes.join('\n')]),
+    ...results.flatMap(({ scaled, scale }) => (scale === undefined ? [] : formatScaled(scaled, scale))),
+  ].join('\n\n');
 }
 
-/** The same for programs: each figure with its ratio and whether it meets its goal. */
-export function toJson(machine: Machine, figures: readonly Figure[], scaled: readonly Scaled[]): string {
-  const judged = figures.map((figure) => ({ ...figure, ratio: ratioOf(figure), met: meetsGoal(figure) }));
-  const grown = scaled.map((figure) => ({ ...figure, ratio: growthOf(figure) }));
-  return JSON.stringify({ machine, figures: judged, scaled: grown }, null, 2);
+/** Returns the same for programs: each figure with its ratio and whether it meets its goal. */
+export function toJson(results: readonly PartResult[]): object {
+  const figures = results.flatMap((result) => result.figures);
+  return {
+    machine: results[0]?.machine,
+    figures: figures.map((figure) => ({ ...figure, ratio: ratioOf(figure), met: meetsGoal(figure) })),
+    scaled: results.flatMap(({ scaled }) => scaled).map((figure) => ({ ...figure, ratio: growthOf(figure) })),
+    ...(results.length === 1 && { scale: results[0]?.scale }),
+  };
+}
+
+/** Returns a table with each figure of this checkout beside that of the other. */
+export function formatComparison(rows: readonly Comparison[], other: string): string {
+  return tableOf(
+    ['figure', other, 'this checkout', 'ratio'],
+    rows.map(({ name, unit, theirs, ours, ratio }) => [
+      `${name} (${unit})`,
+      number(theirs),
+      number(ours),
+      ratio?.toFixed(2) ?? '-',
+    ]),
+  );
 }
 
 function describe({ cpu, cores, memoryGib, load, node, temporalServer, database }: Machine): string {

@@ -8,12 +8,19 @@ export interface Scaled {
   readonly many: number;
 }
 
+/** How many things there were for `few` and for `many`. */
+export interface Scale {
+  readonly few: number;
+  readonly many: number;
+  readonly things: string;
+}
+
 export function growthOf({ few, many }: Scaled): number {
   return many / few;
 }
 
 /** The figures under each other, with how much each grows. */
-export function formatScaled(figures: readonly Scaled[], few: number, many: number, things = 'open'): string {
+export function formatScaled(figures: readonly Scaled[], { few, many, things }: Scale): string {
   return tableOf(
     ['figure', `${few} ${things}`, `${many} ${things}`, 'ratio'],
     figures.map((figure) => [

@@ -1,0 +1,70 @@
+import type { BenchEnvironment } from './bench-environment.ts';
+import type { Figure } from './figure.ts';
+import { describeMachine, type Machine } from './machine.ts';
+import type { Scale, Scaled } from './scale.ts';
+import type { Size } from './sizes.ts';
+
+export interface PartResult {
+  readonly machine: Machine;
+  readonly figures: readonly Figure[];
+  readonly scaled: readonly Scaled[];
+  /** Set if there are scaled figures. */
+  readonly scale?: Scale;
+}
+
+type Measured = Figure[] | Required<Pick<PartResult, 'scaled' | 'scale'>>;
+type Measure = (environment: BenchEnvironment, size: Size, postgresql: string | undefined) => Promise<Measured>;
+
+const LOCAL_POSTGRESQL = 'postgresql://postgres@127.0.0.1:5432/postgres';
+
+// Each part loads only its own code, so that its process stays small.
+export const PARTS: Readonly<Record<string, Measure>> = {
+  action: async (environment, size) => (await import('./measure-action.ts')).measureAction(environment, size, progress),
+  tools: async (environment, size) => (await import('./measure-tools.ts')).measureTools(environment, size),
+  load: async (_, { load }, postgresql = LOCAL_POSTGRESQL) =>
+    (await import('./measure-load.ts')).measureLoad(postgresql, load, progress),
+  revocation: async (environment, { revocations }) =>
+    (await import('./measure-revocation.ts')).measureRevocation(environment, revocations),
+  page: async (_, { page, history }) => [
+    ...(await (await import('./measure-page.ts')).measurePage(page)),
+    ...(await (await import('./measure-page-times.ts')).measurePageTimes(history)),
+  ],
+  hooks: async (environment, { hooks }) => [
+    ...(await (await import('./measure-hooks.ts')).measureHooks(environment, hooks)),
+    ...(await import('./measure-judge.ts')).measureJudge(environment),
+  ],
+  mcp: async (environment, { mcpCalls }) => (await import('./measure-mcp.ts')).measureMcp(environment, mcpCalls),
+  'start-up': async (environment, { startUps, calls }) => [
+    ...(await (await import('./measure-start-up.ts')).measureStartUp(environment, startUps)),
+    ...(await (await import('./measure-commands.ts')).measureCommands(environment, calls)),
+  ],
+  task: async (environment, { startUps }) => (await import('./measure-task.ts')).measureTask(environment, startUps),
+  inbox: async (environment, { inbox }) => ({
+    scaled: await (await import('./measure-inbox.ts')).measureInbox(environment, inbox, progress),
+    scale: { few: inbox.few, many: inbox.many, things: 'open' },
+  }),
+  operations: async (_, { operations }) => ({
+    scaled: await (await import('./measure-operations.ts')).measureOperations(operations),
+    scale: { few: operations, many: operations * 10, things: 'runs' },
+  }),
+};
+
+/** The other parts start Mandate as a user would, with a database of its own. */
+export const ON_POSTGRESQL = ['action', 'inbox', 'revocation', 'tools', 'load'];
+
+/** Measures one part in this process. */
+export async function measurePart(measure: Measure, size: Size, postgresql: string | undefined): Promise<PartResult> {
+  const { openBenchEnvironment } = await import('./bench-environment.ts');
+  const environment = await openBenchEnvironment(progress, postgresql);
+  try {
+    const machine = await describeMachine(environment.connection, environment.database);
+    const measured = await measure(environment, size, postgresql);
+    return Array.isArray(measured) ? { machine, figures: measured, scaled: [] } : { machine, figures: [], ...measured };
+  } finally {
+    await environment.close();
+  }
+}
+
+export function progress(line: string): void {
+  process.stderr.write(`${line}\n`);
+}
