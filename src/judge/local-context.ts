@@ -28,6 +28,7 @@ export function createLocalContext(folder: string, isDirty?: boolean): Context {
     findRepository: findPosixRepository,
     readFile: readSmallFile,
     listFolders,
+    listEntries,
     resolveLinks,
     exists: existsSync,
   };
@@ -52,8 +53,12 @@ function resolveLinks(path: string): string {
 }
 
 function listFolders(path: string): readonly string[] {
+  return listEntries(path).flatMap((name) => (name.endsWith('/') ? [name.slice(0, -1)] : []));
+}
+
+function listEntries(path: string): readonly string[] {
   try {
-    return readdirSync(path, { withFileTypes: true }).flatMap((entry) => (entry.isDirectory() ? [entry.name] : []));
+    return readdirSync(path, { withFileTypes: true }).map((entry) => entry.name + (entry.isDirectory() ? '/' : ''));
   } catch {
     return [];
   }

@@ -8,7 +8,7 @@ import {
   listObjectsInBody,
   findPaymentIndicator,
   findTextsByMemberName,
-  type Part,
+  type BodyPart,
 } from './request-body.ts';
 
 export interface HttpRequest {
@@ -57,7 +57,7 @@ function tryDecodeUri(text: string): string {
 interface ParsedRequest {
   readonly method: string;
   readonly path: string;
-  readonly parts: readonly Part[];
+  readonly parts: readonly BodyPart[];
 }
 
 type Rule = readonly [
@@ -265,7 +265,7 @@ function createPathEndRegExp(pathPattern: string): RegExp {
   return new RegExp(`${pathPattern}$`, 'i');
 }
 
-function hasMemberValue(part: Part | undefined, name: string, value: string): boolean {
+function hasMemberValue(part: BodyPart | undefined, name: string, value: string): boolean {
   return String(part?.members[name]) === value;
 }
 

@@ -1,5 +1,5 @@
 /** An object somewhere in the body of a request. */
-export interface Part {
+export interface BodyPart {
   readonly members: Readonly<Record<string, unknown>>;
   /** The payment verb that names the object or an outer one: `transfer` in `{"transfer": {"amount": {"value": 5}}}`. */
   readonly verb: string | undefined;
@@ -8,14 +8,14 @@ export interface Part {
 /**
  * Returns every object in a body, the outer ones first. Parses texts that contain JSON, because receivers do so too.
  */
-export function listObjectsInBody(body: unknown): readonly Part[] {
-  const parts: Part[] = [];
+export function listObjectsInBody(body: unknown): readonly BodyPart[] {
+  const parts: BodyPart[] = [];
   const found: { readonly value: unknown; readonly verb: string | undefined }[] = [{ value: body, verb: undefined }];
   // The list grows during the loop. Without recursion, the depth of the body is not limited.
   for (const { value: given, verb } of found) {
     const value = typeof given === 'string' ? parseJsonContainer(given) : given;
     if (typeof value !== 'object' || value === null) continue;
-    if (!Array.isArray(value)) parts.push({ members: value as Part['members'], verb });
+    if (!Array.isArray(value)) parts.push({ members: value as BodyPart['members'], verb });
     for (const [name, member] of Object.entries(value))
       found.push({ value: member, verb: startsWithPaymentVerb(name) ? name : verb });
   }
@@ -32,7 +32,7 @@ function parseJsonContainer(text: string): unknown {
 }
 
 /** Returns the texts of all members with a matching name. */
-export function findTextsByMemberName(name: RegExp, parts: readonly Part[]): readonly string[] {
+export function findTextsByMemberName(name: RegExp, parts: readonly BodyPart[]): readonly string[] {
   return parts.flatMap(({ members }) =>
     Object.entries(members).flatMap(([its, value]) => (typeof value === 'string' && name.test(its) ? [value] : [])),
   );
@@ -52,7 +52,7 @@ const VERB =
 const REPORT = /^(\w+ed|paid|sent|bought|sold|due|pending|notification|report|event|status)$/;
 
 /** Returns the path segment, topic or member name that shows a payment, if a request contains an amount. */
-export function findPaymentIndicator(path: string, parts: readonly Part[]): string | undefined {
+export function findPaymentIndicator(path: string, parts: readonly BodyPart[]): string | undefined {
   const topics = findTextsByMemberName(TOPIC, parts);
   const priced = parts.filter(hasAmountWithCurrency);
   const names = [
@@ -64,7 +64,7 @@ export function findPaymentIndicator(path: string, parts: readonly Part[]): stri
 }
 
 /** Returns whether an object has an amount with a currency. */
-function hasAmountWithCurrency(part: Part): boolean {
+function hasAmountWithCurrency(part: BodyPart): boolean {
   const currencies = findTextsByMemberName(/^(currency|currency_?code|ccy|asset)$/i, [part]);
   if (!currencies.some((each) => /^[a-z]{3,5}$/i.test(each))) return false;
   return (
@@ -73,19 +73,19 @@ function hasAmountWithCurrency(part: Part): boolean {
 }
 
 /** Returns whether an object has an amount without a unit, which may be an amount of money. */
-function mayHaveMoneyAmount(part: Part): boolean {
+function mayHaveMoneyAmount(part: BodyPart): boolean {
   return (
     hasMemberWithAmount(/amount/i, part) &&
     !Object.keys(part.members).some((name) => /^(units?|uom|measure)$/i.test(name))
   );
 }
 
-function hasMemberWithAmount(name: RegExp, { members }: Part): boolean {
+function hasMemberWithAmount(name: RegExp, { members }: BodyPart): boolean {
   return Object.entries(members).some(([its, value]) => name.test(its) && isNonZeroAmount(value));
 }
 
 /** Returns the payment verb that names an amount: `pay` in `{"pay": 5, "currency": "eur"}`. */
-function findPaymentVerbWithAmount({ members }: Part): string | undefined {
+function findPaymentVerbWithAmount({ members }: BodyPart): string | undefined {
   return Object.keys(members).find((name) => startsWithPaymentVerb(name) && isNonZeroAmount(members[name]));
 }
 
@@ -119,7 +119,7 @@ const PRIVILEGED_ROLE =
 const PRIVILEGED_FLAG = /^(is_?)?(super_?user|admin|administrator|owner|root)$/i;
 
 /** Returns whether a request grants a privileged role. */
-export function grantsPrivilegedRole(path: string, parts: readonly Part[]): boolean {
+export function grantsPrivilegedRole(path: string, parts: readonly BodyPart[]): boolean {
   const isAboutRoles =
     path.split('/').some((word) => ROLES_PLACE.test(word)) ||
     findTextsByMemberName(TOPIC, parts).some((order) => ROLES_ORDER.test(order));
