@@ -103,7 +103,8 @@ export function createCall(
 export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuestion {
   const { terms, title, lineText, offersSession, isIrreversible: irreversible } = ruling;
   const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds } = terms;
-  const editable = offersSession ? [...(terms.editable ?? []), ALLOWED_FOR] : terms.editable;
+  const fields = terms.editable?.filter((name) => !isKey(given, name));
+  const editable = offersSession ? [...(fields ?? []), ALLOWED_FOR] : fields;
   const undo = irreversible === false ? 'yes' : undefined;
   const isTitled = title !== undefined || undefined;
   const hasFacts = given.context !== undefined || undefined;
@@ -113,6 +114,12 @@ export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuest
     rule: { ...question.rule, quorum },
     context: { ...question.context, ...omitUndefined({ lineText, undo, isTitled, hasFacts, offersSession }) },
   };
+}
+
+/** If an approver could change order 7 to 8, order 8 would run under the key of 7, and then again under its own. */
+function isKey({ key, input }: ToolCall, name: string): boolean {
+  const value = input[name];
+  return (typeof value === 'string' || typeof value === 'number') && String(value) === key;
 }
 
 /** Returns a call whose request is about the arguments as approvers have changed them. */

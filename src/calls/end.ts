@@ -1,10 +1,12 @@
 import { randomUUID } from 'node:crypto';
 import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
 import type { CallAnswer, ToolCall } from '../contract/call/call.ts';
+import { digestOf } from '../contract/canonical.ts';
 import { isHookCall } from '../contract/dispatch/subject.ts';
 import { explainToolDenial } from '../judge/tool-rules.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
-import { findEdits, identifyCall, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import { NO_CONTEXT } from '../policy/call/answer.ts';
+import { deriveCallId, findEdits, identifyCall, isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
 import { STATUS_MARKS } from '../policy/call/call-status.ts';
 import type { Obstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -27,7 +29,7 @@ export async function denyCall(
   const kept = ruling.isFaulty === true ? action : undefined;
   if (action !== undefined && kept === undefined && (await withdrawAction(action, ruling, deps)) === 'changed')
     return 'changed';
-  const id = randomUUID();
+  const id = identifyRefusal(call, ruling.rule);
   const edits = action === undefined || isHookCall(call.action) ? undefined : findEdits(action.state.draft);
   const judged = edits === undefined ? call : withEdits(call, edits);
   if (!isHookCall(call.action) && ruling.isFaulty !== true)
@@ -37,14 +39,25 @@ export async function denyCall(
   return { status: 'denied', ...(kept && { id: kept.state.requestId }), message: changed + explainToolDenial(ruling) };
 }
 
+/** Lists a call in its session whose facts could not be looked up, and which the rules have therefore not judged. */
+export async function refuseWithoutFacts(call: Call, { store }: CallDeps): Promise<CallAnswer> {
+  const { sessionId, folder, question } = call;
+  const why = { rule: 'context', because: 'the look-up of its facts has failed' };
+  const listed = { sessionId, folder, call: question.title, time: new Date().toISOString(), ...why };
+  await store.agentSessions.recordCall({ ...listed, result: 'denied', id: identifyRefusal(call, why.rule) });
+  return NO_CONTEXT;
+}
+
+/** A framework that can pause asks twice about one call: whether to pause, and then to run. That is one refusal. */
+function identifyRefusal({ sessionId, given, entrance }: Call, rule: string): string {
+  const { callId, tool, input } = given;
+  if (!callId || entrance.mayReuseId !== true) return randomUUID();
+  return deriveCallId(digestOf({ sessionId, callId, tool, input, rule }), 0);
+}
+
 export async function withdrawDenied(agent: string, call: ToolCall, denial: Denial, deps: CallDeps): Promise<void> {
   for (const action of await deps.store.toolCalls.listEqual(identifyCall(agent, call), ''))
     if (isUnclaimed(action.state)) await withdrawAction(action, denial, deps);
-}
-
-/** Withdraws a request whose terms the rules have changed. The next round asks again in a new one. */
-export function withdrawRequest(action: StoredCall, deps: CallDeps): Promise<Changed> {
-  return withdraw(action, 'The rules now have other terms for this call, so a new request replaces this one.', deps);
 }
 
 /** Ends an approved action that has expired, or that the operator's configuration no longer permits. */
@@ -57,10 +70,15 @@ export async function endAction(action: StoredCall, { why, reason }: Obstacle, d
 
 /** Withdraws an open action that a rule now denies. */
 export function withdrawAction(action: StoredCall, { rule, because }: Denial, deps: CallDeps): Promise<Changed> {
-  return withdraw(action, `Rule ${rule} now denies this call: ${because}`, deps);
+  return withdrawRequest(action, `Rule ${rule} now denies this call: ${because}`, deps);
 }
 
-async function withdraw(action: StoredCall, reason: string, { client, store }: CallDeps): Promise<Changed> {
+/** Withdraws an open action. An equal call is then judged anew, and may ask again in a new request. */
+export async function withdrawRequest(
+  action: StoredCall,
+  reason: string,
+  { client, store }: CallDeps,
+): Promise<Changed> {
   const changes = createEmptyChanges();
   const ended = cancelUnstartedParts(action.state, reason, changes, Date.now()) as CallRequest;
   const draft = { ...ended.draft, call: { ...ended.draft.call, ...STATUS_MARKS.withdrawn } };

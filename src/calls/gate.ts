@@ -6,6 +6,8 @@ import type {
   ToolCall,
   WatchAnswer,
   WatchedCall,
+  Withdrawal,
+  WithdrawalAnswer,
 } from '../contract/call/call.ts';
 import { listMatchingNames, toToolSubject } from '../contract/dispatch/subject.ts';
 import { DEFAULT_RULES, type LoadedRules } from '../judge/rule-set.ts';
@@ -19,7 +21,7 @@ import type { Changed } from './change.ts';
 import { claimCall, repeatClaim } from './claim.ts';
 import { createAction } from './create.ts';
 import type { CallDeps } from './deps.ts';
-import { denyCall, endAction, withdrawDenied, withdrawRequest } from './end.ts';
+import { denyCall, endAction, refuseWithoutFacts, withdrawDenied, withdrawRequest } from './end.ts';
 import { createFrameworkEntrance } from './entrances/framework.ts';
 import { giveBackAttempt } from './give-back.ts';
 import { nextCallStep, type CallStep } from './next.ts';
@@ -30,6 +32,7 @@ import type { Ruling } from './ruling.ts';
 import { readSituation } from './situation.ts';
 import { Wait } from './wait.ts';
 import { watchCall } from './watch.ts';
+import { withdrawOwnRequest } from './withdraw.ts';
 
 /** The one way by which the calls of frameworks, MCP servers and coding agents are approved and claimed. */
 export interface Calls {
@@ -41,8 +44,10 @@ export interface Calls {
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
   /** Records what would have become of a call that an agent has executed without asking. */
   watch(agent: string, call: WatchedCall): Promise<WatchAnswer>;
+  /** Ends a request that its agent no longer needs. */
+  withdraw(agent: string, id: string, withdrawal: Withdrawal): Promise<WithdrawalAnswer>;
   /** Withdraws the open actions of a call that a hook has denied by itself. */
-  withdraw(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
+  withdrawDenied(agent: string, call: ToolCall, denial: Pick<Ruling, 'rule' | 'because'>): Promise<void>;
   /** Withdraws the requests of absent agents that changed rules deny. Call it at intervals. */
   readonly recheck: () => Promise<void>;
   /** Returns how an action of the agent stands. Claims nothing. */
@@ -79,7 +84,9 @@ export function createCalls(deps: CallDeps): Calls {
         deps,
       ),
 
-    withdraw: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
+    withdraw: (agent, id, withdrawal) => withdrawOwnRequest({ agent, id }, withdrawal, deps),
+
+    withdrawDenied: (agent, call, denial) => withdrawDenied(agent, call, denial, deps),
 
     recheck: createRecheck(deps),
 
@@ -129,12 +136,14 @@ export async function takeStep(step: CallStep, call: Call, wait: Wait, deps: Cal
   switch (step.do) {
     case 'answer':
       return step.answer;
+    case 'refuse without facts':
+      return refuseWithoutFacts(call, deps);
     case 'deny':
       return denyCall(call, step.action, step.ruling, deps);
     case 'create':
       return createAction(call, step, deps);
     case 'withdraw':
-      return withdrawRequest(step.action, deps);
+      return withdrawRequest(step.action, step.reason, deps);
     case 'wait':
       return wait.forChange(step.action, step.ruling);
     case 'end':

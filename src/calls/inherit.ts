@@ -2,7 +2,7 @@ import { digestOf } from '../contract/canonical.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { digestAsRequested, isCall, type CallRequest } from '../policy/call/call-request.ts';
-import { getCallStatus } from '../policy/call/call-status.ts';
+import { keepsApproval } from '../policy/call/call-status.ts';
 import { currentAction, currentDigest, isEndedAfterExecution } from '../policy/dispatch/draft-state.ts';
 import type { RequestUpdate, StoredRequest } from '../store/approval/requests.ts';
 import type { Call } from './call.ts';
@@ -50,11 +50,9 @@ export function inherit(created: CallRequest, { before, sessionApproval }: Prede
 
 /** Returns whether an outage has kept an approval from being used, and it is still valid for this call. */
 function leavesApproval(before: CallRequest, { entrance, given }: Call, nowMs: number): boolean {
-  const { draft, question } = before;
+  const { draft } = before;
   return (
-    getCallStatus(before) === 'interrupted' &&
-    question?.approval.status === 'approved' &&
-    nowMs < draft.expiresAtMs &&
+    keepsApproval(before, nowMs) &&
     // Calls with a key can have other arguments, and retention removes the approved ones.
     draft.digests.includes(digestAsRequested(draft, given.input)) &&
     digestOf(currentAction(draft)) === currentDigest(draft) &&

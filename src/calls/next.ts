@@ -4,7 +4,7 @@ import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { isFreeEdit } from '../judge/tool-rules.ts';
-import { describeConflict, NO_CONTEXT } from '../policy/call/answer.ts';
+import { describeConflict } from '../policy/call/answer.ts';
 import {
   deriveCallId,
   digestAsRequested,
@@ -15,12 +15,14 @@ import {
   type CallRequest,
 } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
+import { isSameEdit } from '../policy/call/executed-arguments.ts';
 import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { toQuestion, type Call } from './call.ts';
+import { isFromOtherSession, type Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { isUnrestricted, type Ruling } from './ruling.ts';
 
@@ -36,6 +38,8 @@ export interface Situation {
   readonly sessionApproval?: CallRequest | undefined;
   /** The latest action that has executed the same arguments. */
   readonly sameArguments?: StoredCall | undefined;
+  /** Set if the action belongs to another session, unless the call's facts are missing. */
+  readonly access?: Access | undefined;
   /** Set in place of `ruling` if the call's context must not decide about the action. */
   readonly isStale?: true;
   /** Set until the action is claimed or has ended. */
@@ -43,6 +47,8 @@ export interface Situation {
   /** Set while the action is approved. */
   readonly approval?: {
     readonly claim: ClaimFacts;
+    /** Why people's approval no longer counts. */
+    readonly lapse?: string | undefined;
     readonly mayClaim: boolean;
     readonly isOverBudget: boolean;
     readonly restore?: RestoreObstacle | undefined;
@@ -51,6 +57,7 @@ export interface Situation {
 
 export type CallStep =
   | { readonly do: 'answer'; readonly answer: CallAnswer }
+  | { readonly do: 'refuse without facts' }
   | { readonly do: 'deny'; readonly action: StoredCall | undefined; readonly ruling: Ruling }
   | {
       readonly do: 'create';
@@ -63,6 +70,7 @@ export type CallStep =
   | {
       readonly do: 'withdraw';
       readonly action: StoredCall;
+      readonly reason: string;
       readonly terms: string;
       readonly edits?: JsonObject | undefined;
     }
@@ -73,25 +81,30 @@ export type CallStep =
   | { readonly do: 'repeat claim' | 'mark overdue' | 'answer outcome' | 'block'; readonly action: StoredCall };
 
 const IRREVERSIBLE = 'irreversible';
+const NEW_TERMS = 'The rules now have other terms for this call, so a new request replaces this one.';
 
 /** Decides what a call does next. Pauses, limits and budgets are checked in the transaction of the claim. */
 export function nextCallStep(call: Call, situation: Situation, nowMs: number): CallStep {
   const { progress, stop, action, ruling, approval } = situation;
   if (stop !== undefined && (action === undefined || isUnclaimed(action.state)))
     return { do: 'answer', answer: { status: 'stopped', message: explainStop(stop) } };
+  const barred = action && checkAccess(call, action.state, situation.access);
+  if (barred !== undefined) return barred;
   if (action !== undefined && isConflict(action.state, call))
-    return { do: 'answer', answer: describeConflict(action.state) };
+    return { do: 'answer', answer: describeConflict(action.state, situation.access?.mayReadArguments ?? true) };
   if (call.given.contextFailed === true && (action === undefined || isUnclaimed(action.state)))
-    return { do: 'answer', answer: NO_CONTEXT };
+    return { do: 'refuse without facts' };
   if (situation.isStale === true) return toLookUp(call, situation, nowMs);
-  if (ruling?.verdict === 'deny') return { do: 'deny', action, ruling };
+  if (ruling?.verdict === 'deny')
+    return { do: 'deny', action: situation.access === undefined ? action : undefined, ruling };
   if (action === undefined) return toCreation(call, situation, ruling as Ruling);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
 
   const terms = findNewTerms(call, action.state, ruling);
   // Two callers with different rules would otherwise withdraw each other's requests without end.
   if (terms !== undefined && (approval !== undefined || terms !== progress.replaced?.terms))
-    return { do: 'withdraw', action, terms, edits: findCarriedEdits(call, action.state, terms) };
+    return { do: 'withdraw', action, reason: NEW_TERMS, terms, edits: findCarriedEdits(call, action.state, terms) };
+  if (approval?.lapse !== undefined) return { do: 'withdraw', action, reason: approval.lapse, terms: '' };
   if (approval === undefined || isDeferred(action.state, progress, nowMs)) return { do: 'wait', action, ruling };
 
   const obstacle = findObstacle(approval.claim, nowMs);
@@ -103,6 +116,19 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (approval.isOverBudget) return { do: 'ask', action, ruling };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   return toReady(action.state.requestId, findEdits(action.state.draft));
+}
+
+/** Returns the step of a call that must not learn of another session's action, or not yet. It leaves the action alone. */
+function checkAccess(call: Call, request: CallRequest, access: Access | undefined): CallStep | undefined {
+  if (!isFromOtherSession(call, request)) return undefined;
+  if (access === undefined) return { do: 'refuse without facts' };
+  if (access.denial !== undefined) return { do: 'deny', action: undefined, ruling: access.denial };
+  if (access.mayReadArguments || isUnclaimed(request) || isConflict(request, call)) return undefined;
+  // The action ran with an approver's edits, so the caller needs the facts about those.
+  const edits = findEdits(request.draft);
+  if (call.given.context !== undefined && !isSameEdit(call.given.edits, edits))
+    return toReady(request.requestId, edits);
+  return { do: 'answer', answer: describeConflict(request, false) };
 }
 
 /** Sends a caller back to look up its context, unless the action has to wait anyway. */
@@ -124,8 +150,12 @@ function toCreation(
   { progress, latest, sessionApproval }: Situation,
   ruling: Ruling,
 ): CallStep {
-  // The action must outlast this request if the caller has to look up the context of inherited edits.
-  const mayInheritEdits = latest !== undefined && findEdits(latest.state.draft) !== undefined;
+  // An action that inherits edits must outlast this request, because its caller has to look up their facts. One that
+  // inherits an approval must be stored before its claim, so that an approver who takes that back finds it.
+  const mayInherit =
+    latest !== undefined &&
+    (findEdits(latest.state.draft) !== undefined ||
+      (latest.state.question !== undefined && getCallStatus(latest.state) === 'interrupted'));
   return {
     do: 'create',
     latest,
@@ -133,7 +163,7 @@ function toCreation(
     ruling,
     edits: progress.replaced?.edits,
     isSavedLater:
-      ruling.verdict === 'allow' && attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInheritEdits,
+      ruling.verdict === 'allow' && attemptDigest !== undefined && progress.stage !== 'unsaved' && !mayInherit,
   };
 }
 

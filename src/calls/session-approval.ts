@@ -7,6 +7,7 @@ import { meetsTerms } from '../policy/call/terms.ts';
 import { wasToldOfGap } from '../policy/dispatch/gap.ts';
 import { toQuestion, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
+import { explainLapse } from './lapsed-approval.ts';
 import { overrule, type Ruling } from './ruling.ts';
 
 // How many decisions about the same call are searched.
@@ -24,7 +25,7 @@ export async function findSessionApproval(call: Call, deps: CallDeps): Promise<C
     if (!isInForce(approval) || (gap !== undefined && !wasToldOfGap(approval, gap))) continue;
     if (ruling.isFaulty !== true && !meetsTerms(approval, toQuestion(call, ruling))) continue;
     const violation = await explainApprovalRuleViolation(action, approval.question?.approval.terms ?? 'none', deps);
-    if (violation === undefined) return approval;
+    if (violation === undefined && (await explainLapse(approval, deps.store)) === undefined) return approval;
   }
   return undefined;
 }
@@ -43,12 +44,14 @@ export async function applyToolApproval(call: Call, ruling: Ruling, deps: CallDe
   const approvals = (await deps.store.toolCalls.listToolApprovals(toSessionToolKey(sessionId, given.tool))).map(
     ({ state }) => state,
   );
-  const approval = approvals.find(
-    (each) => isInForce(each) && each.draft.call.rule === ruling.rule && meetsTerms(each, needed),
-  );
-  if (approval === undefined) return { ...ruling, offersSession: true };
-  const because = `${approval.draft.approvedBy} allowed this tool for the session in request ${approval.requestId}`;
-  return { ...overrule(ruling, 'allow', because), isApprovedForSession: true };
+  for (const approval of approvals) {
+    const { draft, requestId } = approval;
+    if (!isInForce(approval) || draft.call.rule !== ruling.rule || !meetsTerms(approval, needed)) continue;
+    if ((await explainLapse(approval, deps.store)) !== undefined) continue;
+    const because = `${draft.approvedBy} allowed this tool for the session in request ${requestId}`;
+    return { ...overrule(ruling, 'allow', because), isApprovedForSession: true };
+  }
+  return { ...ruling, offersSession: true };
 }
 
 /** An approval from a restored backup may have been used or revoked since, unless its own call is known to have run. */

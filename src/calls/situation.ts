@@ -14,7 +14,9 @@ import { findRestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import { isIdentifiedByArguments, identifyEdited, type Call } from './call.ts';
 import type { CallDeps } from './deps.ts';
+import { explainLapse } from './lapsed-approval.ts';
 import type { Situation } from './next.ts';
+import { isFromOtherSession, judgeAccess } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
 import { applyToolApproval, findSessionApproval } from './session-approval.ts';
@@ -26,8 +28,11 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   const { store } = deps;
   const found: Found = progress.written ? { action: progress.written } : await findAction(call, progress, deps);
   const { action } = found;
-  const known = { progress, ...found };
-  if ((action !== undefined && !isUnclaimed(action.state)) || call.given.contextFailed === true) return known;
+  const isOthers = action !== undefined && isFromOtherSession(call, action.state);
+  const hasFailed = call.given.contextFailed === true;
+  const access = isOthers && !hasFailed ? await judgeAccess(call, action.state) : undefined;
+  const known = { progress, ...found, access };
+  if ((action !== undefined && !isUnclaimed(action.state)) || hasFailed || access?.denial !== undefined) return known;
   if (isContextStale(call, known)) return { ...known, isStale: true };
   const ruling = await judge(call, known, deps);
   if (action?.state.draft.status !== 'approved') return { ...known, ruling };
@@ -37,7 +42,8 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   // A claim checks its budget and the gap in its own transaction.
   const isOverBudget = !mayClaim && budget !== undefined && !(await store.toolCalls.fitsBudget(call.agent, budget));
   const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
-  return { ...known, ruling, approval: { claim, mayClaim, isOverBudget, restore } };
+  const lapse = await explainLapse(action.state, store);
+  return { ...known, ruling, approval: { claim, lapse, mayClaim, isOverBudget, restore } };
 }
 
 /** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */

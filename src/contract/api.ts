@@ -17,6 +17,8 @@ import {
   ToolCall,
   WatchAnswer,
   WatchedCall,
+  Withdrawal,
+  WithdrawalAnswer,
 } from './call/call.ts';
 import { DispatchInput, DispatchOutcome, ReconcileAnswer, Reconciliation } from './dispatch/dispatch.ts';
 import { LimitView } from './dispatch/limits.ts';
@@ -255,6 +257,12 @@ export const OPERATIONS = {
     input: CallOutcome,
     answer: OutcomeAnswer,
     agents: { maxBytes: MAX_REPORT_BYTES },
+  }),
+  withdrawCall: definePost('/calls/{actionId}/withdraw', {
+    what: "withdraw the agent's own request, unless its call is claimed; can be repeated",
+    input: Withdrawal,
+    answer: WithdrawalAnswer,
+    agents: { maxBytes: MAX_CALL_BYTES },
   }),
   hook: definePost('/hook', {
     what: "pass on a coding agent's call that its hook has judged; used by the hooks of mandate init",

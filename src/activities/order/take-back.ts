@@ -3,19 +3,45 @@ import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts
 import { ApprovalLifecycle } from '../../policy/approval/approval-lifecycle.ts';
 import { toInboxItem } from '../../policy/approval/inbox-item.ts';
 import { createEmptyChanges, type RequestState } from '../../policy/approval/request-state.ts';
-import { isEnded } from '../../policy/approval/state.ts';
+import { isEnded, rejectionReasonsText } from '../../policy/approval/state.ts';
+import { deriveCallId, getApprovalId, isCall } from '../../policy/call/call-request.ts';
+import { keepsApproval } from '../../policy/call/call-status.ts';
 import { DraftLifecycle } from '../../policy/dispatch/draft-lifecycle.ts';
 import { createCaller } from '../../store/approval/create-caller.ts';
 import type { Store } from '../../store/open.ts';
 import type { Verified } from './handler.ts';
 
 type Answer = OrderAnswer<'takeBack'>;
+type TakeBackStore = Pick<Store, 'requests' | 'toolCalls'>;
 
 /**
  * Turns the approval of an unclaimed call into a rejection. A claim locks the same row and checks its version, so only
  * one of the two succeeds. Safe to repeat.
  */
-export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 'requests'>): Promise<Answer> {
+export async function takeBack(order: Verified<'takeBack'>, store: TakeBackStore): Promise<Answer> {
+  let requestId = (await findHeir(order.requestId, store)) ?? order.requestId;
+  for (;;) {
+    const answer = await rejectApproved({ ...order, requestId }, store);
+    // The agent may have repeated an interrupted call in the meantime.
+    const heir = answer.outcome === 'accepted' ? await findHeir(requestId, store) : undefined;
+    if (heir === undefined) return answer;
+    requestId = heir;
+  }
+}
+
+/** Returns the latest action that has inherited the approval of an interrupted one. */
+async function findHeir(id: string, { requests, toolCalls }: TakeBackStore): Promise<string | undefined> {
+  const state = (await requests.get(id))?.state;
+  if (state === undefined || !isCall(state) || !state.draft.call.isInterrupted) return undefined;
+  const { identity, repetition } = state.draft.call;
+  const later = await toolCalls.listEqual(identity, '', deriveCallId(identity, repetition + 1));
+  const heir = later.findLast(
+    (each) => each.state.draft.call.repetition > repetition && getApprovalId(each.state) === getApprovalId(state),
+  );
+  return heir && ((await findHeir(heir.state.requestId, { requests, toolCalls })) ?? heir.state.requestId);
+}
+
+function rejectApproved(order: Verified<'takeBack'>, { requests }: TakeBackStore): Promise<Answer> {
   const { requestId, orderId, by, reason } = order;
   const caller = createCaller(requestId);
   return requests.updateRequest<Answer>(caller, (current) => {
@@ -39,7 +65,9 @@ export function takeBack(order: Verified<'takeBack'>, { requests }: Pick<Store, 
     const asked = new ApprovalLifecycle(current.state, question, changes);
     asked.takeBack({ by, decisionId: orderId, reason }, caller.nowMs);
     const ending = new DraftLifecycle(draft, changes);
-    ending.applyRequestEnd(asked.approval);
+    if (draft.status === 'approved') ending.applyRequestEnd(asked.approval);
+    // An interrupted action has already ended, and only gets the new reason.
+    else ending.draft = { ...draft, error: rejectionReasonsText(asked.approval) };
     // The approver wants this end, so operators need no alarm.
     const notices = changes.notices.filter((each) => each.class !== 'effect_refused');
     const state = { ...current.state, question: asked.question, draft: ending.draft };
@@ -60,11 +88,11 @@ function refuseTakeBack(state: RequestState, by: string): Answer | undefined {
     const message = `Request ${requestId} is not approved yet. Show who still decides with: mandate inbox ${requestId}`;
     return { outcome: 'Invalid', message };
   }
-  if (draft.call.holder !== undefined) {
+  if (draft.call.holder !== undefined && !draft.call.isInterrupted) {
     const message = `The agent has already claimed the call. Show its outcome with: mandate show ${requestId}`;
     return { outcome: 'TooLate', message };
   }
-  if (draft.status !== 'approved')
+  if (draft.status !== 'approved' && !(isCall(state) && keepsApproval(state, Date.now())))
     return { outcome: 'unchanged', message: `Request ${requestId} has ended, and its call does not run.` };
   const approvers = approval.approvals.map((vote) => vote.by);
   if (!approvers.includes(by)) {

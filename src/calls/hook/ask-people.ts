@@ -101,7 +101,7 @@ export async function askAboutCall(
 export async function withdrawDeniedCall(call: HookCall, decision: HookDecision, calls: Calls): Promise<void> {
   if (decision.isFaulty === true) return;
   const denial = { rule: decision.rule, because: redactSecrets(decision.because) };
-  await calls.withdraw(call.agent ?? call.client, toToolCall(call, toPlace(call, {})), denial);
+  await calls.withdrawDenied(call.agent ?? call.client, toToolCall(call, toPlace(call, {})), denial);
 }
 
 function deny(reason: string): AskedCallAnswer {

@@ -1,4 +1,5 @@
 import { z } from 'zod';
+import { isWellFormedUnicode } from '../canonical.ts';
 import { JsonObject, JsonValue } from '../json.ts';
 import { Line } from '../text.ts';
 
@@ -132,6 +133,22 @@ export const OutcomeAnswer = z.discriminatedUnion('status', [
   z.object({ status: z.literal('refused'), message: z.string() }),
 ]);
 export type OutcomeAnswer = z.infer<typeof OutcomeAnswer>;
+
+/** Ends a request that no caller has claimed. An equal call afterwards asks again. */
+export const Withdrawal = z.strictObject({
+  /** Approvers read it. */
+  reason: z.string().min(1).max(500).refine(isWellFormedUnicode, 'must be valid Unicode').optional(),
+  /** If it is set, the request of another session stays. A call with a `key` can find such a request. */
+  session: ToolCall.shape.session.optional(),
+});
+export type Withdrawal = z.infer<typeof Withdrawal>;
+
+/** `withdrawn` is also the answer if the action had already ended without an execution. */
+export const WithdrawalAnswer = z.discriminatedUnion('status', [
+  z.object({ status: z.literal('withdrawn'), id: z.string() }),
+  z.object({ status: z.literal('refused'), message: z.string() }),
+]);
+export type WithdrawalAnswer = z.infer<typeof WithdrawalAnswer>;
 
 /**
  * A call that ran without Mandate's permission, reported after its end. Mandate records what the rules would have

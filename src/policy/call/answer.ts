@@ -5,6 +5,7 @@ import { truncate } from '../../contract/text.ts';
 import { listRejecters } from '../approval/earlier-rejection.ts';
 import { isErased, REMOVED } from '../retention.ts';
 import { findEdits, getArguments, getTool, type CallRequest } from './call-request.ts';
+import { getCallStatus } from './call-status.ts';
 import { isRejectedByPeople } from './choose-call.ts';
 
 const AGAIN = 'Continue with other work, and make exactly the same call again later.';
@@ -14,7 +15,7 @@ const AFTER_UNKNOWN =
 export const NO_CONTEXT = {
   status: 'failed',
   message:
-    'Not executed: the facts for checking this call could not be looked up. Make the same call again later, or tell the user. Do not try to do the same in another way.',
+    'Not executed: the facts for checking this call could not be looked up. Check that the arguments name something that exists. If they do, make the same call again later, or tell the user. Do not try to do the same in another way.',
 } as const satisfies CallAnswer;
 
 /** Returns how an action stands, for a call that does not claim it. `result` is the stored result of its tool. */
@@ -23,6 +24,8 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
   const action = { id, ...omitUndefined({ edits: findEdits(draft) }) };
   const wait = (why: string): CallAnswer => ({ status: 'waiting', ...action, message: `${why} ${AGAIN}` });
   const error = endSentence(draft.error === REMOVED ? explainErasedError(request) : (draft.error ?? ''));
+  if (getCallStatus(request) === 'rejected')
+    return { status: 'rejected', id, message: `Not executed: ${error} Do not try to do the same in another way.` };
   switch (draft.status) {
     case 'pending':
       return request.question === undefined
@@ -61,17 +64,14 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
     case 'cancelled':
     case 'verify_failed':
     case 'terminal_unrecoverable':
-      return isRejectedByPeople(request)
-        ? { status: 'rejected', id, message: `Not executed: ${error} Do not try to do the same in another way.` }
-        : { status: 'failed', id, message: `Not executed: ${error}` };
+      return { status: 'failed', id, message: `Not executed: ${error}` };
   }
 }
 
 /** Returns the answer to a call whose key belongs to an action with other arguments. */
-export function describeConflict({ requestId: id, draft }: CallRequest): CallAnswer {
-  const its = isErased(draft.call)
-    ? '. Retention has removed them.'
-    : `: ${truncate(JSON.stringify(getArguments(draft)), 1_000)}`;
+export function describeConflict({ requestId: id, draft }: CallRequest, showsArguments: boolean): CallAnswer {
+  const quoted = showsArguments ? `: ${truncate(JSON.stringify(getArguments(draft)), 1_000)}` : '.';
+  const its = isErased(draft.call) ? '. Retention has removed them.' : quoted;
   const state = draft.status === 'completed' ? 'was already executed' : 'was already requested';
   const message = `Not executed: ${getTool(draft)} ${state} for the same subject with other arguments (action ${id})${its}`;
   return { status: 'conflict', id, message };

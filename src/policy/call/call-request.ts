@@ -37,6 +37,11 @@ export function deriveCallId(identity: string, repetition: number): string {
   return id.replace(/^-/, '_');
 }
 
+/** Returns the request in which people have approved an action: its own, or the one whose approval it has inherited. */
+export function getApprovalId({ requestId, question }: RequestState): string {
+  return question?.approvedIn ?? requestId;
+}
+
 export function getTool({ request }: DraftState): string {
   const { tool } = request.action.target;
   return typeof tool === 'string' ? tool : '';

@@ -15,16 +15,19 @@ export type CallStatus =
   | 'failed'
   /** People have rejected it. */
   | 'rejected'
-  /** It has expired, was cancelled, or is not permitted by the configuration. */
+  /** It has expired, the configuration does not permit it, or its agent or an operator has cancelled it. */
   | 'lapsed'
-  /** A change of the rules has ended it. An equal call is judged as if it had never existed. */
+  /** The rules have changed, or an approver was disabled. An equal call is judged as if it had never existed. */
   | 'withdrawn'
   /** An outage has ended it before the tool started. The action of the next equal call inherits its approval. */
   | 'interrupted';
 
 /** Returns the state of a call's action. It is stored as the status of the draft, and two marks. */
 export function getCallStatus({ draft: { status, call }, question }: CallRequest): CallStatus {
-  if (call.isWithdrawn) return call.isInterrupted ? 'interrupted' : 'withdrawn';
+  const isRejected = question?.approval.status === 'rejected';
+  // An approver can take back the approval that an interrupted action has kept.
+  if (call.isInterrupted) return isRejected ? 'rejected' : 'interrupted';
+  if (call.isWithdrawn) return 'withdrawn';
   switch (status) {
     case 'pending':
     case 'approved':
@@ -42,8 +45,16 @@ export function getCallStatus({ draft: { status, call }, question }: CallRequest
     case 'cancelled':
     case 'verify_failed':
     case 'terminal_unrecoverable':
-      return question?.approval.status === 'rejected' ? 'rejected' : 'lapsed';
+      return isRejected ? 'rejected' : 'lapsed';
   }
+}
+
+/** Returns whether an interrupted action has people's approval, which the next equal call can still use. */
+export function keepsApproval(request: CallRequest, nowMs: number): boolean {
+  const { question, draft } = request;
+  return (
+    getCallStatus(request) === 'interrupted' && question?.approval.status === 'approved' && nowMs < draft.expiresAtMs
+  );
 }
 
 /** The marks that store the two states for which drafts have no status. */

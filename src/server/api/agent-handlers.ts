@@ -26,6 +26,7 @@ export function createAgentHandlers({ calls }: ServerOptions, hooks?: AgentCallH
     call: ({ agent, input, connection }) => requireCalls().govern(agent, input, connection),
     watchCall: ({ agent, input }) => requireCalls().watch(agent, input),
     reportCall: ({ agent, path, input, connection }) => requireCalls().report(agent, path.actionId, input, connection),
+    withdrawCall: ({ agent, path, input }) => requireCalls().withdraw(agent, path.actionId, input),
     hook({ agent, input, connection }) {
       if (hooks === undefined) throw new MandateError('Unavailable', 'This server does not accept the calls of hooks.');
       return hooks.answerTeamHook(agent, input, connection);

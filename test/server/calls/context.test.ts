@@ -152,7 +152,7 @@ describeOnSharedDatabases('the context of calls', (useDatabase) => {
     const { context: _context, ...bare } = aCall();
     const failed = { ...bare, contextFailed: true };
     expect(await world.call(failed)).toMatchObject({ status: 'failed', message: expect.stringContaining('again') });
-    expect(await world.mandate.recorded(`session/support/${bare.session}`)).toEqual([]);
+    expect(await world.mandate.recorded(`session/support/${bare.session}`)).toEqual(['call.denied']);
 
     const id = await approve({ ...bare, context: facts() });
     expect(await world.call(failed)).toMatchObject({ status: 'failed' });

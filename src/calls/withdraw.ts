@@ -1,0 +1,46 @@
+import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
+import type { Withdrawal, WithdrawalAnswer } from '../contract/call/call.ts';
+import { createEmptyChanges } from '../policy/approval/request-state.ts';
+import { isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
+import { getCallStatus, keepsApproval, type CallStatus } from '../policy/call/call-status.ts';
+import { toEscapedJson } from '../policy/plain-text.ts';
+import { redactSecrets } from '../policy/secrets.ts';
+import type { StoredCall } from '../store/call/tool-calls.ts';
+import { saveUpdate, type Changed } from './change.ts';
+import type { OutcomeDeps } from './deps.ts';
+import { findCall } from './report.ts';
+import { notifyWorkflow } from './workflow.ts';
+
+const CLAIMED: readonly CallStatus[] = ['running', 'unknown', 'done', 'failed'];
+
+/** Ends a request that its agent no longer needs, with its approval if it has one. Safe to repeat. */
+export async function withdrawOwnRequest(
+  { agent, id }: { readonly agent: string; readonly id: string },
+  { reason, session }: Withdrawal,
+  deps: OutcomeDeps,
+): Promise<WithdrawalAnswer> {
+  const refuse = (message: string): WithdrawalAnswer => ({ status: 'refused', message });
+  // The agent's words are quoted, so that approvers do not take them for Mandate's.
+  const why = `Withdrawn by agent ${agent}${reason === undefined ? '.' : `: ${toEscapedJson(redactSecrets(reason))}`}`;
+  for (;;) {
+    const action = await findCall(agent, id, deps.store);
+    if (action === undefined) return refuse(`Agent ${agent} has no call with the id ${id}.`);
+    if (session !== undefined && action.state.draft.call.sessionId !== `${agent}/${session}`)
+      return refuse(`Request ${id} belongs to another session, so it stays.`);
+    if (CLAIMED.includes(getCallStatus(action.state)))
+      return refuse(`Action ${id} is already claimed, so it can no longer be withdrawn.`);
+    const isOpen = isUnclaimed(action.state) || keepsApproval(action.state, Date.now());
+    if (!isOpen || (await saveWithdrawal(action, why, deps)) !== 'changed') return { status: 'withdrawn', id };
+  }
+}
+
+/** A call that waits for the action learns of its end. Any later call asks anew, also with the same call id. */
+async function saveWithdrawal(action: StoredCall, why: string, { client, store }: OutcomeDeps): Promise<Changed> {
+  const changes = createEmptyChanges();
+  const nowMs = Date.now();
+  const ended = cancelUnstartedParts(action.state, why, changes, nowMs) as CallRequest;
+  // An interrupted action has already ended. Its approval expires now, so that no call inherits it.
+  const draft = { ...ended.draft, error: why, expiresAtMs: nowMs, call: { ...ended.draft.call, toldTo: '' } };
+  const state = { ...ended, draft };
+  return notifyWorkflow(client, await saveUpdate(action, store, { state, changes }));
+}

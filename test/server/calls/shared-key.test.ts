@@ -1,0 +1,97 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import type { ToolCallInput } from '../../../src/contract/call/call.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import { CallWorld } from '../../support/call-world.ts';
+
+const RULES = `
+approvers: [ana]
+deny:
+  - { tool: refund, when: context.owner != context.user, because: this is not the customer's order }
+  - { tool: label, when: input.to == "vault" }
+allow:
+  - { tool: refund, when: input.amount <= 50 }
+  - { tool: label }
+ask:
+  - { tool: refund, editable: [order, amount] }
+`;
+
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: RULES });
+});
+afterAll(() => world.stop());
+
+/** Returns the refund of a new order of Kim, as each user's session asks for it. */
+function aRefund(amount: number): (user: string, input?: JsonObject) => ToolCallInput {
+  const order = randomUUID();
+  return (user, input) => ({
+    session: `${user}-${order}`,
+    tool: 'refund',
+    key: order,
+    input: { order, amount, ...input },
+    context: { user: user.replace(/ again$/, ''), owner: 'kim' },
+  });
+}
+
+async function execute(call: ToolCallInput): Promise<string> {
+  const attempt = randomUUID();
+  const { id = '', status } = await world.call({ ...call, attempt });
+  expect(status).toBe('run');
+  await world.report(id, { attempt, outcome: 'happened', result: 'to card 4242' });
+  return id;
+}
+
+it('denies a session the result and the arguments of an action that the rules deny it', async () => {
+  const refund = aRefund(37);
+  const id = await execute(refund('kim'));
+  const { context: _context, ...bare } = refund('max');
+
+  for (const call of [refund('max'), refund('max', { amount: 1 })])
+    expect(await world.call(call)).toEqual({ status: 'denied', message: expect.stringContaining("customer's order") });
+  expect(await world.call({ ...bare, contextFailed: true })).toEqual({ status: 'failed', message: expect.any(String) });
+  expect(await world.call(refund('kim again'))).toMatchObject({ status: 'done', id, result: 'to card 4242' });
+});
+
+it("leaves a request and its approval alone when another session's call is denied", async () => {
+  const refund = aRefund(90);
+  const { id = '' } = await world.call(refund('kim'));
+  expect(await world.call(refund('max'))).toMatchObject({ status: 'denied' });
+  await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 61 } });
+
+  expect(await world.call(refund('max'))).toEqual({ status: 'denied', message: expect.not.stringContaining('61') });
+  expect(await execute({ ...refund('kim'), edits: { amount: 61 } })).toBe(id);
+  expect(await world.call(refund('kim again'))).toEqual({ status: 'ready', id, edits: { amount: 61 } });
+  expect(await world.call({ ...refund('kim again'), edits: { amount: 61 } })).toMatchObject({ status: 'done', id });
+});
+
+it('quotes the arguments of a conflict only to a session that may use them', async () => {
+  const label = (session: string, to: string): ToolCallInput => ({ session, tool: 'label', key: 'box', input: { to } });
+  await execute(label('first', 'attic'));
+
+  expect(await world.call(label('second', 'cellar'))).toMatchObject({ message: expect.stringContaining('attic') });
+  world.writeRules(RULES.replace('vault', 'attic'));
+  expect(await world.call(label('second', 'cellar'))).toMatchObject({
+    status: 'conflict',
+    message: expect.not.stringContaining('attic'),
+  });
+  world.writeRules(RULES);
+});
+
+it('does not let approvers change the argument that is the key', async () => {
+  const { id = '' } = await world.call(aRefund(90)('kim'));
+
+  const refused = await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { order: 'another' } });
+  expect(refused).toMatchObject({ status: 'pending', message: expect.stringContaining('order') });
+  const accepted = await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
+  expect(accepted).toMatchObject({ outcome: 'accepted' });
+});
+
+it('counts a denial once if a framework first asks whether to pause', async () => {
+  const call = { ...aRefund(10)('max'), callId: 'call_1' };
+
+  await world.call({ ...call, attempt: undefined });
+  await world.call(call);
+  await world.call({ ...call, callId: 'call_2' });
+  expect(await world.mandate.recorded(`session/support/${call.session}`)).toEqual(['call.denied', 'call.denied']);
+});

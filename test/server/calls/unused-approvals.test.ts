@@ -1,0 +1,109 @@
+import { randomUUID } from 'node:crypto';
+import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { WithdrawalAnswer, type ToolCallInput, type Withdrawal } from '../../../src/contract/call/call.ts';
+import { issueAgentKey } from '../../support/agent-key.ts';
+import { CallWorld } from '../../support/call-world.ts';
+
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: 'approvers: [ana, ben, cy]' });
+});
+afterAll(() => world.stop());
+
+interface Asked {
+  readonly call: ToolCallInput;
+  readonly id: string;
+}
+
+async function ask(): Promise<Asked> {
+  const call = { session: randomUUID(), tool: 'refund', input: { amount: 90 }, callId: 'call_1' };
+  return { call, id: (await world.call(call)).id ?? '' };
+}
+
+async function approve(by = 'ana'): Promise<Asked> {
+  const asked = await ask();
+  expect(await world.client.decide(asked.id, { by, verdict: 'approve' })).toMatchObject({ outcome: 'accepted' });
+  return asked;
+}
+
+/** Returns an approved call whose caller has claimed it, and has given the claim back. */
+async function interrupt(): Promise<Asked> {
+  const [asked, attempt] = [await approve(), randomUUID()];
+  expect(await world.call({ ...asked.call, attempt })).toMatchObject({ status: 'run' });
+  await world.report(asked.id, { attempt, outcome: 'failed', unstarted: true });
+  return asked;
+}
+
+async function expectNewRequest({ call, id }: Asked): Promise<void> {
+  const answer = await world.call(call);
+  expect(answer.status).toBe('waiting');
+  expect(answer.id).not.toBe(id);
+}
+
+describe('withdrawing a request', () => {
+  const withdraw = async (id: string, body: Withdrawal = {}, key = world.key): Promise<WithdrawalAnswer> =>
+    WithdrawalAnswer.parse(await (await world.post(`/calls/${id}/withdraw`, body, { key })).json());
+
+  it.each([
+    ['waits', ask],
+    ['is approved', approve],
+    ['was interrupted', interrupt],
+  ])('ends one that %s, and lets the same call ask again', async (_, start) => {
+    const asked = await start();
+    const { id, call } = asked;
+
+    for (let times = 0; times < 2; times += 1)
+      expect(await withdraw(id, { session: call.session })).toEqual({ status: 'withdrawn', id });
+    expect((await world.client.inbox()).map(({ requestId }) => requestId)).not.toContain(id);
+    await expectNewRequest(asked);
+  });
+
+  it('is refused to other agents and sessions, and after the claim', async () => {
+    const { id, call } = await approve();
+
+    expect(await withdraw(id, {}, await issueAgentKey(world.mandate.store, 'sales'))).toMatchObject({
+      status: 'refused',
+    });
+    expect(await withdraw(id, { session: 'another' })).toMatchObject({ status: 'refused' });
+    expect(await world.call(call)).toMatchObject({ status: 'run', id });
+    expect(await withdraw(id)).toMatchObject({ status: 'refused', message: expect.stringContaining('claimed') });
+  });
+});
+
+describe('taking an approval back', () => {
+  it('is refused to a person who has not approved', async () => {
+    const { id, call } = await approve();
+
+    expect(await world.client.takeBack({ requestId: id, by: 'ben' })).toMatchObject({ outcome: 'NotAnApprover' });
+    expect(await world.call(call)).toMatchObject({ status: 'run', id });
+  });
+
+  it.each([false, true])('works after a claim was given back (inherited: %s)', async (isInherited) => {
+    const { id, call } = await interrupt();
+    if (isInherited) expect(await world.call({ ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
+
+    expect(await world.client.takeBack({ requestId: id, by: 'ana' })).toMatchObject({ outcome: 'accepted' });
+    expect(await world.call(call)).toMatchObject({ status: 'rejected' });
+  });
+
+  it('is too late once the next action has run with the approval', async () => {
+    const { id, call } = await interrupt();
+    expect(await world.call(call)).toMatchObject({ status: 'run' });
+
+    expect(await world.client.takeBack({ requestId: id, by: 'ana' })).toMatchObject({ outcome: 'TooLate' });
+  });
+});
+
+it('asks again if the approver was disabled before the call ran', async () => {
+  const { principals } = world.mandate.store;
+  const changer = { by: 'root', time: new Date().toISOString() };
+  const asked = await approve('cy');
+  await principals.add({ id: 'cy', kind: 'person', groups: [], email: null }, changer);
+  await principals.update('cy', { active: false }, changer);
+
+  await expectNewRequest(asked);
+  expect(await world.client.draft(asked.id)).toMatchObject({
+    status: 'cancelled',
+    error: expect.stringContaining('cy was disabled'),
+  });
+});
