@@ -1,12 +1,13 @@
 import type { Json, JsonObject } from '../contract/json.ts';
 import { evaluateExpression } from '../policy/run/condition.ts';
+import { impliesCondition } from './compare-conditions.ts';
 import type { Evaluate } from './rule-line.ts';
 import type { RuleSet } from './rule-set.ts';
 
 // A file of its own, so that hooks load CEL only for rules that use it.
-export const evaluateCondition: Evaluate = (expression, input, context = {}) => {
+export const evaluateCondition: Evaluate = (expression, input, context = {}, now = Date.now()) => {
   const run = (given: Json): ReturnType<Evaluate> =>
-    evaluateExpression(expression, given as JsonObject, { isStrict: true });
+    evaluateExpression(expression, given as JsonObject, { isStrict: true, now });
   const names = { input, context } as JsonObject;
   const result = run(names);
   if (result.ok) return result;
@@ -25,5 +26,5 @@ function omitNulls(value: Json): Json {
 
 /** Enables the expressions of rules. Rules that were stored as JSON need this again. */
 export function withConditions(rules: RuleSet): RuleSet {
-  return { ...rules, evaluate: evaluateCondition };
+  return { ...rules, evaluate: evaluateCondition, implies: impliesCondition };
 }

@@ -1,8 +1,13 @@
 import { listToolGlobs } from '../contract/tool-name.ts';
-import { matchesCommandPattern, parseCommandPattern } from './pattern.ts';
+import { matchesCommand } from './pattern.ts';
+import { toPlainPattern } from './permission.ts';
+import { restrictsCommand } from './restriction.ts';
 import { listFileGlobs, namesFileOrFolder, namesTool, type RuleLine } from './rule-line.ts';
 import type { Permission, RuleName } from './rules.ts';
 import { isShellTool } from './tools.ts';
+
+/** Returns whether the text of two CEL conditions proves that `needed` holds whenever `given` does. */
+export type Implies = (given: string, needed: string) => boolean;
 
 // Lines are compared through examples: a pattern's own text, with a mark that only another wildcard matches.
 const ANY_TEXT = '\0\0\0';
@@ -19,58 +24,74 @@ const RULE_COMMANDS: Partial<Record<string, readonly string[]>> = {
 
 export const STRICTNESS: Readonly<Record<Permission, number>> = { allow: 0, ask: 1, deny: 2 };
 
+/** Returns whether the text proves that `general` matches every call that a line matches. Exceptions are ignored. */
+export function isWithinLine(line: RuleLine, general: RuleLine, implies: Implies | undefined): boolean {
+  const [given, needed] = [line.when, general.when];
+  return (
+    (needed === undefined || given !== undefined) &&
+    covers(general, line) &&
+    (needed === undefined || given === needed || implies?.(given ?? '', needed) === true)
+  );
+}
+
+type Covers = (wide: RuleLine, narrow: RuleLine) => boolean;
+
+const EXAMPLES = new WeakMap<RuleLine, readonly (readonly string[])[]>();
+
+/** A restriction in another program's spelling is covered if either reading is. */
+const byExamples: Covers = (wide, narrow) => {
+  const readings = EXAMPLES.get(narrow) ?? listReadings(narrow).map((text) => listExamples({ ...narrow, text }));
+  EXAMPLES.set(narrow, readings);
+  return readings.some((examples) => examples.every((example) => matchesExample(wide, example)));
+};
+const isAnyCommand: Covers = (wide) => matchesExample(wide, ANY_TEXT);
+const isShell: Covers = (wide) => namesTool(wide, 'Bash') || listToolGlobs(wide.text).some(isShellTool);
+
 /**
- * Returns the line that decides instead of a matching `allow` line, if any: a later restriction of the file that the
- * line covers entirely, and that would otherwise never apply. `apply` returns a line if it matches the call.
+ * The sorts of line that a line of each sort can cover. Only a call shows whether a `rule` line covers a pattern: see
+ * `isWithinMatch`.
  */
-export function findException(
-  allowing: RuleLine,
-  lines: readonly RuleLine[],
-  apply: (line: RuleLine) => RuleLine | undefined,
-): RuleLine | undefined {
-  if (allowing.verdict !== 'allow') return undefined;
-  let found: RuleLine | undefined;
-  for (const line of lines.slice(lines.indexOf(allowing) + 1)) {
-    const met = line.line === undefined || line.verdict === 'allow' ? undefined : apply(line);
-    if (met !== undefined && isException(line, allowing) && (found === undefined || hides(found, line))) found = met;
-  }
-  return found;
-}
-
-/** Returns whether a later line applies in spite of an `allow` line. Those that `extends` adds are lifted by it. */
-export function isException(line: RuleLine, allowing: RuleLine): boolean {
-  return allowing.verdict === 'allow' && line.line !== undefined && hides(allowing, line);
-}
-
-function hides(first: RuleLine, line: RuleLine): boolean {
-  const isPlain = first.when === undefined && first.budget === undefined;
-  return isPlain && STRICTNESS[first.verdict] < STRICTNESS[line.verdict] && covers(first, line);
-}
+const COVERS: Readonly<Record<RuleLine['kind'], Partial<Record<RuleLine['kind'], Covers>>>> = {
+  tool: {
+    tool: byExamples,
+    run: (wide, narrow) =>
+      narrow.isBare === true && namesTool(wide, narrow.text) ? byExamples(wide, narrow) : isShell(wide, narrow),
+    rule: isShell,
+    write: (wide) => namesTool(wide, 'Write') && namesTool(wide, 'Edit'),
+    read: (wide) => namesTool(wide, 'Read'),
+  },
+  run: {
+    run: byExamples,
+    tool: (wide, narrow) => wide.isBare === true && byExamples({ ...wide, kind: 'tool' }, narrow),
+    rule: (wide, { text }) => (RULE_COMMANDS[text] ?? [ANY_TEXT]).every((command) => matchesExample(wide, command)),
+    write: isAnyCommand,
+    read: isAnyCommand,
+  },
+  write: { write: byExamples },
+  read: { read: byExamples },
+  rule: { rule: (wide, narrow) => wide.text === narrow.text },
+};
 
 /** Returns whether a line matches everything that another one matches, apart from their conditions. */
 export function covers(wide: RuleLine, narrow: RuleLine): boolean {
-  if (wide.kind === 'rule') return narrow.kind === 'rule' && narrow.text === wide.text;
-  if (wide.kind === narrow.kind || (wide.kind === 'tool' && narrow.isBare === true && namesTool(wide, narrow.text)))
-    return listExamples(narrow).every((example) => matchesExample(wide, example));
-  if (wide.kind === 'tool') {
-    if (narrow.kind === 'write') return namesTool(wide, 'Write') && namesTool(wide, 'Edit');
-    return namesTool(wide, 'Bash') || listToolGlobs(wide.text).some(isShellTool);
-  }
-  if (wide.kind === 'write' || narrow.kind === 'tool') return false;
-  const commands = (narrow.kind === 'rule' ? RULE_COMMANDS[narrow.text] : undefined) ?? [ANY_TEXT];
-  return commands.every((command) => matchesExample(wide, command));
+  const isSame = wide.kind === narrow.kind && wide.text === narrow.text;
+  return isSame || (COVERS[wide.kind][narrow.kind]?.(wide, narrow) ?? false);
 }
 
 /** Returns the alternatives of a line: `git push` and `git pull` for `git push|pull`. */
 export function listAlternatives(line: RuleLine): string[] {
   if (line.kind === 'tool') return listToolGlobs(line.text);
-  if (line.kind === 'write') return listFileGlobs(line);
+  if (line.kind === 'write' || line.kind === 'read') return listFileGlobs(line);
   let commands = [''];
   for (const word of line.text.trim().split(/\s+/))
     commands = commands
       .flatMap((start) => word.split('|').map((each) => `${start} ${each}`.trim()))
       .slice(0, MAX_EXAMPLES);
   return commands;
+}
+
+function listReadings({ verdict, text }: RuleLine): string[] {
+  return verdict === 'allow' ? [text] : [...new Set([text, toPlainPattern(text)])];
 }
 
 function listExamples(line: RuleLine): string[] {
@@ -85,7 +106,8 @@ function listExamples(line: RuleLine): string[] {
 /** Returns whether a line matches a command, a tool or a path, according to its kind. */
 export function matchesExample(line: RuleLine, example: string): boolean {
   if (line.kind === 'tool') return namesTool(line, example);
-  if (line.kind === 'write') return namesFileOrFolder(line, example);
-  const [program = '', ...args] = example.split(' ');
-  return matchesCommandPattern(parseCommandPattern(line.text), program.replace(/.*\//s, ''), args);
+  if (line.kind === 'write' || line.kind === 'read') {
+    return listReadings(line).some((text) => namesFileOrFolder({ ...line, kind: 'write', text }, example));
+  }
+  return (line.verdict === 'allow' ? matchesCommand : restrictsCommand)(line.text, example.split(' '));
 }

@@ -2,8 +2,9 @@ import { findClosestName } from '../contract/closest-name.ts';
 import { listSpellings, listToolGlobs, matchesTool, toServerName } from '../contract/tool-name.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
-import { covers, isException, listAlternatives, matchesExample, STRICTNESS } from './cover.ts';
-import { areDisjoint } from './disjoint.ts';
+import { covers } from './cover.ts';
+import { explainDeadLine } from './dead-line.ts';
+import { compareLines, quoteLine } from './line-conflicts.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
 import { toApprovers, type LineTerms } from './terms.ts';
 import type { RuleSet } from './rule-set.ts';
@@ -32,10 +33,11 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
     line: undefined,
     message,
   }));
-  const ofLines = lines.flatMap((each, index) =>
+  const inherited = rules.lines.find((each) => each.line === undefined && each.text === 'delete-project');
+  const ofLines = lines.flatMap((each) =>
     [
-      checkSyntax(each) ?? checkOrder(each, lines.slice(0, index), lines.slice(index + 1), known),
-      checkBuiltInRules(each, rules),
+      explainDeadLine(each),
+      checkBuiltInRules(each, inherited, rules),
       checkUnknownServer(each, known),
       ...checkTools(each, known),
       ...checkArguments(each, known),
@@ -43,104 +45,14 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       ...checkApprovers(each.terms?.approvers, known),
     ].flatMap((message) => (message === undefined ? [] : [{ line: each.line, message }])),
   );
-  return [...ofFile, ...ofLines];
+  const conflicts = compareLines(rules, [...known.tools.keys()]);
+  return [...ofFile, ...[...conflicts, ...ofLines].toSorted((a, b) => (a.line ?? 0) - (b.line ?? 0))];
 }
 
-/** Finds the syntax of shells and of other programs' settings, which matches nothing here. */
-function checkSyntax({ kind, text }: RuleLine): string | undefined {
-  const [, tool, inner = ''] = /^([A-Z]\w*)\((.+)\)$/s.exec(text) ?? [];
-  const start = `"${text}" never matches`;
-  if (tool === 'Bash') return `${start}; write "run: ${inner.replace(/[: ]\*$/, '')}"`;
-  if (tool === 'Write' || tool === 'Edit') return `${start}; write "write: ${inner}"`;
-  if (tool !== undefined) return `${start}; write "tool: ${tool}", and test its arguments with "when"`;
-  if (/\{[^{}]*,[^{}]*\}/.test(text)) return `${start}, because braces are not expanded; separate alternatives with |`;
-  if (kind === 'run' && /\s(?:\|\|?|&&)\s|\w[,;]\s/.test(text))
-    return `${start} several commands, because each is judged alone; write one line for each command`;
-  return undefined;
-}
-
-function checkOrder(
-  line: RuleLine,
-  above: readonly RuleLine[],
-  below: readonly RuleLine[],
-  known: KnownNames,
-): string | undefined {
-  const isUnlimited = ({ when }: RuleLine): boolean => when === undefined || when === line.when;
-  const overruling = below.find((each) => isException(each, line) && each.when === undefined && covers(each, line));
-  if (overruling !== undefined)
-    return `${quote(line)} never applies, because ${cite(overruling)} restricts the same calls; remove one of the two`;
-
-  // An `ask` line names the people who decide when a budget is spent.
-  const rivals = above.filter(
-    (each) => !isException(line, each) && !(line.verdict === 'ask' && each.budget !== undefined),
-  );
-  const isKept = above.some((each) => isException(line, each));
-  const hiding = rivals.find((each) => isUnlimited(each) && covers(each, line) && !(isKept && isLooser(each, line)));
-  if (hiding !== undefined) {
-    const fix =
-      hiding.verdict === line.verdict
-        ? 'move it above that line, or remove it'
-        : `move the list ${line.verdict} above ${hiding.verdict}, or narrow that line`;
-    return `${quote(line)} never applies, because ${cite(hiding)} matches first; ${fix}`;
-  }
-  const first = rivals.find((each) => isLooser(each, line) && !isCarvedOut(each, line) && overlaps(each, line, known));
-  return (
-    first &&
-    `${quote(line)} does not apply to calls that ${cite(first)} matches too; move the list ${line.verdict} above ${first.verdict}, or narrow that line`
-  );
-}
-
-function isLooser(a: RuleLine, b: RuleLine): boolean {
-  return STRICTNESS[a.verdict] < STRICTNESS[b.verdict];
-}
-
-/** Returns whether a line is evidently meant as an exception to a later, stricter one, or cannot meet it. */
-function isCarvedOut(first: RuleLine, line: RuleLine): boolean {
-  if (line.when !== undefined) return first.when !== undefined && areDisjoint(first.when, line.when);
-  const isListed = line.kind === first.kind && listAlternatives(line).some((text) => covers(first, { ...line, text }));
-  return covers(line, first) && (first.when !== undefined || !isListed);
-}
-
-/** Returns whether some call matches both lines, apart from their conditions. */
-function overlaps(first: RuleLine, line: RuleLine, known: KnownNames): boolean {
-  if (covers(first, line)) return true;
-  if (first.kind === 'tool' && line.kind === 'write')
-    return ['Write', 'Edit', 'Bash'].some((tool) => namesTool(first, tool));
-  if (first.kind !== line.kind || line.kind === 'rule') return false;
-  const examples = listAlternatives(first).flatMap((a) =>
-    listAlternatives(line).flatMap((b) => combine(line.kind, a, b)),
-  );
-  const seen = line.kind === 'tool' ? known.tools.keys() : [];
-  return [...examples, ...seen].some((example) => matchesExample(first, example) && matchesExample(line, example));
-}
-
-/** Returns texts that match both patterns, if any do. */
-function combine(kind: RuleLine['kind'], a: string, b: string): string[] {
-  if (kind === 'run') return [`${a} ${listOptions(b)}`, `${b} ${listOptions(a)}`].filter(() => isSameCommand(a, b));
-  // Any server could have a tool `refund`, so only the tools that were seen count for `github/*`.
-  if (kind === 'tool' && !(a.includes('*') && b.includes('*'))) return [a, b];
-  const inFolder = kind === 'write' && !/[.*][^/]*$/.test(b) ? [`${b}/${a}`] : [];
-  return [a, b, a.replaceAll('*', () => b), b.replaceAll('*', () => a), ...inFolder];
-}
-
-function listOptions(command: string): string {
-  return command
-    .split(' ')
-    .filter((word) => word.startsWith('-'))
-    .join(' ');
-}
-
-/** `git status` could be given the option of `git --no-verify`, but that line is not about it. */
-function isSameCommand(a: string, b: string): boolean {
-  const [ours, theirs] = [a, b].map((command) => command.split(' ').filter((word) => !word.startsWith('-')).length);
-  return ours === theirs || Math.min(ours ?? 0, theirs ?? 0) > 1 || listOptions(a + ' ' + b) === '';
-}
-
-function checkBuiltInRules(line: RuleLine, { lines }: RuleSet): string | undefined {
-  const inherited = lines.find((each) => each.line === undefined && each.text === 'delete-project');
+function checkBuiltInRules(line: RuleLine, inherited: RuleLine | undefined, { version }: RuleSet): string | undefined {
   const isPlain = line.verdict === 'allow' && line.when === undefined && line.budget === undefined;
   return isPlain && inherited !== undefined && covers(line, inherited)
-    ? `${quote(line)} also allows every command of a coding agent, so "extends: built-in" stops none; name the tools or commands to allow`
+    ? `${quoteLine(line)} also allows every command of a coding agent, so "extends: built-in" ${version === 2 ? 'asks about' : 'stops'} none; name the tools or commands to allow`
     : undefined;
 }
 
@@ -158,7 +70,7 @@ function checkTools(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools.keys()];
   if (line.kind === 'run' && line.verdict === 'allow' && /^[\w/]+$/.test(line.text) && /[A-Z_/]/.test(line.text)) {
     const isTool = seen.some((tool) => matchesTool(line.text, tool));
-    return isTool ? [`${quote(line)} allows a program of this name; for the tool, write "tool: ${line.text}"`] : [];
+    return isTool ? [`${quoteLine(line)} allows a program of this name; for the tool, write "tool: ${line.text}"`] : [];
   }
   // Short bare words are programs, whose names resemble those of tools by chance.
   if (line.kind !== 'tool' && !(line.isBare === true && line.text.length > 4)) return [];
@@ -253,12 +165,4 @@ function isSwapped(name: string, other: string): boolean {
 
 function readArguments(expression: string | undefined): readonly string[] {
   return expression === undefined ? [] : listPaths(expression, 'input').flatMap((path) => path.slice(0, 1));
-}
-
-function quote({ verdict, text }: RuleLine): string {
-  return `${verdict} "${text}"`;
-}
-
-function cite(line: RuleLine): string {
-  return `${quote(line)} in line ${line.line}`;
 }

@@ -27,7 +27,7 @@ export interface RuleLine {
   readonly isIrreversible?: boolean;
   /** A template for the title of a request. */
   readonly title?: string;
-  /** A CEL condition on `input` and `context`. */
+  /** A CEL condition on `input`, `context` and `now`. */
   readonly when?: string;
   /** The paths below `context` that `when` and the budget read. Unset if they read none. */
   readonly facts?: readonly FactPath[];
@@ -37,11 +37,12 @@ export interface RuleLine {
   readonly terms?: LineTerms;
 }
 
-/** Evaluates a CEL expression on the arguments and the facts of a call. */
+/** Evaluates a CEL expression on the arguments and the facts of a call. `now` is in milliseconds. */
 export type Evaluate = (
   expression: string,
   input: ClientToolCall['input'],
   context?: ClientToolCall['context'],
+  now?: number,
 ) => { readonly ok: true; readonly value: unknown } | { readonly ok: false; readonly message: string };
 
 const MAX_QUOTED = 120;

@@ -8,9 +8,9 @@ import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
 import { addMoves } from './hook/moves.ts';
 import { createLocalContext, toPosixPath } from './local-context.ts';
-import { completeTerms, mergeTerms, namesPeople, type LineTerms } from './rule-line.ts';
+import { combineTerms, mergeTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
 import { judgeCall, type LoadedRules } from './rule-set.ts';
-import { isFreeEdit, judgeTool, satisfies, type ToolJudgement } from './tool-rules.ts';
+import { isFreeEdit, judgeTool, type ToolJudgement } from './tool-rules.ts';
 
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
 
@@ -44,15 +44,23 @@ function judgeInput(
   if (guarded !== undefined) return { verdict: 'deny', rule: 'change-guardrails', because: guarded, terms: {} };
   const tool = `mcp__${server}__${name}`;
   const byRule = judgeCall({ tool, input }, getContext(tool, input), loaded.rules);
-  const { verdict, rule, line, because, budget, isIrreversible } = byRule;
-  if (verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
+  const { verdict, rule, line, lines, because, budget, isIrreversible } = byRule;
+  if (rules.version === undefined && verdict !== 'deny' && isConflict(byRule.terms ?? {}, byLine.terms)) {
     const conflict = `the call also falls under rule ${byLine.rule}, and each has its own approvers`;
     return { verdict: 'deny', rule, because: conflict, terms: {} };
   }
-  const terms = completeTerms(mergeTerms(byRule.terms, byLine.terms), approvers);
+  const terms =
+    rules.version === undefined
+      ? combineTerms([mergeTerms(byRule.terms, byLine.terms)], approvers)
+      : combineTerms([byRule.terms ?? byLine.terms, byLine.terms], approvers);
   const isStricter = verdict === 'deny' || (verdict === 'ask' && budget === undefined && byLine.verdict !== 'ask');
   if (isStricter) {
-    const marks = { line, title: byLine.title, isIrreversible: isIrreversible ?? (byLine.isIrreversible || undefined) };
+    const marks = {
+      line,
+      lines,
+      title: byLine.title,
+      isIrreversible: isIrreversible ?? (byLine.isIrreversible || undefined),
+    };
     return { verdict, rule, because, terms, ...omitUndefined(marks) };
   }
   if (byLine.verdict !== 'unmatched') return { ...byLine, terms };
@@ -66,6 +74,7 @@ function judgeInput(
       };
 }
 
+/** A file without version refuses a call for which a built-in rule and a tool have different approvers. */
 function isConflict(a: LineTerms, b: LineTerms): boolean {
   return namesPeople(a) && namesPeople(b) && !(satisfies(a, b) && satisfies(b, a));
 }

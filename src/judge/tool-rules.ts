@@ -1,13 +1,14 @@
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { evaluateCondition } from './conditions.ts';
-import { findException } from './cover.ts';
-import { measureBudget, type BudgetUse } from './budget.ts';
-import { applyCondition, citeLine, explainLine, namesTool, type FactPath, type RuleLine } from './rule-line.ts';
-import { completeTerms, mergeTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
+import { measureBudgets, type BudgetUses } from './budget.ts';
+import { withConditions } from './conditions.ts';
+import { citeLine, explainLine, namesTool, type FactPath, type RuleLine } from './rule-line.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
+import { bindConditions, meetCondition, type LineMatch } from './matching.ts';
+import { combineTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
+import { citeLines, weighLines, type Weighing } from './weigh.ts';
 
 /** What the rules say about a call of a framework's tool or of an MCP server. */
 export interface ToolJudgement {
@@ -16,6 +17,8 @@ export interface ToolJudgement {
   readonly rule: string;
   /** The number of that line in the file. */
   readonly line?: number;
+  /** The numbers of all lines that count, if there are several. */
+  readonly lines?: number[];
   readonly because: string;
   /** Unset if the line does not say. */
   readonly isIrreversible?: boolean;
@@ -25,72 +28,80 @@ export interface ToolJudgement {
   readonly fault?: string;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if approval rules require people. */
   readonly terms: LineTerms;
-  readonly budget?: BudgetUse;
+  readonly budget?: BudgetUses;
 }
 
 const NO_LINE = 'no line of the rules file matches this call';
 const NO_FILE =
   'this agent has no rules file; give it one with "mandate apply FILE" or "mandate keys create NAME --rules FILE"';
 
-/** Judges a call by the first `tool` line that matches it. A rules file with mistakes denies every call. */
+/** Judges a call by the lines that name its tool. A rules file with mistakes denies every call. */
 export function judgeTool(call: ClientToolCall, { rules, faults, isMissing }: LoadedRules): ToolJudgement {
   if (faults !== undefined) {
     const because = `the rules file has mistakes, so no call runs until the person who runs you corrects them: ${faults.replaceAll('\n', '; ')}`;
     return { verdict: 'deny', rule: 'rules-file', because, terms: {} };
   }
-  const line = findLine(call, rules.lines);
-  const asking =
-    line?.verdict === 'allow'
-      ? findLine(
-          call,
-          rules.lines.filter(({ verdict }) => verdict === 'ask'),
-        )
-      : undefined;
-  const terms = completeTerms(mergeTerms(line?.terms, asking?.terms), rules.approvers);
+  const evaluate = bindConditions(withConditions(rules));
+  const weighing = weighTool(call, rules, evaluate);
+  const { deciding, asking, budgeted, isIrreversible } = weighing;
+  const terms = combineTerms([weighing.terms], rules.approvers);
+  const line = deciding[0]?.line;
   if (line === undefined) return { verdict: 'unmatched', rule: '', because: isMissing ? NO_FILE : NO_LINE, terms };
+  const titled = [...deciding.map((each) => each.line), ...asking].filter(({ title }) => title !== undefined);
   const judgement: ToolJudgement = {
     verdict: line.verdict,
     ...citeLine(line),
+    ...citeLines([weighing]),
     because: explainLine(line),
-    ...omitUndefined({
-      // The request beyond a budget is that of the `ask` line, but only the deciding line makes a call reversible.
-      isIrreversible: line.isIrreversible ?? (asking?.isIrreversible === true || undefined),
-      title: renderTitle(line, call) ?? renderTitle(asking, call),
-      fault: line.fault,
-    }),
+    ...omitUndefined({ isIrreversible, title: findTitle(titled, call), fault: line.fault }),
     terms,
   };
-  if (line.budget === undefined) return judgement;
-  const budget = measureBudget(line, line.budget, call, evaluateCondition);
+  const budget = line.verdict === 'allow' ? measureBudgets(budgeted, call, evaluate, rules.lines) : undefined;
+  if (budget === undefined) return judgement;
   return typeof budget === 'string' ? { ...judgement, verdict: 'ask', because: budget } : { ...judgement, budget };
+}
+
+function findTitle(lines: readonly RuleLine[], call: ClientToolCall): string | undefined {
+  for (const line of lines) {
+    const title = renderTitle(line, call);
+    if (title !== undefined) return title;
+  }
+  return undefined;
+}
+
+/** Returns what the lines say about the call of a tool. */
+export function weighTool(
+  call: ClientToolCall,
+  rules: RuleSet,
+  evaluate = bindConditions(withConditions(rules)),
+): Weighing {
+  const matches = matchTool(call.tool, rules).flatMap((match) => meetCondition(match, call, evaluate));
+  return weighMatches(matches, rules);
+}
+
+function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
+  const isExcepted = ({ verdict, except = [] }: RuleLine): boolean =>
+    except.some(({ kind, text }) => namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool));
+  return lines.flatMap((line) => (namesTool(line, tool) && !isExcepted(line) ? [{ line }] : []));
+}
+
+function weighMatches(matches: readonly LineMatch[], rules: RuleSet): Weighing {
+  // Such a call has neither further words nor findings.
+  const matching = { matches, isGuarded: false, isWhole: () => true, meetsRule: () => false, spellsOut: () => false };
+  return weighLines(matching, withConditions(rules));
 }
 
 /** Returns whether a line denies a tool, whatever the arguments and facts of a call are. */
 export function isToolDenied(tool: string, { rules, faults }: LoadedRules): boolean {
   // Each condition is taken to turn out in favour of the call.
-  const apply = (line: RuleLine): RuleLine | undefined =>
-    namesTool(line, tool) && (line.when === undefined || line.verdict !== 'deny') ? line : undefined;
-  return faults === undefined && findFirst(rules.lines, apply)?.verdict === 'deny';
+  const matches = matchTool(tool, rules).filter(({ line }) => line.when === undefined || line.verdict !== 'deny');
+  return faults === undefined && weighMatches(matches, rules).deciding[0]?.line.verdict === 'deny';
 }
 
 /** Returns the facts that the lines for a tool read, each once and in the order of the file. */
 export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
   const paths = lines.flatMap((line) => (line.facts !== undefined && namesTool(line, tool) ? line.facts : []));
   return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()];
-}
-
-function findLine(call: ClientToolCall, lines: readonly RuleLine[]): RuleLine | undefined {
-  return findFirst(lines, (line) =>
-    namesTool(line, call.tool) ? applyCondition(line, call, evaluateCondition) : undefined,
-  );
-}
-
-function findFirst(lines: readonly RuleLine[], apply: (line: RuleLine) => RuleLine | undefined): RuleLine | undefined {
-  for (const line of lines) {
-    const met = apply(line);
-    if (met !== undefined) return findException(line, lines, apply) ?? met;
-  }
-  return undefined;
 }
 
 /** Returns the text that explains a denied call to the model. */
@@ -117,7 +128,7 @@ export function isFreeEdit({
   verdict,
   budget,
   terms,
-}: Pick<ToolJudgement, 'verdict' | 'terms'> & { readonly budget?: BudgetUse | undefined }): boolean {
+}: Pick<ToolJudgement, 'verdict' | 'terms'> & { readonly budget?: BudgetUses | undefined }): boolean {
   return verdict === 'allow' && (budget === undefined || !namesPeople(terms));
 }
 

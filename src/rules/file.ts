@@ -1,6 +1,7 @@
 import { createHash } from 'node:crypto';
 import { describeReadError, readRegularFile, RefusedFile } from '../files/read-file.ts';
 import { withConditions } from '../judge/conditions.ts';
+import { explainDeadLine } from '../judge/dead-line.ts';
 import { findRulesFile, RULES_FILE } from '../judge/project.ts';
 import type { RuleLine } from '../judge/rule-line.ts';
 import { DEFAULT_RULES, hasExpressions, type LoadedRules, type RuleSet } from '../judge/rule-set.ts';
@@ -12,7 +13,7 @@ import { parseYaml } from '../files/yaml.ts';
 export { findRulesFile, RULES_FILE };
 
 const LISTS = ['allow', 'deny', 'ask'] as const;
-const SETTINGS = ['extends', 'mode', 'approvers', 'wait', ...LISTS];
+const SETTINGS = ['version', 'extends', 'mode', 'approvers', 'wait', ...LISTS];
 const MAX_FILE_BYTES = 200_000;
 const SECONDS: Readonly<Record<string, number>> = { s: 1, m: 60, h: 3600 };
 const LONGEST_WAIT_SECONDS = 12 * 3600;
@@ -35,9 +36,14 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
   for (const name of Object.keys(value)) {
     if (!SETTINGS.includes(name)) addFault([name], describeUnknownWord(name, SETTINGS));
   }
+  const { version } = value;
+  if (version !== undefined && version !== 2) {
+    const cause = `version ${JSON.stringify(version)} is unknown`;
+    addFault(['version'], `${cause}; write "version: 2", or update Mandate if the file is for a newer release`);
+  }
   const approvers = parseNames(value['approvers']);
   const lines: RuleLine[] = [];
-  // Rules keep the order of the file, because the first matching rule decides.
+  // Lines keep their order, which has a meaning in a file without version.
   for (const verdict of Object.keys(value).filter((name) => isRuleListName(name))) {
     const list = value[verdict] ?? [];
     if (!Array.isArray(list)) {
@@ -46,10 +52,11 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
     }
     for (const [index, entry] of (list as readonly unknown[]).entries()) {
       try {
-        lines.push({
-          ...parseRuleLine(verdict, entry, approvers),
-          line: Number.parseInt(yaml.locate([verdict, index])),
-        });
+        const line = parseRuleLine(verdict, entry, approvers);
+        // Older files with such a line are in use, so there it is a problem that `mandate status` names.
+        const dead = version === 2 ? explainDeadLine(line) : undefined;
+        if (dead !== undefined) throw new LineFault(dead);
+        lines.push({ ...line, line: Number.parseInt(yaml.locate([verdict, index])) });
       } catch (error) {
         if (!(error instanceof LineFault)) throw error;
         addFault([verdict, index, ...error.path], error.message);
@@ -59,7 +66,7 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
   if (value['extends'] === 'built-in') lines.push(...DEFAULT_RULES.lines);
   else if (value['extends'] !== undefined) addFault(['extends'], 'extends must be built-in');
   // An unreadable command could do anything, so it is denied unless the file has a line for it.
-  if (!lines.some(({ kind, text, when }) => kind === 'rule' && text === 'unreadable' && when === undefined))
+  if (!lines.some(({ kind, text, when, except }) => kind === 'rule' && text === 'unreadable' && !when && !except))
     lines.push({ verdict: 'deny', kind: 'rule', text: 'unreadable' });
   const { mode = 'enforce', wait = '5m' } = value;
   if (mode !== 'enforce' && mode !== 'shadow') addFault(['mode'], 'mode must be enforce or shadow');
@@ -69,7 +76,8 @@ export function parseCodingAgentRules(file: string, text: string): RuleSet {
   if (value['approvers'] !== undefined && approvers === undefined)
     addFault(['approvers'], 'approvers must be a list of user IDs');
   if (faults.length > 0) throw new Error(faults.join('\n'));
-  const rules = {
+  const rules: RuleSet = {
+    ...(version === 2 && { version }),
     isShadow: mode === 'shadow',
     waitSeconds: waitSeconds ?? DEFAULT_RULES.waitSeconds,
     lines,

@@ -2,6 +2,9 @@ import { findClosestName } from '../contract/closest-name.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import { exceedsGlobLimits, GLOB_LIMITS } from '../contract/glob.ts';
 import { listBudgetExpressions } from '../judge/budget.ts';
+import { explainDeadLine } from '../judge/dead-line.ts';
+import { explainIdleException } from '../judge/overlap.ts';
+import { findPermissionKind } from '../judge/permission.ts';
 import type { FactPath, RuleLine } from '../judge/rule-line.ts';
 import { RULES } from '../judge/rules.ts';
 import { quoteInvalidValue } from '../policy/plain-text.ts';
@@ -14,7 +17,7 @@ import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields 
 import { parseTerms, TERMS } from './terms.ts';
 
 const KINDS = ['run', 'tool', 'write', 'read', 'rule'] as const;
-const LINE_FIELDS = [...KINDS, 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
+const LINE_FIELDS = [...KINDS, 'except', 'because', 'irreversible', 'title', 'when', 'budget', ...TERMS];
 
 /** Parses one entry of allow, deny or ask. `approvers` are those of the file. Throws {@link LineFault}. */
 export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, approvers?: readonly string[]): RuleLine {
@@ -44,11 +47,11 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
   checkFieldsApply(verdict, kind, entry);
   const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], 'when');
   const budget = entry['budget'] === undefined ? undefined : parseBudget(entry['budget']);
+  const pattern = { verdict, kind: findKind(verdict, text) ?? kind, text };
   return {
-    verdict,
-    kind,
-    text,
+    ...pattern,
     ...omitUndefined({
+      except: 'except' in entry ? parseExceptions(entry['except'], pattern) : undefined,
       because,
       isIrreversible: irreversible,
       title: title === undefined ? undefined : parseTitle(title),
@@ -58,6 +61,27 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
       terms: TERMS.some((name) => name in entry) ? parseTerms(entry, approvers) : undefined,
     }),
   };
+}
+
+/** A restriction such as `Read(.env)` says itself what it is about. */
+function findKind(verdict: RuleLine['verdict'], text: string): RuleLine['kind'] | undefined {
+  return verdict === 'allow' ? undefined : findPermissionKind(text);
+}
+
+/** Rejects an exception that can never match, because it would seem to do something. */
+function parseExceptions(value: unknown, line: RuleLine): RuleLine['except'] {
+  const texts: readonly unknown[] = [value].flat();
+  if (texts.length === 0 || !texts.every((text) => typeof text === 'string'))
+    throw new LineFault(`"except" must be a list of patterns, such as ['git push origin feature/*']`, 'except');
+  const kind = line.kind === 'rule' ? 'run' : line.kind;
+  // An exception to an `allow` line restricts, and one to a restriction lets calls pass.
+  const verdict = line.verdict === 'allow' ? 'deny' : 'allow';
+  return texts.map((text) => {
+    checkPatternLength(kind, text);
+    const fault = explainDeadLine({ verdict, kind, text }) ?? explainIdleException({ verdict, kind, text }, line);
+    if (fault !== undefined) throw new LineFault(`in "except", ${fault}`, 'except');
+    return { kind, text };
+  });
 }
 
 /** Reads `tool: [pay, refund]` as `pay|refund`. */
@@ -74,6 +98,8 @@ function parseShortLine(verdict: RuleLine['verdict'], entry: string): RuleLine {
   if (/^[a-z]+(?:-[a-z]+)+$/.test(entry) || (/^[a-z_-]+$/i.test(entry) && findClosestName(entry, names) !== undefined))
     throw new LineFault(`${describeUnknownWord(entry, names)} (for a program with this name, write "run: ${entry}")`);
   checkPatternLength('run', entry);
+  const kind = findKind(verdict, entry);
+  if (kind !== undefined) return { verdict, kind, text: entry };
   const isBare = verdict !== 'allow' && /^(?=.*\p{L})\S+$/u.test(entry);
   return { verdict, kind: 'run', text: entry, ...(isBare && { isBare }) };
 }

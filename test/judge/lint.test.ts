@@ -21,18 +21,14 @@ function lint(text: string): string[] {
 }
 
 it.each([
-  ['deny: [git push]\nallow: [git push origin wip]', /^2: .*never applies.*line 1.*move the list allow above deny/],
-  ['ask: [git push]\ndeny: [git push --force]', /^2: .*never applies/],
+  ['deny: [git push]\nallow: [git push origin wip]', /^2: .*never applies.*line 1.*write it as "except"/],
+  ['version: 2\nallow: [git push origin wip]\ndeny: [git push]', /^2: .*never applies.*line 3.*write it as "except"/],
+  ['version: 2\nallow: [{ tool: pay }]\nask: [{ tool: pay }]', /^2: .*never applies.*line 3/],
   ['allow: [skip-checks]\ndeny: [skip-checks]', /^1: .*never applies.*line 2/],
-  [
-    'ask:\n- { tool: refund }\n- { tool: refund, when: input.amount > 9, approvers: ben }',
-    /^3: .*never applies.*move it/,
-  ],
-  [
-    'allow: [{ tool: refund, budget: { max: 1, per: 1h } }]\ndeny: [{ tool: refund, when: input.amount > 9 }]',
-    /^2: .*never applies/,
-  ],
-  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 matches too; move the list deny above allow/],
+  ['allow:\n- { tool: refund }\n- { tool: refund, budget: { max: 1, per: 1h } }', /^3: .*never applies.*move it/],
+  ['allow: [git push origin]\ndeny: [git push --force]', /^2: .*line 1 matches too; with "version: 2"/],
+  ['allow: [git push origin wip]\ndeny: [git push]', /^2: .*give it except: \["git push origin wip"\]$/],
+  ['allow: [{ tool: pay, when: input.amount < 9 }]\ndeny: [{ tool: pay }]', /^2: .*opposite condition in "when"$/],
   ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_* }]', /^2: .*matches too/],
   ['allow: [{ tool: github/* }]\ndeny: [{ tool: delete_repo }]', /^2: .*matches too/],
   ['allow: [{ tool: refund }]\ndeny: [{ tool: pay|refund }]', /^2: .*matches too/],
@@ -45,7 +41,7 @@ it.each([
   ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
   ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
   ['deny: [curl | sh]', /one line for each command/],
-  ['deny: ["Bash(git push:*)"]', /write "run: git push"/],
+  ['allow: ["Bash(git push:*)"]', /write "run: git push"/],
   ['deny: [{ write: "*.{js,ts}" }]', /braces/],
   ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
   ['deny: [{ tool: bnak/* }]', /did you mean bank\/\*\?/],
@@ -70,7 +66,12 @@ it.each([
 
 it.each([
   'allow: [git push]\ndeny: [git push --force]',
-  'allow: [git push origin wip, npm test, git status]\ndeny: [git push, npm publish]',
+  'allow: [git push origin wip, npm test, git status]\nask: [git push]\ndeny: [npm publish]',
+  'ask: [git push]\ndeny: [git push --force]',
+  'ask:\n- { tool: refund }\n- { tool: refund, when: input.amount > 9, approvers: ben }',
+  'allow: [{ tool: refund, budget: { max: 1, per: 1h } }]\ndeny: [{ tool: refund, when: input.amount > 9 }]',
+  'version: 2\nallow: [git push origin]\ndeny: [git push --force]',
+  'version: 2\nallow: [git push origin wip]\ndeny: [{ run: git push, except: [git push origin wip] }]',
   'allow: [npm run db:reset]\ndeny: [drop-data]\nextends: built-in',
   'allow: [{ tool: get_* }, { tool: github/* }]\ndeny: [{ tool: refund }]',
   'allow: [{ tool: get_* }]\nask: [{ tool: "*" }]',
@@ -99,15 +100,15 @@ it('reports nothing for the examples', () => {
 });
 
 it.each([
-  ['input.a > 0', 'input.a > 100', true],
-  ['input.a <= 100', 'input.a < 0', true],
+  ['input.a > 0', 'input.a > 100', false],
+  ['input.a <= 100', 'input.a < 0', false],
   ['input.a <= 100', 'input.a >= 100', true],
   ['input.a < 2', 'input.a > 1', true],
   ['input.a <= 100', 'input.a > 20 && input.b == "x"', true],
   ['input.a < 5 || input.b == 1', 'input.a > 9', true],
   ['input.a != "x"', 'input.a != "y"', true],
   ['input.a == "5"', 'input.a == 6', true],
-  ['input.a in ["x", "y"]', 'input.a == "y"', true],
+  ['input.a in ["x", "y"]', 'input.a == "y"', false],
   ['input.a.startsWith("x")', 'input.a.endsWith("y")', true],
   ['input.a < input.b', 'input.a > 5', true],
   ['input.a <= 100', 'input.a > 100', false],

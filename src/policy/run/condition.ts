@@ -10,6 +10,7 @@ import type { Json } from '../../contract/json.ts';
 import { findClosestName } from '../../contract/closest-name.ts';
 import { toStrictText, withStrictComparisons } from './strict-comparison.ts';
 import { ANYTHING, readValueByName, describeUnknownName, type TemplateContext } from './template-context.ts';
+import { checkTimeZone, TIME_FUNCTIONS, TIME_TYPE } from './time-functions.ts';
 
 // Conditions use a subset of CEL, the Common Expression Language, whose cost is limited by the size of the text and the
 // data. Excluded are regular expressions and functions that create new texts or lists inside loops.
@@ -43,7 +44,7 @@ const language = new Environment({ limits: LIMITS, homogeneousAggregateLiterals:
   .registerOperator('int / double: double', (a: bigint, b: number) => Number(a) / b)
   .registerOperator('int % double: double', (a: bigint, b: number) => Number(a) % b);
 
-let strictLanguage: Environment | undefined;
+const NOW = 'now';
 
 // Maximum number of values that an expression may read, about one second of work. Searching a list inside a loop takes
 // quadratic time, so its limit is lower.
@@ -54,28 +55,45 @@ type EvaluationResult = { readonly ok: true; readonly value: Json } | { readonly
 
 /**
  * Evaluates an expression. Returns an error if it refers to missing data or would take too long, or with `isStrict`, if
- * it compares different types.
+ * it compares different types. With `now`, in milliseconds, it can read the time under that name.
  */
-export function evaluateExpression(text: string, names: TemplateContext, { isStrict = false } = {}): EvaluationResult {
+export function evaluateExpression(
+  text: string,
+  names: TemplateContext,
+  { isStrict = false, now }: { readonly isStrict?: boolean; readonly now?: number } = {},
+): EvaluationResult {
   let unknown: string | undefined;
   let evaluated = text;
   try {
-    const reading = analyzeCondition(text, names);
+    const reading = analyzeCondition(text, names, now !== undefined);
     const { fault, named, looksAmongOthers } = reading;
     unknown = reading.unknown;
     if (fault !== undefined) return { ok: false, message: fault };
     const values = countValues([...named].map((name) => readValueByName(names, name) ?? null));
     const most = looksAmongOthers ? MOST_VALUES_AMONG_OTHERS : MOST_VALUES;
     if (values > most) return { ok: false, message: `would read ${values} values; at most ${most} are allowed` };
-    const environment = isStrict ? (strictLanguage ??= withStrictComparisons(language)).clone() : language.clone();
-    for (const name of Object.keys(names)) environment.registerVariable(name, 'dyn');
-    if (isStrict) evaluated = toStrictText(language.parse(text).ast);
+    if (isStrict) evaluated = toStrictText(reading.root);
     const given = Object.fromEntries(Object.entries(names).map(([name, value]) => [name, toCelValue(value)]));
-    return { ok: true, value: toJson(environment.evaluate(evaluated, given)) };
+    if (now !== undefined) given[NOW] = new Date(now);
+    return { ok: true, value: toJson(getEnvironment(Object.keys(given), isStrict).evaluate(evaluated, given)) };
   } catch (error) {
     // Missing outputs of a failed stage matter only if the expression needs them.
     return { ok: false, message: unknown ?? describeExpressionError(error, evaluated) };
   }
+}
+
+// A rules file has thousands of conditions on the same names.
+const ENVIRONMENTS = new Map<string, Environment>();
+const MAX_ENVIRONMENTS = 100;
+
+function getEnvironment(names: readonly string[], isStrict: boolean): Environment {
+  const key = JSON.stringify([isStrict, names]);
+  const known = ENVIRONMENTS.get(key);
+  if (known !== undefined) return known;
+  const environment = isStrict ? withStrictComparisons(language) : language.clone();
+  for (const name of names) environment.registerVariable(name, 'dyn');
+  if (ENVIRONMENTS.size < MAX_ENVIRONMENTS) ENVIRONMENTS.set(key, environment);
+  return environment;
 }
 
 /** Returns why an expression is invalid for the known names, or undefined if it has the wanted type. */
@@ -94,11 +112,12 @@ export function validateExpression(
 type TypeResult = { readonly ok: true; readonly type: string } | { readonly ok: false; readonly message: string };
 
 /** Returns the type of an expression for the known names: `bool`, `list`, `dyn` for any type, and so on. */
-export function inferExpressionType(text: string, names: TemplateContext): TypeResult {
+export function inferExpressionType(text: string, names: TemplateContext, { hasTime = false } = {}): TypeResult {
   try {
-    const { unknown, fault = unknown, named } = analyzeCondition(text, names);
+    const { unknown, fault = unknown, named } = analyzeCondition(text, names, hasTime);
     if (fault !== undefined) return { ok: false, message: fault };
     const environment = language.clone();
+    if (hasTime) environment.registerVariable(NOW, TIME_TYPE);
     for (const [name, value] of Object.entries(names)) {
       // Declaring all names would be slow for a large pipeline.
       const members = Object.entries(value ?? {}).filter(([member]) => named.has(`${name}.${member}`));
@@ -129,6 +148,8 @@ export function listPaths(text: string, variable: string): string[][] {
 
 interface ExpressionAnalysis {
   readonly names: TemplateContext;
+  /** Whether it may read `now`. A workflow's conditions may not, because they must give the same result again. */
+  readonly hasTime: boolean;
   /** The names that it refers to, limited to two segments. */
   readonly named: Set<string>;
   /** Why the first unknown name is invalid. */
@@ -140,10 +161,12 @@ interface ExpressionAnalysis {
 function analyzeCondition(
   text: string,
   names: TemplateContext,
-): ExpressionAnalysis & { readonly fault: string | undefined } {
-  const reading: ExpressionAnalysis = { names, named: new Set(), looksAmongOthers: false };
-  const fault = inspectNode(language.parse(text).ast, [], reading);
-  return { ...reading, fault };
+  hasTime: boolean,
+): ExpressionAnalysis & { readonly root: ASTNode; readonly fault: string | undefined } {
+  const reading: ExpressionAnalysis = { names, hasTime, named: new Set(), looksAmongOthers: false };
+  const root = language.parse(text).ast;
+  const fault = inspectNode(root, [], reading);
+  return { ...reading, root, fault };
 }
 
 /**
@@ -154,7 +177,7 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
   const path = readNamePath(node);
   if (path !== undefined) {
     const [first = ''] = path;
-    if (loops.includes(first)) return undefined;
+    if (loops.includes(first) || (first === NOW && reading.hasTime)) return undefined;
     reading.named.add(path.slice(0, 2).join('.'));
     if (!canNameExist(reading.names, path)) {
       reading.unknown ??= describeUnknownName(reading.names, path.join('.'));
@@ -171,9 +194,11 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
       loops,
       reading,
     );
-  if (FUNCTIONS.includes(name)) return inspectNodes(listChildNodes(node.args), loops, reading);
+  const functions = reading.hasTime ? [...FUNCTIONS, ...TIME_FUNCTIONS, 'timestamp'] : FUNCTIONS;
+  if (functions.includes(name))
+    return checkTimeConstant(node) ?? inspectNodes(listChildNodes(node.args), loops, reading);
   if (node.op === 'call' || !LOOPS.includes(name)) {
-    const known = [...FUNCTIONS, ...LOOPS];
+    const known = [...functions, ...LOOPS];
     const meant = findClosestName(name, known);
     return `${name} is not an available function; ${meant === undefined ? `known: ${known.join(', ')}` : `did you mean ${meant}?`}`;
   }
@@ -185,6 +210,18 @@ function inspectNode(node: ASTNode, loops: readonly string[], reading: Expressio
     return `${name} must iterate over ${allowed}, given ${over.input.slice(over.start, over.end)}`;
   }
   return inspectNode(over, loops, reading) ?? inspectNodes(inside, [entry, ...loops], reading);
+}
+
+/** Finds a time zone or a time with which a condition could never be evaluated. */
+function checkTimeConstant(node: ASTNode & { readonly op: 'call' | 'rcall' }): string | undefined {
+  const [argument] = node.op === 'call' ? node.args[1] : node.args[2];
+  if (argument?.op !== 'value' || typeof argument.args !== 'string') return undefined;
+  if (TIME_FUNCTIONS.includes(node.args[0])) return checkTimeZone(argument.args);
+  const isTime =
+    /^\d{4}-\d\d-\d\dT[\d:.]{8,}(?:Z|[-+]\d\d:\d\d)$/.test(argument.args) && Date.parse(argument.args) >= 0;
+  return node.args[0] !== 'timestamp' || isTime
+    ? undefined
+    : `${JSON.stringify(argument.args)} is no time; write one such as 2030-12-24T18:00:00+01:00`;
 }
 
 function inspectNodes(

@@ -1,8 +1,10 @@
 import type { ASTNode, Environment } from '@marcbachmann/cel-js';
+import { TIME_FUNCTIONS, TIME_TYPE, toWallClock } from './time-functions.ts';
+import { UNORDERED } from './unordered.ts';
 
 // In CEL, `"true" == true` is false. Models send such values, and servers convert them, so rules must not let them pass.
 
-/** Returns an expression in which `==`, `!=` and `in` fail for different types, as `<` does. */
+/** Returns an expression in which comparisons fail for different types, and `<` also for numbers in texts and NaN. */
 export function toStrictText(node: ASTNode): string {
   const print = (nodes: readonly ASTNode[]): string => nodes.map(toStrictText).join(', ');
   switch (node.op) {
@@ -13,6 +15,11 @@ export function toStrictText(node: ASTNode): string {
       return `isEqual(${print(node.args)})`;
     case '!=':
       return `(!isEqual(${print(node.args)}))`;
+    case '<':
+    case '<=':
+    case '>':
+    case '>=':
+      return `(compare(${print(node.args)}) ${node.op} 0)`;
     case 'in':
       return `isAmong(${print(node.args)})`;
     case '!_':
@@ -27,6 +34,8 @@ export function toStrictText(node: ASTNode): string {
     case 'call':
       return node.args[0] === 'has' ? printHas(node.args[1]) : `${node.args[0]}(${print(node.args[1])})`;
     case 'rcall':
+      if (TIME_FUNCTIONS.includes(node.args[0]) && node.args[2].length > 0)
+        return `toWallClock(${print([node.args[1], ...node.args[2]])}).${node.args[0]}()`;
       return `${toStrictText(node.args[1])}.${node.args[0]}(${print(node.args[2])})`;
     case 'list':
       return `[${print(node.args)}]`;
@@ -54,6 +63,8 @@ export function withStrictComparisons(language: Environment): Environment {
   return language
     .clone({ limits: { maxAstNodes: 100_000, maxDepth: 1_000 } })
     .registerFunction('isEqual(dyn, dyn): bool', isEqual)
+    .registerFunction('compare(dyn, dyn): int', compare)
+    .registerFunction(`toWallClock(${TIME_TYPE}, string): ${TIME_TYPE}`, toWallClock)
     .registerFunction('rejectNonObject(dyn): bool', rejectNonObject)
     .registerFunction('isAmong(dyn, dyn): bool', isAmong);
 }
@@ -63,10 +74,26 @@ function rejectNonObject(value: unknown): false {
   throw new Error(`has() needs an object, given ${nameType(value)}`);
 }
 
+// Such as `500`, `-1,200.00`, `1e3`, `$5` and `12 EUR`, but no date such as `2026-01-05`.
+const NUMERIC = /^\s*[-+]?\p{Sc}? ?[-+]?[.,]?\d[\d.,_' ]{0,99}(?:e[-+]?\d+)? ?(?:\p{Sc}|%|[a-z]{3})?\s*$/iu;
+
+function compare(a: unknown, b: unknown): bigint {
+  const type = nameType(a);
+  if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
+  if (/^(?:null|a list|an object)$/.test(type)) throw new Error(`${type} has no order`);
+  if (Number.isNaN(a) || Number.isNaN(b)) throw new Error(`NaN ${UNORDERED}`);
+  // By its letters, "1200.00" comes before "500.00".
+  if ([a, b].some((each) => typeof each === 'string' && NUMERIC.test(each)))
+    throw new Error(`a number in a text ${UNORDERED}; convert it with double()`);
+  const [ours, theirs] = [a, b] as [number, number];
+  return ours < theirs ? -1n : BigInt(ours > theirs);
+}
+
 function isEqual(a: unknown, b: unknown): boolean {
   if (a === null || b === null) return a === b;
   const type = nameType(a);
   if (type !== nameType(b)) throw new Error(`${type} is compared with ${nameType(b)}`);
+  if (a instanceof Date) return Number(a) === Number(b);
   if (typeof a !== 'object' || typeof b !== 'object') return type === 'a number' ? Number(a) === Number(b) : a === b;
   const [ours, theirs] = [toMap(a), toMap(b)];
   return (
@@ -92,6 +119,7 @@ function toMap(value: object | undefined): ReadonlyMap<unknown, unknown> {
 function nameType(value: unknown): string {
   if (value === null) return 'null';
   if (Array.isArray(value)) return 'a list';
+  if (value instanceof Date) return 'a time';
   const names: Partial<Record<string, string>> = {
     string: 'a text',
     boolean: 'true or false',

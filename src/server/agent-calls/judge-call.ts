@@ -8,7 +8,7 @@ import { explainFaults } from '../../judge/hook/faults.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
-import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
+import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
 
 // The limit that Node sets for the hook's own calls of git.
 const MAX_GIT_BYTES = 1_024 * 1_024;
@@ -22,7 +22,7 @@ export interface JudgedCall {
   readonly judgeAgain: () => Promise<HookDecision>;
 }
 
-/** Judges a call by the current rules, and later again if they have changed. */
+/** Judges a call by the current rules, and later again if they have changed or read the time. */
 export async function followRules(
   load: () => LoadedRules | Promise<LoadedRules>,
   judge: (loaded: LoadedRules) => HookDecision | Promise<HookDecision>,
@@ -36,7 +36,8 @@ export async function followRules(
   const judgeAgain = async (): Promise<HookDecision> => {
     const before = loaded;
     loaded = await load();
-    if (loaded.version !== before.version || loaded.faults !== before.faults) decision = await decide();
+    const isChanged = loaded.version !== before.version || loaded.faults !== before.faults;
+    if (isChanged || readsTime(loaded.rules)) decision = await decide();
     return decision;
   };
   return { decision, rules: loaded.rules, faults: explainFaults(loaded), judgeAgain };

@@ -1,4 +1,6 @@
 import { parse, type ASTNode } from '@marcbachmann/cel-js';
+import type { Implies } from './cover.ts';
+import { cacheByText } from './pattern.ts';
 
 type Constant = string | number | boolean | null;
 
@@ -17,20 +19,48 @@ const ORDERS: Readonly<Partial<Record<string, (a: number, b: number) => boolean>
   '>=': (a, b) => a >= b,
 };
 
-/** Returns whether comparisons with constants prove that a restriction's condition is false whenever another holds. */
-export function areDisjoint(holding: string, restricting: string): boolean {
-  return excludes(parse(holding).ast, parse(restricting).ast);
+/** A condition as a tree of `&&` and `||`. Equal leaves have the same text, however they are spaced or quoted. */
+type Condition =
+  | { readonly op: '&&' | '||'; readonly parts: readonly Condition[] }
+  | { readonly op: 'test'; readonly text: string; readonly comparison: Comparison | undefined };
+
+const readCondition = cacheByText((text) => toCondition(parse(text).ast));
+
+function toCondition(node: ASTNode): Condition {
+  if (node.op !== '&&' && node.op !== '||') return { op: 'test', text: print(node), comparison: readComparison(node) };
+  const parts = node.args.map(toCondition).flatMap((part) => (part.op === node.op ? part.parts : [part]));
+  return { op: node.op, parts };
 }
 
-function excludes(a: ASTNode, b: ASTNode): boolean {
-  if (a.op === '||') return a.args.every((part) => excludes(part, b));
-  if (b.op === '||') return b.args.every((part) => excludes(a, part));
-  if (a.op === '&&') return a.args.some((part) => excludes(part, b));
-  if (b.op === '&&') return b.args.some((part) => excludes(a, part));
-  const [ours, theirs] = [readComparison(a), readComparison(b)];
+/** Knows equal parts of `&&` and `||`, and comparisons with constants. Without a proof, a restriction holds. */
+export const impliesCondition: Implies = (given, needed) => implies(readCondition(given), readCondition(needed));
+
+function implies(a: Condition, b: Condition): boolean {
+  if (a.op === '||') return a.parts.every((part) => implies(part, b));
+  if (b.op === '&&') return b.parts.every((part) => implies(a, part));
+  if (a.op !== 'test') return a.parts.some((part) => implies(part, b));
+  if (b.op !== 'test') return b.parts.some((part) => implies(a, part));
+  return a.text === b.text || forces(a.comparison, b.comparison, true);
+}
+
+/** Returns whether comparisons with constants prove that a restriction's condition is false whenever another holds. */
+export function areDisjoint(holding: string, restricting: string): boolean {
+  return excludes(readCondition(holding), readCondition(restricting));
+}
+
+function excludes(a: Condition, b: Condition): boolean {
+  if (a.op === '||') return a.parts.every((part) => excludes(part, b));
+  if (b.op === '||') return b.parts.every((part) => excludes(a, part));
+  if (a.op !== 'test') return a.parts.some((part) => excludes(part, b));
+  if (b.op !== 'test') return b.parts.some((part) => excludes(a, part));
+  return forces(a.comparison, b.comparison, false);
+}
+
+/** Returns whether `theirs` has the given result for every value that passes `ours`. */
+function forces(ours: Comparison | undefined, theirs: Comparison | undefined, result: boolean): boolean {
   if (ours === undefined || ours.name !== theirs?.name) return false;
   return listSamples([...ours.constants, ...theirs.constants]).every(
-    (value) => ours.test(value) !== true || theirs.test(value) === false,
+    (value) => ours.test(value) !== true || theirs.test(value) === result,
   );
 }
 
@@ -91,19 +121,19 @@ function readOrder(op: string, [left, right]: readonly [ASTNode, ASTNode]): Comp
   return { name, constants: [bound], test };
 }
 
-/** Returns a name such as `input.amount` or `size(input.items)`. */
+/** Returns a text for what is compared, such as `input.amount` or `size(input.items)`. A constant has none. */
 function readName(node: ASTNode | undefined): string | undefined {
-  if (node?.op === 'id') return node.args;
-  if (node?.op === '.') return wrap(readName(node.args[0]), (owner) => `${owner}.${node.args[1]}`);
-  if (node?.op === '[]') {
-    const key = readConstant(node.args[1]);
-    return key === undefined ? undefined : wrap(readName(node.args[0]), (owner) => `${owner}.${key}`);
-  }
-  return node?.op === 'call' ? wrap(readName(node.args[1][0]), (inner) => `${node.args[0]}(${inner})`) : undefined;
+  return node === undefined || readConstant(node) !== undefined ? undefined : print(node);
 }
 
-function wrap(name: string | undefined, format: (name: string) => string): string | undefined {
-  return name === undefined ? undefined : format(name);
+function print(node: ASTNode): string {
+  return JSON.stringify(node, (_, value: unknown) => {
+    if (typeof value !== 'object' || value === null || !('op' in value))
+      return typeof value === 'bigint' ? Number(value) : value;
+    const each = value as ASTNode;
+    const key = each.op === '[]' ? readConstant(each.args[1]) : undefined;
+    return each.op === '[]' && typeof key === 'string' ? ['.', [each.args[0], key]] : [each.op, each.args];
+  });
 }
 
 function readConstant(node: ASTNode): Constant | undefined {

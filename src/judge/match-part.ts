@@ -1,0 +1,73 @@
+import type { Context } from './context.ts';
+import { matchesLine, matchesLiterally, matchesWhole, type Part } from './line-match.ts';
+import type { OwnWords } from './own-words.ts';
+import { matchesCommand } from './pattern.ts';
+import { restrictsCommand } from './restriction.ts';
+import type { Evaluate, RuleLine } from './rule-line.ts';
+import type { RuleMatch } from './rules.ts';
+import { formatPlaceholders } from './shell/marks.ts';
+import { isGuardrail, meetCondition, type LineMatch, type LineSet, type Matching } from './matching.ts';
+import type { ClientToolCall } from './tools.ts';
+
+/** What the parts of one call of a coding agent have in common. */
+export interface Scene {
+  readonly call: ClientToolCall;
+  readonly context: Context;
+  readonly rules: LineSet;
+  readonly evaluate: Evaluate;
+  readonly judgeOwnWords: OwnWords;
+}
+
+/** Returns the lines that match one program or file of a call. */
+export function matchPart(part: Part, scene: Scene): Matching {
+  const { call, rules, evaluate, judgeOwnWords } = scene;
+  const select = ({ caller }: LineMatch): Part => (caller === undefined ? part : { words: caller, findings: [] });
+  const isExcepted = (match: LineMatch): boolean =>
+    match.line.except?.some((pattern) => isException(pattern, match.line, select(match), call.tool)) === true;
+  const listOwn = (match: LineMatch, { rule }: RuleMatch): readonly RuleMatch[] =>
+    judgeOwnWords(match.line, select(match)).filter((own) => own.rule === rule);
+  // A finding that only quotes its command, such as `terraform destroy -auto-approve`, is about no single operand.
+  const quotesCommand = ({ what }: RuleMatch): boolean => formatPlaceholders(part.words.join(' ')).startsWith(what);
+  return {
+    matches: rules.lines
+      .flatMap((line) => matchPattern(line, part, scene))
+      .filter((match) => !isExcepted(match))
+      .flatMap((match) => meetCondition(match, call, evaluate))
+      .map(keepGuardrail),
+    isGuarded: part.findings.some(isGuardrail),
+    isWhole: (match) => matchesWhole(match.line, select(match), call.tool),
+    meetsRule: (match, finding) => listOwn(match, finding).length > 0,
+    spellsOut: (match, finding) =>
+      listOwn(match, finding).some(({ what }) => what === finding.what || quotesCommand(finding)),
+  };
+}
+
+function matchPattern(line: RuleLine, part: Part, { call: { tool }, rules }: Scene): LineMatch[] {
+  if (line.kind === 'rule')
+    return part.findings.flatMap((finding) => (finding.rule === line.text ? [{ line, finding }] : []));
+  if (matchesLine(line, part, tool)) return [{ line, isLoose: !matchesLiterally(line, part, tool) }];
+  if (line.kind !== 'run' || line.verdict === 'deny' || part.findings.length === 0) return [];
+  // A line about `npm test` can lift the built-in rules for the commands of its script.
+  const caller = part.callers?.find((words) =>
+    line.verdict === 'allow'
+      ? matchesCommand(line.text, words)
+      : rules.version === 2 && restrictsCommand(line.text, words, part.home),
+  );
+  return caller === undefined ? [] : [{ line, caller }];
+}
+
+/** The exception of an `allow` line restricts, so it is read generously. That of a restriction must match the whole. */
+function isException(pattern: Pick<RuleLine, 'kind' | 'text'>, line: RuleLine, part: Part, tool: string): boolean {
+  const callers = line.kind === 'rule' && pattern.kind === 'run' ? (part.callers ?? []) : [];
+  return [part, ...callers.map((words) => ({ words, findings: [] }))].some((each) =>
+    line.verdict === 'allow'
+      ? matchesLine({ ...pattern, verdict: 'deny' }, each, tool)
+      : matchesWhole(pattern, each, tool),
+  );
+}
+
+/** No line allows a change of the guardrails, or an agent could change its own rules. */
+function keepGuardrail(match: LineMatch): LineMatch {
+  const { line, finding } = match;
+  return line.verdict === 'allow' && isGuardrail(finding) ? { ...match, line: { ...line, verdict: 'deny' } } : match;
+}

@@ -1,0 +1,65 @@
+import { UNORDERED } from '../policy/run/unordered.ts';
+import type { Implies } from './cover.ts';
+import { applyCondition, NOT_LOADED, type Evaluate, type RuleLine } from './rule-line.ts';
+import type { RuleMatch } from './rules.ts';
+import type { ClientToolCall } from './tools.ts';
+
+/** The lines of a rules file, with what it takes to apply them. */
+export interface LineSet {
+  /** Unset for a file without `version`, in which an earlier line is an exception to later ones. */
+  readonly version?: 2;
+  /** The lines of the file in their order, then the built-in ones. */
+  readonly lines: readonly RuleLine[];
+  /** Set by `withConditions`. Without it, no condition can be evaluated. */
+  readonly evaluate?: Evaluate;
+  readonly implies?: Implies;
+  /** What conditions read as `now`, in milliseconds. Default: the time of the judgement. */
+  readonly now?: number;
+}
+
+/** A line that matches, with its condition applied. */
+export interface LineMatch {
+  readonly line: RuleLine;
+  /** What a `rule` line has matched. Such a line has one match for each finding. */
+  readonly finding?: RuleMatch;
+  /** Set if the line matches only the command that has started this one, such as `npm test`. */
+  readonly caller?: readonly string[];
+  /** Set if a restriction matches only when it is read generously. In a file without version, it excepts no later line. */
+  readonly isLoose?: boolean;
+}
+
+/** How the lines meet the call of a governed tool, or one program or file in the call of a coding agent. */
+export interface Matching {
+  /** In the order of the file. */
+  readonly matches: readonly LineMatch[];
+  /** Whether it changes the guardrails, even if no line names that rule. */
+  readonly isGuarded: boolean;
+  /** Returns whether the pattern of a line accounts for every word. */
+  readonly isWhole: (match: LineMatch) => boolean;
+  /** Returns whether a line's own words, judged as a call, meet the rule of a finding. */
+  readonly meetsRule: (match: LineMatch, finding: RuleMatch) => boolean;
+  /** Returns whether they also name the operands of the finding. */
+  readonly spellsOut: (match: LineMatch, finding: RuleMatch) => boolean;
+}
+
+export function isGuardrail(finding: RuleMatch | undefined): boolean {
+  return finding?.rule === 'change-guardrails';
+}
+
+/** Returns a function for one call, which evaluates each expression once, and all at the same time. */
+export function bindConditions({ evaluate = NOT_LOADED, now = Date.now() }: LineSet): Evaluate {
+  const results = new Map<string, ReturnType<Evaluate>>();
+  return (expression, input, context) => {
+    const result = results.get(expression) ?? evaluate(expression, input, context, now);
+    results.set(expression, result);
+    return result;
+  };
+}
+
+/** Returns the match of a line's pattern if its condition holds too. */
+export function meetCondition(match: LineMatch, call: ClientToolCall, evaluate: Evaluate): LineMatch[] {
+  const line = applyCondition(match.line, call, evaluate);
+  if (line?.when === undefined) return line === undefined ? [] : [match];
+  const result = evaluate(line.when, call.input, call.context);
+  return [{ ...match, line, ...(!result.ok && result.message.includes(UNORDERED) && { isLoose: true }) }];
+}

@@ -1,0 +1,134 @@
+import { isWithinLine, STRICTNESS } from './cover.ts';
+import { yieldByOrder } from './earlier-line.ts';
+import { describeLine, type RuleLine } from './rule-line.ts';
+import type { Permission } from './rules.ts';
+import { isWritten, yieldByMeaning, type Yields } from './special-case.ts';
+import type { LineMatch, LineSet, Matching } from './matching.ts';
+import { combineTerms, mergeTerms, type LineTerms } from './terms.ts';
+
+/** What the matching lines say together. */
+export interface Weighing extends Request {
+  readonly matching: Matching;
+  readonly yields: Yields;
+  /** The matches that give way to none. */
+  readonly counting: readonly LineMatch[];
+  /** Those of them with the strictest verdict. The first is the one to cite. Empty if no line matches. */
+  readonly deciding: readonly LineMatch[];
+  /** Unset if the lines do not say. */
+  readonly isIrreversible: boolean | undefined;
+}
+
+/** What applies if the call is put to people: because it asks, is beyond a budget, or is denied and the agent insists. */
+interface Request {
+  readonly asking: readonly RuleLine[];
+  /** The `allow` lines whose budgets count. */
+  readonly budgeted: readonly RuleLine[];
+  /** Without the approvers of the file. Unset if no line has any. */
+  readonly terms: LineTerms | undefined;
+}
+
+/** Combines the lines that match. The versions of the file differ only in which lines give way. */
+export function weighLines(matching: Matching, rules: LineSet): Weighing {
+  const yields = (rules.version === 2 ? yieldByMeaning : yieldByOrder)(matching, rules);
+  const lifters = new Set(yields.values());
+  // A question about `npm run db:reset` concerns a command of its script only in place of that command's denial.
+  const counting = matching.matches.filter(
+    (match) => !yields.has(match) && (match.caller === undefined || lifters.has(match)),
+  );
+  const strictness = Math.max(...new Set(counting.map(({ line }) => STRICTNESS[line.verdict])));
+  const deciding = rank(
+    counting.filter(({ line }) => STRICTNESS[line.verdict] === strictness),
+    rules,
+  );
+  const request = rules.version === 2 ? gatherAll(matching, counting) : gatherByOrder(matching, rules);
+  return { ...request, matching, yields, counting, deciding, isIrreversible: findMark(counting, deciding, request) };
+}
+
+function gatherAll({ matches }: Matching, counting: readonly LineMatch[]): Request {
+  const asking = listLines([...matches.filter(({ caller }) => caller === undefined), ...counting], 'ask');
+  const budgeted = listBudgeted(counting);
+  return { asking, budgeted, terms: joinTerms([...asking, ...budgeted.filter(({ terms }) => terms !== undefined)]) };
+}
+
+/** In a file without version, the `ask` lines below a budget only fill the gaps in its terms. */
+function gatherByOrder(matching: Matching, rules: LineSet): Request {
+  const countAmong = (...verdicts: Permission[]): LineMatch[] => {
+    const matches = matching.matches.filter(({ line }) => verdicts.includes(line.verdict));
+    const yields = yieldByOrder({ ...matching, matches }, rules);
+    return matches.filter((match) => !yields.has(match));
+  };
+  const counting = countAmong('allow', 'ask');
+  const [budgeted, below] = [listBudgeted(counting), countAmong('ask')];
+  if (!counting.some(({ line }) => line.verdict === 'ask')) {
+    const asking = listLines(below, 'ask');
+    const [own, lent] = [joinTerms(budgeted), joinTerms(asking)];
+    return { asking, budgeted, terms: (own ?? lent) && mergeTerms(own, lent) };
+  }
+  // A call that the `allow` line does not let run needs the people whom it would need without that line.
+  const isLimited = budgeted.length > 0 || listLines(counting, 'allow').some(({ when }) => when !== undefined);
+  const asking = listLines(isLimited ? [...counting, ...below] : counting, 'ask');
+  return { asking, budgeted, terms: joinTerms([...asking, ...budgeted.filter(({ terms }) => terms !== undefined)]) };
+}
+
+function listLines(matches: readonly LineMatch[], verdict: Permission): RuleLine[] {
+  return [...new Set(matches.map(({ line }) => line))].filter((line) => line.verdict === verdict && isWritten(line));
+}
+
+/** The budget of a caller is spent by the caller itself. */
+function listBudgeted(matches: readonly LineMatch[]): RuleLine[] {
+  return matches.flatMap(({ line, caller }) => (line.budget !== undefined && caller === undefined ? [line] : []));
+}
+
+function joinTerms(lines: readonly RuleLine[]): LineTerms | undefined {
+  return lines.some(({ terms }) => terms !== undefined) ? combineTerms(lines.map(({ terms }) => terms)) : undefined;
+}
+
+/** One line makes a call irreversible, and only all deciding lines together make it reversible. */
+function findMark(
+  counting: readonly LineMatch[],
+  deciding: readonly LineMatch[],
+  { asking }: Request,
+): boolean | undefined {
+  if (counting.some(({ line }) => line.isIrreversible === true)) return true;
+  const isReversible = deciding.length > 0 && deciding.every(({ line }) => line.isIrreversible === false);
+  const isAsked = deciding[0]?.line.verdict === 'ask';
+  if (asking.some((line) => line.isIrreversible === true) && (isAsked || !isReversible)) return true;
+  return isReversible ? false : undefined;
+}
+
+/** Puts the line first that says most about the call: the highest tier, and not the general question. */
+function rank(matches: readonly LineMatch[], { version, implies }: LineSet): LineMatch[] {
+  const written = matches.filter(({ line }) => isWritten(line));
+  const sorted = version === 2 ? sortByText(written) : written;
+  let [best] = sorted;
+  // The first denial is reason enough.
+  for (const match of best?.line.verdict === 'deny' ? [] : sorted) {
+    if (best && isWithinLine(match.line, best.line, implies) && !isWithinLine(best.line, match.line, implies))
+      best = match;
+  }
+  return [...new Set([...(best ? [best] : []), ...sorted, ...matches])];
+}
+
+/** Sorts so that the order of the file does not matter. A condition that cannot be evaluated explains least. */
+function sortByText(matches: readonly LineMatch[]): LineMatch[] {
+  const toKey = ({ line }: LineMatch): string =>
+    `${line.fault === undefined ? 0 : 1} ${describeLine(line)}\0${JSON.stringify({ ...line, line: undefined })}`;
+  return matches
+    .map((match) => [toKey(match), match] as const)
+    .toSorted(([a], [b]) => (a < b ? -1 : Number(a > b)))
+    .map(([, match]) => match);
+}
+
+/** Returns the numbers of the lines behind a verdict, if there are several. */
+export function citeLines(weighings: readonly Weighing[]): { readonly lines?: number[] } {
+  const verdicts = weighings.flatMap(({ deciding }) => deciding[0]?.line.verdict ?? []);
+  const verdict = (['deny', 'ask', 'allow'] as const).find((each) => verdicts.includes(each));
+  const lines = weighings
+    .filter(({ deciding }) => deciding[0]?.line.verdict === verdict)
+    .flatMap(({ deciding, asking, budgeted }) => [
+      ...deciding.map(({ line }) => line),
+      ...(verdict === 'ask' ? [...asking, ...budgeted.filter(({ terms }) => terms !== undefined)] : []),
+    ]);
+  const numbers = [...new Set(lines.flatMap(({ line }) => line ?? []))].toSorted((a, b) => a - b);
+  return numbers.length > 1 ? { lines: numbers } : {};
+}
