@@ -2,6 +2,7 @@ import { MandateError } from '../client/error.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { toEscapedJson, escapeControls } from '../policy/plain-text.ts';
 import { createUnknownNamespaceError } from '../temporal/namespace.ts';
+import { explainRefusal } from '../temporal/refusal.ts';
 import { ENCRYPTED } from '../contract/encrypted.ts';
 
 /** Details for programs, printed with `--json`. */
@@ -75,6 +76,9 @@ function toCommandError(error: unknown): CommandError {
   if (error.name === 'NamespaceNotFoundError' && 'namespace' in error) {
     return toCommandError(createUnknownNamespaceError(String(error.namespace), error));
   }
+  // Mandate's own errors have explained their cause.
+  const refusal = error.name === 'Error' || error.name === 'ServiceError' ? explainRefusal(error) : undefined;
+  if (refusal !== undefined) return new CommandError('NoServer', refusal, { cause: error });
   if (joinErrorMessages(error).includes(`Unknown encoding: ${ENCRYPTED}`)) {
     const message = "Temporal's data is encrypted. Set MANDATE_PAYLOAD_KEYS as for the workers.";
     return toCommandError(new BadConfiguration(message, { cause: error }));

@@ -1,4 +1,4 @@
-import { homedir, uptime } from 'node:os';
+import { uptime } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { findRulesFile } from '../rules/file.ts';
@@ -10,6 +10,7 @@ import { omitUndefined } from '../contract/omit-undefined.ts';
 import { errorMessage } from '../contract/text.ts';
 import { findDevServer } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
+import { getHomeFolder } from '../files/home.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
 import { describeRulesOff } from '../judge/rule-set.ts';
 import { describeSource } from '../policy/rule-source.ts';
@@ -124,7 +125,7 @@ function listLostRules(agents: RulesInForce['agents']): Outage[] {
 }
 
 function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients'> {
-  const [folder, home] = [process.cwd(), homedir()];
+  const [folder, home] = [process.cwd(), getHomeFolder()];
   const project = findProjectFolder(folder);
   const file = findRulesFile(folder);
   const { rules, faults, isKept } = loadHookRules(folder, dataFolder);

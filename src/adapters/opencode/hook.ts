@@ -3,8 +3,8 @@ import { createHookCommand, getHookProgram } from '../shared/hook-command.ts';
 import { createOwnFile, type HookAdapter } from '../shared/hook.ts';
 
 export const hook: HookAdapter = {
-  listFiles({ home, dataFolder }) {
-    const file = getUserHookFile('opencode', process.env, home);
+  listFiles({ home, dataFolder, env }) {
+    const file = getUserHookFile('opencode', env, home);
     return [createOwnFile(file, createHookCommand(dataFolder, 'opencode', 'call'), createPlugin(dataFolder))];
   },
 };

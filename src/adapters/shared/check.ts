@@ -3,7 +3,7 @@ export interface CheckAdapter {
   readonly offSwitch?: Switch;
   readonly describeSession: (trial: Trial) => Session;
   /** Returns whether the client trusts a hook, or undefined if it does not say. */
-  readonly readTrust?: (project: string, command: string) => Promise<boolean | undefined>;
+  readonly readTrust?: (project: string, command: string, env: NodeJS.ProcessEnv) => Promise<boolean | undefined>;
 }
 
 /** A setting that turns all hooks off: its files in the repository and the user's folder, in order of precedence. */

@@ -1,6 +1,6 @@
 import { existsSync } from 'node:fs';
 import type { ClientWith } from '../../contract/coding-clients.ts';
-import { getUserHookFile } from '../../files/client-places.ts';
+import { getUserHookFile, type Env } from '../../files/client-places.ts';
 import { readRegularFile } from '../../files/read-file.ts';
 import { createHookCommand, type HookKind } from './hook-command.ts';
 import { addHooks, removeHooks, type Addition, type JsonHook } from './json-hooks.ts';
@@ -8,7 +8,7 @@ import { addHooks, removeHooks, type Addition, type JsonHook } from './json-hook
 /** How `init` installs the hook of a client. */
 export interface HookAdapter {
   /** Returns the files to write. The first has the hook that runs wherever the client starts. */
-  listFiles(folders: SetupFolders): readonly [HookFile, ...HookFile[]];
+  listFiles(folders: SetupFolders & ClientVariables): readonly [HookFile, ...HookFile[]];
   /** Returns what people must know after a change of these files. */
   advise?(folders: SetupFolders): string | undefined;
 }
@@ -32,6 +32,11 @@ export interface SetupFolders {
   readonly dataFolder: string;
   /** Whether the hook is in the repository, for the whole team. */
   readonly isShared: boolean;
+}
+
+/** The user's variables, which can move the settings of a client. */
+interface ClientVariables {
+  readonly env: Env;
 }
 
 // Clients show this fixed text while the hook runs, which people notice only when a call waits.
@@ -64,9 +69,9 @@ export function createJsonFile(settings: JsonHooks, file: string, createCommand:
 export function createUserFile(
   client: ClientWith<'hookFile'>,
   settings: JsonHooks,
-  { home, dataFolder }: SetupFolders,
+  { home, dataFolder, env }: SetupFolders & ClientVariables,
 ): HookFile {
-  const file = getUserHookFile(client, process.env, home);
+  const file = getUserHookFile(client, env, home);
   return { ...createJsonFile(settings, file, (kind) => createHookCommand(dataFolder, client, kind)), isUsers: true };
 }
 

@@ -1,9 +1,9 @@
 import { spawnSync } from 'node:child_process';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { findRulesFile } from '../../rules/file.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
+import { getHomeFolder } from '../../files/home.ts';
 import { CHECK_ANSWER, CHECK_COMMAND } from '../../judge/hook/check.ts';
 import { nameFallback } from '../../judge/hook/faults.ts';
 import type { AgentClient } from '../../judge/hook/message.ts';
@@ -39,7 +39,7 @@ export async function checkProject(dataFolder: string): Promise<readonly Diagnos
   const project = findProjectFolder(process.cwd());
   const rulesFile = findRulesFile(process.cwd());
   const rules = rulesFile === undefined ? [] : [{ check: 'rules file', ...checkRulesFile(rulesFile, dataFolder) }];
-  const folders = { project, home: homedir(), dataFolder };
+  const folders = { project, home: getHomeFolder(), dataFolder };
   const inFile = rulesFile === undefined ? undefined : loadHookRules(process.cwd(), dataFolder).rules;
   const checks = listClientHooks(folders, inFile)
     .filter(({ isUnused }) => !isUnused)
@@ -118,7 +118,7 @@ async function proveHook(client: AgentClient, hook: HookFile, folders: SetupFold
   if (check === undefined) return passedCheck(unproven(`${name} makes no call without an account`));
   const program = findClientProgram(client);
   if (program === undefined) return passedCheck(unproven(`"${client}" is not on the PATH`));
-  const isTrusted = await check.readTrust?.(folders.project, hook.command);
+  const isTrusted = await check.readTrust?.(folders.project, hook.command, process.env);
   if (isTrusted === false)
     return warningWithFix(`${name} does not trust the hook, and skips it`, `start ${client} and accept the hook`);
   const version = await readClientVersion(program);

@@ -8,8 +8,7 @@ const SOURCE = new URL('../../../src/adapters/codex/check.ts', import.meta.url).
 it('keeps no timer running when Codex is missing', async () => {
   const script = `
     const { readHookTrust } = await import('${SOURCE}');
-    process.env.PATH = '/nowhere';
-    const trust = await readHookTrust(process.cwd(), 'hook');
+    const trust = await readHookTrust(process.cwd(), 'hook', { PATH: '/nowhere' });
     console.log(JSON.stringify({ trust: trust ?? null, timers: process.getActiveResourcesInfo().filter((name) => name === 'Timeout') }));`;
   const { stdout } = await promisify(execFile)(
     process.execPath,

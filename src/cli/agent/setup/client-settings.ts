@@ -11,7 +11,7 @@ export type { HookFile, SetupFolders };
 
 /** Returns the files for a client. The first has the hook that runs wherever the client starts. */
 export function listHookFiles(client: AgentClient, folders: SetupFolders): readonly [HookFile, ...HookFile[]] {
-  return ADAPTERS[client].hook.listFiles(folders);
+  return ADAPTERS[client].hook.listFiles({ ...folders, env: process.env });
 }
 
 /** Returns the clients that this user has started before, can start, or has personal settings for in `project`. */
