@@ -8,6 +8,7 @@ import { dirname, join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { build } from 'esbuild';
 import { getQuickOptions } from './quick-script.mjs';
+import { buildToolsPackage, mergeDeclarations } from './tools-package.mjs';
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)));
 const src = join(root, 'src');
@@ -56,7 +57,8 @@ const REQUIRE = {
 const ALIAS = { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' };
 
 rmSync(dist, { recursive: true, force: true });
-await buildDeclarations();
+const toolsTypes = await buildDeclarations();
+await buildToolsPackage(root, toolsTypes);
 
 const exported = Object.values(exports).flatMap(
   ({ default: file }) => /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1] ?? [],
@@ -134,10 +136,12 @@ function requireDeclaredImports(inputs) {
   }
 }
 
-/** Writes the declarations that the package's exports need. */
+/** Writes the declarations that the package's exports need, and returns those of the package `mandate-tools`. */
 async function buildDeclarations() {
   const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
+  const toolsTypes = { index: mergeDeclarations(join(dist, 'tools.d.ts')) };
+  writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
   for (const file of needed) {
     for (const [, module] of readFileSync(file, 'utf8').matchAll(/(?:from |import\(?\s*)['"](\.[^'"]+)\.[jt]sx?['"]/g))
@@ -149,6 +153,7 @@ async function buildDeclarations() {
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
   }
+  return toolsTypes;
 }
 
 /** The licenses of the bundled packages require it. */

@@ -6,7 +6,7 @@ const SRC = new URL('../src/', import.meta.url);
 /** Files that may repeat the names of others. */
 const EXEMPT = [
   // Projects copy them, so they can import nothing from Mandate.
-  /^(?:agent|tools)\.ts$/,
+  /^(?:agent\.ts$|tools[./])/,
   // They never change, so they cannot give way to a new name.
   /^store\/database\/migrations\//,
   // Each coding client has the same files, with the same export.

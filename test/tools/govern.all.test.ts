@@ -331,6 +331,15 @@ it('executes a call whose key is false as one without a key', async () => {
   expect([one.spy.mock.calls.length, other.spy.mock.calls.length]).toEqual([1, 1]);
 });
 
+it('does not execute an edit that changes the key', async () => {
+  const { call, spy, asked } = aTool('refund', { key: ({ amount }) => `edited-${String(amount)}` });
+  const running = errorOf(call({ amount: 250 }));
+  await approve(await asked(), { edits: { amount: 200 } });
+
+  expect(await running).toMatchObject({ status: 'failed', message: expect.stringContaining('the key depends') });
+  expect(spy).not.toHaveBeenCalled();
+});
+
 it('warns about an unknown option', () => {
   const warnings = catchWarnings();
   aTool('ping', { keys: () => 'A-1' } as GovernOptions);

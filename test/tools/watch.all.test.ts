@@ -1,8 +1,8 @@
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { transformSync } from 'esbuild';
+import { buildSync } from 'esbuild';
 import { execa } from 'execa';
 import { afterAll, afterEach, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
 import { flushReports, govern } from '../../src/tools.ts';
@@ -158,8 +158,7 @@ describe.each([
   function run(url: string, options: object = {}) {
     const cwd = mkdtempSync(join(tmpdir(), 'watched-'));
     onTestFinished(() => rmSync(cwd, { recursive: true }));
-    const { code } = transformSync(readFileSync(join(SRC, 'tools.ts'), 'utf8'), { loader: 'ts' });
-    writeFileSync(join(cwd, 'tools.mjs'), code);
+    buildSync({ entryPoints: [join(SRC, 'tools.ts')], outfile: join(cwd, 'tools.mjs'), bundle: true, format: 'esm' });
     writeFileSync(join(cwd, file), source);
     const env = { MANDATE_URL: url, MANDATE_AGENT_KEY: world.key, PYTHONPATH: SRC, PYTHONDONTWRITEBYTECODE: '1' };
     return execa(program, [file, JSON.stringify(options)], { cwd, env });

@@ -78,10 +78,11 @@ export async function createFrameworkProject(): Promise<FrameworkProject> {
 
 /** Compiles the agents against the frameworks' types, and returns the errors. */
 export async function compileAgents({ folder }: FrameworkProject): Promise<string> {
-  const paths = { 'mandate/tools': ['./tools.mts'] };
+  const paths = { 'mandate/tools': ['./src/tools.ts'] };
   const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', skipLibCheck: true, noEmit: true };
   const options = { ...compilerOptions, allowImportingTsExtensions: true, types: ['node'], paths };
-  cpSync(join(ROOT, 'src', 'tools.ts'), join(folder, 'tools.mts'));
+  for (const each of ['tools.ts', 'tools']) cpSync(join(ROOT, 'src', each), join(folder, 'src', each), { recursive: true });
+  writeFileSync(join(folder, 'src', 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: ['*.mts'] }));
   const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });
   return exitCode === 0 ? '' : `tsc ended with ${exitCode}: ${all}`;

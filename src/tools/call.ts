@@ -1,0 +1,54 @@
+import { copyArguments, toArguments } from './arguments.ts';
+import { invalid } from './errors.ts';
+import { toJson } from './json.ts';
+import type { GovernOptions } from './options.ts';
+import { evaluate, field, isObject, typeOf, type Fields } from './values.ts';
+
+export interface Call {
+  readonly tool: string;
+  readonly input: unknown;
+  readonly callId?: unknown;
+  /** The framework's id of the conversation, or a promise of it. */
+  readonly thread?: unknown;
+  readonly signal?: unknown;
+  readonly runtime?: unknown;
+  readonly schema?: unknown;
+  /** For tools that return their errors. */
+  readonly findError?: (result: unknown) => Error | undefined;
+  readonly onNote?: (note: string | undefined) => void;
+}
+
+const MAX_CALL_BYTES = 250_000;
+
+export function isAborted({ signal }: Call): boolean {
+  return field(signal, 'aborted') === true;
+}
+
+/** Copies the arguments before it waits for anything, because a watched tool may change them. */
+export async function describe(options: GovernOptions, { tool, input, callId, thread }: Call): Promise<Fields> {
+  const { repeatable, store, timeoutSeconds } = options;
+  const body = {
+    tool,
+    input: toArguments(input),
+    // Some providers put a long signature after the id.
+    callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
+    key: findKey(options, tool, input),
+    repeatable,
+    ...(options.watch !== true && { store, timeoutSeconds }),
+  };
+  const copy = JSON.parse(toJson(body, MAX_CALL_BYTES)) as Fields;
+  const session = evaluate(options.session) ?? (await thread);
+  if (typeof session !== 'string' && typeof session !== 'number') {
+    throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
+  }
+  return { session: String(session), ...copy };
+}
+
+/** Refuses a call whose key is missing, because it could run a second time in another session. */
+export function findKey({ key }: GovernOptions, tool: string, input: unknown): string | undefined {
+  const found: unknown = key ? key(copyArguments(input)) : false;
+  if (found === false) return undefined;
+  if ((typeof found === 'string' && found !== '') || Number.isFinite(found)) return String(found);
+  const value = isObject(found) ? `a ${typeOf(found)}` : found === '' ? 'an empty text' : String(found);
+  throw invalid(`the key of ${tool} is ${value}. Check the arguments, or tell the user to correct the option key.`);
+}

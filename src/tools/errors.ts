@@ -1,0 +1,43 @@
+import type { GovernOptions } from './options.ts';
+import { evaluate, tryTo } from './values.ts';
+
+/** Why a call has no result. `done` means that it was executed earlier, and that its result is not stored. */
+export type CallStatus =
+  | 'waiting'
+  | 'denied'
+  | 'rejected'
+  | 'stopped'
+  | 'conflict'
+  | 'failed'
+  | 'unknown'
+  | 'done'
+  | 'invalid'
+  | 'unreachable';
+
+/** A governed call has no result. The message is written for the model. */
+export class CallError extends Error {
+  override readonly name = 'CallError';
+  readonly status: CallStatus;
+  /** The id of the action and of its request. */
+  readonly actionId: string | undefined;
+
+  constructor(status: CallStatus, message: string, actionId?: string, cause?: unknown) {
+    super(message, cause === undefined ? {} : { cause });
+    this.status = status;
+    this.actionId = actionId;
+  }
+}
+
+/** A tool throws this if it certainly had no effect. After any other error, the outcome is unknown. */
+export class NothingHappened extends Error {
+  override readonly name = 'NothingHappened';
+}
+
+export function invalid(reason: string): CallError {
+  return new CallError('invalid', reason.startsWith('Not executed') ? reason : `Not executed: ${reason}`);
+}
+
+export function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolean {
+  // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
+  return error instanceof NothingHappened || tryTo(() => evaluate(nothingHappened, error)) === true;
+}

@@ -1,0 +1,78 @@
+import { mustWait } from '../ask.ts';
+import type { Call } from '../call.ts';
+import { runOnce, streamOnce } from '../execute.ts';
+import type { GovernOptions } from '../options.ts';
+import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
+import { watchAsync, watchNow, watchStream } from '../watch.ts';
+import { addNote, textPart } from './results.ts';
+
+const MAX_NOTES = 1_000;
+
+/** The option `toolApproval` of AI SDK 7. It pauses the run while a tool with `pause: true` waits for a decision. */
+export async function toolApproval(step: {
+  readonly toolCall: { readonly toolName: string; readonly toolCallId: string; readonly input: unknown };
+  readonly tools: object | undefined;
+  readonly messages: readonly unknown[];
+  readonly toolsContext?: unknown;
+}): Promise<'user-approval' | undefined> {
+  const { toolName, toolCallId, input } = step.toolCall;
+  const needsApproval = (step.tools as Record<string, Fields> | undefined)?.[toolName]?.['needsApproval'];
+  const runtime = { toolCallId, messages: step.messages, context: field(step.toolsContext, toolName) };
+  return (await evaluate(needsApproval, input, runtime)) ? 'user-approval' : undefined;
+}
+
+export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown {
+  const toCall = (input: unknown, runtime: Fields): Call => {
+    const { toolCallId: callId, abortSignal: signal } = runtime;
+    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'] };
+  };
+  if (options.watch === true) {
+    // The SDK recognizes a stream only if it is returned at once, as any function that is not async may do.
+    const isAsync = typeOf(tool['execute']) === 'AsyncFunction';
+    const watch = isStreaming(tool['execute']) ? watchStream : isAsync ? watchAsync : watchNow;
+    const watched = (input: unknown, context: Fields = {}): unknown =>
+      watch(options, toCall(input, context), (actionId) => invoke(tool, 'execute', input, { ...context, actionId }));
+    return { ...tool, execute: watched };
+  }
+  // The application gets the result with its exact type, so notes reach the model on another way.
+  const notes = new Map<unknown, string | undefined>();
+  const prepare = (input: unknown, context: Fields = {}): Parameters<typeof runOnce> => {
+    const onNote = (note: string | undefined): void => {
+      notes.set(context['toolCallId'], note);
+      if (notes.size > MAX_NOTES) notes.delete(notes.keys().next().value);
+    };
+    const call = { ...toCall(input, context), onNote };
+    return [options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId })];
+  };
+  const execute = async (input: unknown, context?: Fields): Promise<unknown> => {
+    let last: unknown;
+    for await (const part of streamOnce(...prepare(input, context))) last = part;
+    return last;
+  };
+  // Version 6 asks again on resume, and denies the call if the answer has become false.
+  const needsApproval = async (input: unknown, context: Fields): Promise<unknown> =>
+    (context['messages'] as readonly Fields[])
+      .flatMap(({ content }) => (Array.isArray(content) ? (content as Fields[]) : []))
+      .some((part) => part['type'] === 'tool-approval-request' && part['toolCallId'] === context['toolCallId']) ||
+    (await mustWait(options, toCall(input, context))) ||
+    Boolean(await evaluate(tool['needsApproval'], input, context));
+  return {
+    ...tool,
+    ...(Boolean(options.pause) && { needsApproval }),
+    execute: isStreaming(tool['execute'])
+      ? (input: unknown, context?: Fields) => streamOnce(...prepare(input, context))
+      : execute,
+    async toModelOutput(given: Fields): Promise<unknown> {
+      const { output = null, toolCallId } = given;
+      const shown = ((await evaluate(tool['toModelOutput'], given)) ??
+        (typeof output === 'string'
+          ? { type: 'text', value: output }
+          : { type: 'json', value: JSON.parse(JSON.stringify(output)) as unknown })) as Fields;
+      const note = notes.get(toolCallId);
+      if (note === undefined) return shown;
+      const result = shown['value'];
+      const isContent = shown['type'] === 'content' && Array.isArray(result);
+      return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : addNote({ result, note }) };
+    },
+  };
+}

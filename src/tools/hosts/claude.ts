@@ -1,0 +1,52 @@
+import { validate } from '../arguments.ts';
+import { mustWait } from '../ask.ts';
+import { runOnce, type Execute } from '../execute.ts';
+import type { GovernOptions } from '../options.ts';
+import { evaluate, field, invoke, type Fields } from '../values.ts';
+import { watchAsync } from '../watch.ts';
+import { errorText, findError, textPart } from './results.ts';
+
+const MUST_WAIT = Symbol('mustWait');
+
+interface Deferral {
+  hookSpecificOutput?: { hookEventName: 'PreToolUse'; permissionDecision: 'defer' };
+}
+
+/** Returns a `PreToolUse` hook of the Claude Agent SDK that ends the query while one of these governed tools waits. */
+export function pauseHook(tools: readonly { readonly name: string }[]): (event: object) => Promise<Deferral> {
+  const longestFirst = [...tools].sort((a, b) => b.name.length - a.name.length) as readonly Fields[];
+  if (!longestFirst.every((tool) => MUST_WAIT in tool)) throw new TypeError('pauseHook needs the result of govern.');
+  return async (event) => {
+    const { tool_name: name, tool_input: input, tool_use_id: callId } = event as Fields;
+    const tool = longestFirst.find((each) => String(name).endsWith(`__${String(each['name'])}`));
+    if (!(await evaluate(tool?.[MUST_WAIT], input, callId))) return {};
+    return { hookSpecificOutput: { hookEventName: 'PreToolUse', permissionDecision: 'defer' } };
+  };
+}
+
+export function adaptClaude(tool: Fields, name: string, options: GovernOptions): unknown {
+  const schema = tool['inputSchema'];
+  return {
+    ...tool,
+    // A hook sees the arguments before defaults are filled in, and the handler afterwards.
+    async [MUST_WAIT](given: unknown, callId: unknown): Promise<boolean> {
+      if (options.watch === true) return false;
+      const { value, issues } = await validate(schema, given);
+      return issues === undefined && mustWait(options, { tool: name, input: value, callId });
+    },
+    handler(input: unknown, extra: Fields = {}): Promise<unknown> {
+      const callId = field(extra['_meta'], 'claudecode/toolUseId');
+      const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema, findError };
+      const run: Execute = (edited, actionId) => invoke(tool, 'handler', edited, { ...extra, actionId });
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      return runOnce(options, call, run).then(
+        ({ result, note }) => {
+          const isWhole = Array.isArray(field(result, 'content'));
+          const whole = (isWhole ? result : { content: [textPart(JSON.stringify(result))] }) as { content: unknown[] };
+          return note === undefined ? whole : { ...whole, content: [textPart(note), ...whole.content] };
+        },
+        (error: unknown) => ({ content: [textPart(errorText(error))] }),
+      );
+    },
+  };
+}

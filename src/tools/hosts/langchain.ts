@@ -1,0 +1,64 @@
+import { runOnce, type Execute } from '../execute.ts';
+import type { GovernOptions } from '../options.ts';
+import { copyWith, field, invoke, isObject, isStream, tryTo, type Fields } from '../values.ts';
+import { watchAsync } from '../watch.ts';
+import { addNote, errorText } from './results.ts';
+
+export function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
+  if (options.pause === true && options.watch !== true)
+    throw new TypeError(`govern: to pause ${name}, pass LangGraph's function: pause: interrupt.`);
+  return copyWith(tool, {
+    async _call(input: unknown, manager: Fields | undefined, config: Fields = {}): Promise<unknown> {
+      const { toolCall, configurable, signal } = config;
+      const callId = field(toolCall, 'id') ?? numberInTask(config, name, input);
+      const thread = field(configurable, 'thread_id');
+      const call = { tool: name, input, callId, thread, signal, runtime: config, schema: tool['schema'] };
+      const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
+      const running = runOnce(options, call, async (edited, actionId) => {
+        const result = await run(edited, actionId);
+        if (!isStream(result)) return result;
+        // A generator yields events, and returns its result.
+        for (const events = result[Symbol.asyncIterator](); ;) {
+          const { done, value } = await events.next();
+          if (done === true) return value;
+          if (manager !== undefined) await invoke(manager, 'handleToolEvent', value);
+        }
+      }).then(({ result, note }) => ({ result: reviveOutput(result, field(toolCall, 'id')), note }));
+      // A program that calls the tool must not mistake a refusal for a result.
+      if (toolCall === undefined) return (await running).result;
+      if (tool['responseFormat'] !== 'content_and_artifact') return running.then(addNote, errorText);
+      return running.then(
+        ({ result, note }) => [addNote({ result: field(result, '0'), note }), field(result, '1')],
+        (error: unknown) => [errorText(error), undefined],
+      );
+    },
+  });
+}
+
+const taskCounts = new WeakMap<object, Map<string, number>>();
+
+/** Returns an id for a call that a node of LangGraph makes itself. It is the same when the node runs again. */
+function numberInTask({ configurable, executionInfo }: Fields, name: string, input: unknown): string | undefined {
+  const [task, execution] = [field(configurable, 'checkpoint_ns'), field(configurable, '__pregel_scratchpad')];
+  if (typeof task !== 'string' || !isObject(execution)) return undefined;
+  const counts = taskCounts.get(execution) ?? new Map<string, number>();
+  const key = tryTo(() => JSON.stringify([field(executionInfo, 'nodeAttempt'), name, input])) ?? '';
+  const count = (counts.get(key) ?? 0) + 1;
+  taskCounts.set(execution, counts.set(key, count));
+  return `${task.slice(-100)}#${count}`;
+}
+
+/** Restores a command or a message of LangChain that was stored as JSON, as the answer to the given call. */
+function reviveOutput(result: unknown, callId: unknown): unknown {
+  if (!isObject(result) || Object.getPrototypeOf(result) !== Object.prototype) return result;
+  if (result['lc'] === 1 && field(result['kwargs'], 'tool_call_id') !== undefined)
+    return field(result['kwargs'], 'content');
+  if (result['lg_name'] !== 'Command') return result;
+  const command = JSON.parse(JSON.stringify(result), (name, value: unknown) =>
+    name === 'tool_call_id' ? (callId ?? value) : value,
+  ) as Fields;
+  const { update = {} } = command;
+  const toTuples = (): unknown => (Array.isArray(update) ? update : Object.entries(update ?? {}));
+  return Object.assign(Object.create({ _updateAsTuples: toTuples, lc_direct_tool_output: true }) as object, command);
+}

@@ -1,0 +1,80 @@
+import { validate } from '../arguments.ts';
+import { CallError } from '../errors.ts';
+import { runOnce, type Execute } from '../execute.ts';
+import type { GovernOptions } from '../options.ts';
+import { copyWith, field, invoke, tryTo, type Fields } from '../values.ts';
+import { watchAsync } from '../watch.ts';
+import { addNote } from './results.ts';
+
+export function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
+  if (tool['suspendSchema'] !== undefined && options.watch !== true) {
+    throw new TypeError(`govern: ${name} suspends itself, so it runs more than once. Use the option pause instead.`);
+  }
+  return copyWith(tool, {
+    async execute(given: unknown, context: Fields = {}): Promise<unknown> {
+      const host = (context['agent'] ?? context['workflow'] ?? context) as Fields;
+      const { toolCallId: callId, resumeData } = host;
+      // Mastra would parse the input a second time for a copy of the context.
+      const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, Object.assign(context, { actionId }));
+      const [schema, signal] = [tool['inputSchema'], context['abortSignal']];
+      const thread = options.session === undefined ? findMastraThread(host, context) : undefined;
+      const call = { tool: name, input: given, callId, thread, signal, runtime: context, schema };
+      if (options.watch === true) return watchAsync(options, call, (actionId) => run(given, actionId));
+      // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
+      const isRaw = callId !== undefined && (resumeData ?? undefined) !== undefined;
+      const { value: input = given } = isRaw ? await validate(schema, given) : {};
+      try {
+        const finished = await runOnce(options, { ...call, input }, run);
+        const hasFixedShape = callId === undefined || (tool['outputSchema'] ?? tool['toModelOutput']) !== undefined;
+        return hasFixedShape ? finished.result : addNote(finished);
+      } catch (error) {
+        const isWaiting = error instanceof CallError && error.status === 'waiting';
+        if (!isWaiting || !options.pause || host['suspend'] === undefined) throw error;
+        return invoke(host, 'suspend', { mandate: error.actionId });
+      }
+    },
+  });
+}
+
+const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });
+const DELEGATION = /-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/;
+// The first of the three ids can be that of the application.
+const NESTED_DELEGATION = /(?:-?[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}){3}$/;
+
+/**
+ * Returns the thread of the conversation. Each delegation appends a random id to the thread, and the name of the
+ * sub-agent to the resource. Applications end their threads with such ids too, so only both together prove one.
+ */
+async function findMastraThread(
+  { threadId, resourceId, agentId }: Fields,
+  { mastra, requestContext }: Fields,
+): Promise<unknown> {
+  if (typeof threadId !== 'string' || typeof resourceId !== 'string' || !DELEGATION.test(threadId)) return threadId;
+  const list = async (owner: unknown): Promise<Fields> => {
+    try {
+      return { ...((await invoke(owner as Fields, 'listAgents', { requestContext })) as Fields) };
+    } catch {
+      return {};
+    }
+  };
+  const agents = new Map(Object.values(await list(mastra)).map((each) => [field(each, 'id'), each]));
+  const delegations: { name: string; from: unknown; to: unknown }[] = [];
+  for (const [from, agent] of agents) {
+    for (const [name, each] of Object.entries(await list(agent))) {
+      delegations.push({ name, from, to: field(each, 'id') });
+      agents.set(field(each, 'id'), each);
+    }
+  }
+  const strip = (thread: string, resource: string, agent: unknown): string => {
+    const found = delegations.find(({ name, to }) => to === agent && resource.endsWith(`-${name}`));
+    if (found === undefined || !DELEGATION.test(thread)) return thread;
+    return strip(thread.replace(DELEGATION, ''), resource.slice(0, -found.name.length - 1), found.from);
+  };
+  const thread = strip(threadId, resourceId, agentId);
+  // A supervisor that is not registered shows only in the settings that it gives to the memory of its sub-agent.
+  const memory = tryTo(() => invoke(requestContext as Fields, 'get', 'MastraMemory'));
+  const isDelegated = tryTo(() => JSON.stringify(field(memory, 'memoryConfig'))) === SUB_AGENT_MEMORY;
+  if (thread !== threadId || !isDelegated) return thread;
+  // After nested delegations, the conversation is not known, and a repeated job would run again.
+  return NESTED_DELEGATION.test(threadId) ? undefined : threadId.replace(DELEGATION, '');
+}

@@ -1,0 +1,24 @@
+import { CallError } from '../errors.ts';
+import type { Finished } from '../execute.ts';
+import { field, toText, type Fields } from '../values.ts';
+
+export function findError(result: unknown): Error | undefined {
+  if (field(result, 'isError') !== true) return undefined;
+  const parts = [field(result, 'content')].flat().map((part) => toText(field(part, 'text') ?? part));
+  return new Error(parts.join('\n'), { cause: result });
+}
+
+export function addNote({ result, note }: Finished): unknown {
+  // LangGraph's commands and messages must stay what they are.
+  if (note === undefined || field(result, 'lc_direct_tool_output') === true) return result;
+  return typeof result === 'string' ? `${note}\n\n${result}` : { note, result };
+}
+
+export function errorText(error: unknown): string {
+  if (error instanceof CallError) return error.message;
+  throw error;
+}
+
+export function textPart(text: string): Fields {
+  return { type: 'text', text };
+}

@@ -1,0 +1,77 @@
+import { warnOnce } from './warnings.ts';
+
+export interface GovernOptions<Input = unknown, Result = unknown> {
+  /** The conversation or job. Equal calls of one session are one action. Default in LangGraph and Mastra: the thread. */
+  readonly session?: string | (() => string) | undefined;
+  /** The name in rules and requests, for a single tool. Default: its own name, or its key in the record. */
+  readonly name?: string | undefined;
+  /** Facts for rules and approvers, which the model neither sets nor reads. At most 32 KB, within 10 seconds. */
+  readonly context?: Facts | ((input: Input, call: ContextCall) => Facts | PromiseLike<Facts>) | undefined;
+  /** Executes each call untouched, and only reports it. Mandate records what the rules would have done. */
+  readonly watch?: boolean | undefined;
+  /** How long a call waits for a decision before the model reads "Not executed yet". Default: 300. */
+  readonly waitSeconds?: number | undefined;
+  /** Pauses the framework's run instead of waiting: `true`, or in LangGraph its function `interrupt`. */
+  readonly pause?: boolean | ((request: { mandate: string }) => unknown) | undefined;
+  /** Withdraws the request if the run is aborted while the call waits. By default, it stays open for a retry. */
+  readonly withdrawOnAbort?: boolean | undefined;
+  /** Identifies an action across sessions, such as the order of a refund. `false`: this call needs no key. */
+  readonly key?: ((input: Input) => string | number | false | undefined) | undefined;
+  /** Executes an equal call again if the model makes it again, as a switch needs. With `ask`, a person decides. */
+  readonly repeatable?: boolean | 'ask' | undefined;
+  /** Returns true for an error after which the tool has certainly had no effect, as after `NothingHappened`. */
+  readonly nothingHappened?: ((error: Error & Readonly<Record<string, unknown>>) => boolean) | undefined;
+  /** Returns the result of a call whose outcome is unknown, or undefined if it finds no effect. */
+  readonly lookUp?:
+    ((input: Input, actionId: string) => Result | undefined | PromiseLike<Result | undefined>) | undefined;
+  /** If false, results stay in this process. */
+  readonly store?: boolean | undefined;
+  /** How long the tool may run before its outcome counts as unknown. Default: 60. */
+  readonly timeoutSeconds?: number | undefined;
+  /** How long to keep trying if Mandate does not answer. Default: 20. */
+  readonly retrySeconds?: number | undefined;
+  /** Default: MANDATE_URL. */
+  readonly url?: string | undefined;
+  /** Default: MANDATE_AGENT_KEY. */
+  readonly agentKey?: string | undefined;
+}
+
+const OPTION_NAMES: Readonly<Record<keyof GovernOptions, true>> = {
+  session: true,
+  name: true,
+  context: true,
+  watch: true,
+  waitSeconds: true,
+  pause: true,
+  withdrawOnAbort: true,
+  key: true,
+  repeatable: true,
+  nothingHappened: true,
+  lookUp: true,
+  store: true,
+  timeoutSeconds: true,
+  retrySeconds: true,
+  url: true,
+  agentKey: true,
+};
+
+// Any object but a function. Only the second type accepts interfaces.
+type Facts = Readonly<Record<string, unknown>> | (object & { readonly [Symbol.hasInstance]?: never });
+
+/** The second argument of the function `context`. */
+export interface ContextCall {
+  readonly tool: string;
+  /** Aborts when the facts are no longer needed. */
+  readonly signal: AbortSignal;
+  /**
+   * What the framework passes to the tool besides its input. For a plain function, the options of the call.
+   * Undefined in `pauseHook`.
+   */
+  readonly runtime: unknown;
+}
+
+/** A misspelt `key` would let an action run twice without any sign. */
+export function warnUnknownOptions(options: object): void {
+  for (const name of Object.keys(options).filter((each) => !Object.hasOwn(OPTION_NAMES, each)))
+    warnOnce(`the option ${name} is unknown and has no effect. The options: ${Object.keys(OPTION_NAMES).join(', ')}.`);
+}
