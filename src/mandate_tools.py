@@ -148,7 +148,8 @@ def govern(
             call.body.update({} if watch is True else {"store": store, "timeoutSeconds": timeout_seconds})
             call.model_id = _find_call_id(bound, ignored | id_names, id_names)
             call.body["callId"] = (call.model_id or _number_in_task(call.body) or call.attempt)[:200]
-            call.context, call.nothing_happened, call.withdraws = context, nothing_happened, withdraw_on_abort
+            call.context, call.nothing_happened = context, nothing_happened
+            call.key, call.withdraws = key, withdraw_on_abort
             call.loop = asyncio.get_running_loop() if is_async else None
             return call
 
@@ -268,7 +269,7 @@ class _Call:
             advice = "Make it with shorter arguments."
             raise _invalid(f"the call has {size} bytes, and the limit is {_MAX_CALL_BYTES}. {advice}")
         self.id = self.result = self.doubt = None
-        self.model_id = self.context = self.nothing_happened = self.loop = None
+        self.model_id = self.context = self.nothing_happened = self.loop = self.key = None
         self.is_reversible = self.withdraws = False
         self.notes = []
         self.cancelled = threading.Event()
@@ -302,6 +303,9 @@ class _Call:
                     self.places[name][name] = _like(self.places[name][name], value)
             except (KeyError, TypeError, ValueError, ArithmeticError) as error:
                 obstacle = f"an approver's changes {changes} are invalid: {error}."
+            if not obstacle and not self.keeps_key():
+                advice = f"Make the call again with these arguments: {changes}."
+                obstacle = f"an approver changed an argument on which the key depends. {advice}"
         if status == "unknown":
             self.doubt = CallError(status, answer["message"], self.id)
         if status != "run":
@@ -316,6 +320,13 @@ class _Call:
         self.is_reversible = answer.get("reversible", False)
         return True
 
+    def keeps_key(self):
+        """An edit from order 1 to order 2 would be recorded under the key of order 1, and order 2 could run again."""
+        with contextlib.suppress(Exception):
+            found = self.key(self.arguments) if self.key else False
+            return self.body.get("key") == (None if found is False else str(found))
+        return False
+
     def has_changed(self):
         """Returns whether the program has changed an object that could not be copied."""
         with contextlib.suppress(TypeError, RecursionError):
@@ -328,7 +339,8 @@ class _Call:
             return
         server = _Server(self.server.url, self.server.agent_key, min(self.server.retry_seconds, _WITHDRAW_SECONDS))
         try:
-            server.post(f"/{urllib.parse.quote(self.id, safe='')}/withdraw", {"reason": "The run was aborted."})
+            body = {"session": self.body["session"], "reason": "The run was aborted."}
+            server.post(f"/{urllib.parse.quote(self.id, safe='')}/withdraw", body)
         except CallError as error:
             _warn(f"request {self.id} is not withdrawn: {error.message.removeprefix('Not executed: ')}")
 

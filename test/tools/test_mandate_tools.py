@@ -114,6 +114,11 @@ class Govern(unittest.TestCase):
         refund(decimal.Decimal("250"), 199.9)
         self.assertEqual(self.runs, [decimal.Decimal("199.9")])
 
+    def test_an_edit_that_changes_the_key_executes_nothing(self):
+        options = {"name": "refund", "session": "python-edits", "key": lambda arguments: f"of-{arguments['amount']}"}
+        error = self.error_of(governed(**options)(lambda amount, wanted: self.tool()), 260, 160)
+        self.assertEqual((error.status, "the key depends" in error.message, self.runs), ("failed", True, []))
+
     def test_an_error_is_unknown_until_a_look_up_finds_the_effect(self):
         found = [None, "found"]
         ping = governed(look_up=lambda _, action_id: found.pop(0))(self.hang_up)

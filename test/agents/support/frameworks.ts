@@ -81,7 +81,8 @@ export async function compileAgents({ folder }: FrameworkProject): Promise<strin
   const paths = { 'mandate/tools': ['./src/tools.ts'] };
   const compilerOptions = { strict: true, module: 'nodenext', target: 'es2023', skipLibCheck: true, noEmit: true };
   const options = { ...compilerOptions, allowImportingTsExtensions: true, types: ['node'], paths };
-  for (const each of ['tools.ts', 'tools']) cpSync(join(ROOT, 'src', each), join(folder, 'src', each), { recursive: true });
+  for (const each of ['tools.ts', 'tools'])
+    cpSync(join(ROOT, 'src', each), join(folder, 'src', each), { recursive: true });
   writeFileSync(join(folder, 'src', 'package.json'), '{ "type": "module" }');
   writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify({ compilerOptions: options, include: ['*.mts'] }));
   const { all, exitCode } = await execa('tsc', ['-p', folder], { preferLocal: true, reject: false, all: true });
