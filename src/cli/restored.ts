@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 import { acceptLostWorkflows, type AcceptedWorkflow } from '../worker/accept-lost.ts';
 import { guardAgainstLoss } from '../activities/recovery/compare.ts';
+import { readRestoredRestrictions, type RestoredRestrictions } from '../activities/recovery/restored-restrictions.ts';
 import { readConfig } from '../config/config.ts';
 import type { Gap } from '../contract/global-stop.ts';
 import { findEnvironment } from '../dev/environment.ts';
@@ -28,10 +29,10 @@ export function addRestoredCommand(program: Command): void {
     .option('--close-gap', 'let calls and actions run unasked again, after you have checked the time that is lost')
     .option('--reason <text>', 'what you have checked, for the ledger (required with --close-gap)')
     .option('--as <user>', 'act as this user if MANDATE_TOKEN is not set (default: your login name)')
-    .option('--json', 'print one JSON document: {accepted, workflows, gap, closedGap}')
+    .option('--json', 'print one JSON document: {accepted, workflows, restrictions, gap, closedGap}')
     .addHelpText(
       'after',
-      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nA gap is a time that neither the database nor Temporal knows. Until it is closed, all calls and actions ask.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
+      '\nExample:\n  mandate restored --accept\n\nThe Temporal server must be running. If results are missing, the command stops all runs, effects and decisions. After --accept, resume decisions, effects and runs step by step with: mandate start-again\n\nPauses, revocations and applied rules come back without --accept. The command lists them, and says from which moment some may be missing.\n\nA gap is a time that neither the database nor Temporal knows. Until it is closed, all calls and actions ask.\n\nExit codes: 0 the database is complete, or the change was made; 3 results are missing, or a gap is open',
     )
     .action(reportLostResults);
 }
@@ -52,18 +53,19 @@ async function reportLostResults(options: Options): Promise<void> {
   try {
     const workflows = environment.client.workflow;
     const limits = { limits: config.hardening, perAgent: config.hardening?.perAgent };
-    const { found, gap, closedGap } = await withStore(async (store) => {
+    const { found, restrictions, gap, closedGap } = await withStore(async (store) => {
       await guardAgainstLoss({ workflows, store });
       return {
         found: await (accept
           ? acceptLostWorkflows({ workflows, store, limits })
           : store.recovery.listUnacceptedLostWorkflows()),
+        restrictions: await readRestoredRestrictions(store),
         closedGap: closeGap ? await store.gaps.close({ by, reason }) : undefined,
         gap: await store.gaps.get(),
       };
     });
-    printAnswer(json, { accepted: accept, workflows: found, gap, closedGap }, () =>
-      [missingResultsText(found, accept, gap ?? closedGap), ...listGapLines(gap, closedGap, closeGap)].join('\n'),
+    printAnswer(json, { accepted: accept, workflows: found, restrictions, gap, closedGap }, () =>
+      [missingResultsText(found, accept, gap ?? closedGap), ...listRestrictionLines(restrictions), ...listGapLines(gap, closedGap, closeGap)].join('\n'),
     );
     process.exitCode = accept || closeGap || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {
@@ -87,6 +89,19 @@ function missingResultsText(
     ? 'The database now has the results of these workflows, except those marked NOT STORED, which Temporal does not have. Resume decisions, effects and runs step by step with: mandate start-again'
     : 'The database lacks the results of the workflows listed above. Store the results with: mandate restored --accept';
   return [...lines, next].join('\n');
+}
+
+function listRestrictionLines(restrictions: RestoredRestrictions | undefined): string[] {
+  if (restrictions === undefined) return [];
+  const lines = restrictions.restored.map(({ restriction, by, madeAt, reason }) => {
+    const why = reason === undefined ? '' : `: ${reason}`;
+    return escapeControls(`${formatLocalTime(madeAt)}  ${restriction} (${by ?? 'mandate'}${why})`);
+  });
+  return [
+    ...(lines.length === 0 ? [] : ['These restrictions have come back from Temporal:', ...lines]),
+    `Restrictions made after ${restrictions.unknownSince} are missing if Temporal has no copy of them.`,
+    'Before you resume, repeat those pauses, revocations, withdrawals, changes to people and applied rules.',
+  ];
 }
 
 function listGapLines(gap: Gap | undefined, closed: Gap | undefined, wasToClose: boolean): string[] {

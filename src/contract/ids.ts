@@ -74,6 +74,14 @@ export function callActivityId(origin: string, draftId: string): string {
   return `call/${origin.slice(-16)}/${draftId}`;
 }
 
+/** The type of the activities that copy restrictions. */
+export const RESTRICTION_COPY = 'restriction';
+
+/** Returns the start of the ids of a database's copies of restrictions. */
+export function restrictionActivityPrefix(origin: string): string {
+  return `${RESTRICTION_COPY}/${origin.slice(-16)}/`;
+}
+
 export function replyWorkflowId(evidenceId: string): string {
   return `reply/${evidenceId}`;
 }

@@ -66,6 +66,8 @@ export const LedgerEntryType = z.enum([
   'everything.started',
   'gap.opened',
   'gap.closed',
+  'restriction.restored',
+  'restrictions.unknown',
   'limits.paused',
   'limits.resumed',
   'limits.reset',

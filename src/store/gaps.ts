@@ -13,6 +13,9 @@ export interface LostTime extends Gap {
   readonly hasTemporalSurvived: boolean;
 }
 
+/** The ledger run that says what a restore has done about restrictions. */
+export const RESTRICTIONS_RUN = 'restrictions';
+
 /** The time that neither the database nor Temporal knows about after a restore. */
 export function createGaps(database: Database) {
   return {
@@ -23,12 +26,17 @@ export function createGaps(database: Database) {
       return row && { id: row.id, from: row.since, until: row.until, hasTemporalSurvived: row.status === 'survived' };
     },
 
-    /** Replaces a loss by the part of it that Temporal lacks too. Of several processes, the first one counts. */
-    settleLoss: ({ id }: LostTime, gap: Gap | undefined): Promise<void> =>
+    /**
+     * Replaces a loss by the part of it that Temporal lacks too, and records since when restrictions may be missing. Of
+     * several processes, the first one counts.
+     */
+    settleLoss: ({ id, from }: LostTime, gap: Gap | undefined, since = from): Promise<void> =>
       database.write(async (tx) => {
         await database.lockLedger(tx);
         const removed = await tx.deleteFrom('gaps').where('id', '=', id).returning('id').execute();
-        if (removed.length > 0 && gap !== undefined) await openGap(database, tx, gap);
+        if (removed.length === 0) return;
+        if (gap !== undefined) await openGap(database, tx, gap);
+        await record(database, tx, 'restrictions.unknown', { since }, RESTRICTIONS_RUN);
       }),
 
     /** Closes the gap and returns it. A loss that was not yet compared with Temporal stays. */
@@ -77,11 +85,12 @@ async function openGap(database: Database, tx: Transaction<Tables>, gap: Gap): P
 function record(
   database: Database,
   tx: Transaction<Tables>,
-  type: 'gap.opened' | 'gap.closed',
+  type: 'gap.opened' | 'gap.closed' | 'restrictions.unknown',
   body: JsonObject,
+  run = 'everything',
 ): Promise<void> {
   const [entryId, time] = [`gap/${randomUUID()}`, new Date().toISOString()];
-  return appendFacts(database, tx, [{ entryId, run: 'everything', agent: null, type, time, body }]);
+  return appendFacts(database, tx, [{ entryId, run, agent: null, type, time, body }]);
 }
 
 function readLastEntry(db: Kysely<Tables>): Promise<{ time: string } | undefined> {

@@ -1,11 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { requestIdOf, runIdOf } from '../contract/ids.ts';
 import { GlobalStopStep } from '../contract/global-stop.ts';
+import type { RestrictionChange } from '../policy/restriction.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { saveDetectedLoss } from './gaps.ts';
 import { checkLastSeen } from './ledger.ts';
+import { createAddresses } from './notification/addresses.ts';
 import type { Notifications } from './notification/notifications.ts';
+import { restoreRestriction } from './restore-restriction.ts';
+import { createRestrictionQueue, readChangeTimes, saveChange, withoutCopies } from './restrictions.ts';
 import { createGlobalStops } from './run/global-stop.ts';
 
 /** A completed workflow whose result is missing in the database. */
@@ -36,6 +40,31 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
     );
 
   return {
+    ...createRestrictionQueue(database),
+
+    /** Returns the secret that signs the copies of restrictions. */
+    getSigningSecret: createAddresses(database).ensureSigningSecret,
+
+    /**
+     * Makes the last restriction of each subject again, unless the database has a later change. A lost restriction shows
+     * that the database was restored, so everything is stopped in the same transaction.
+     */
+    restoreRestrictions: (copied: readonly RestrictionChange[]): Promise<void> =>
+      database.write(async (tx) => {
+        await database.lockLedger(tx);
+        const inOrder = copied.toSorted((a, b) => Date.parse(a.changedAt) - Date.parse(b.changedAt));
+        const last = new Map(inOrder.map((change) => [change.key, change]));
+        const known = await readChangeTimes(tx, [...last.keys()]);
+        const lost = inOrder.filter((each) => last.get(each.key) === each && each.changedAt > (known.get(each.key) ?? ''));
+        for (const change of lost) await saveChange(tx, change, true);
+        const restrictions = lost.map(({ restriction }) => restriction).filter(({ isLifted }) => isLifted !== true);
+        if (restrictions.length === 0) return;
+        const within: Database = { ...withoutCopies(database), read: (work) => work(tx), write: (work) => work(tx) };
+        await saveDetectedLoss(within, tx);
+        await stopEverythingAfterRestore(within, notices);
+        for (const restriction of restrictions) await restoreRestriction(within, tx, restriction);
+      }),
+
     /**
      * Returns the time until which the database contains all results of a namespace, by the clock of the Temporal server.
      * Undefined before the first comparison.
@@ -133,7 +162,7 @@ async function stopEverythingAfterRestore(database: Database, notices: Notificat
   const reason = `the database was restored from an older state. ${SEE}`;
   const nowMs = Date.now();
   const orderId = `restored/${randomUUID()}`;
-  await createGlobalStops(database).stopEverything({
+  await createGlobalStops(withoutCopies(database)).stopEverything({
     orderId,
     by: SET_BACK_BY,
     reason,

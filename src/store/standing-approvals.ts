@@ -11,6 +11,7 @@ import type { LedgerFact } from '../contract/ledger.ts';
 import type { Database } from './database/database.ts';
 import type { Tables } from './database/tables.ts';
 import { appendFacts } from './ledger.ts';
+import { findRestriction } from './restrictions.ts';
 
 export interface StandingApprovalWithdrawal {
   readonly id: string;
@@ -37,14 +38,15 @@ export async function saveStandingApprovals(
   tx: Transaction<Tables>,
   mandates: readonly GrantedStandingApproval[],
 ): Promise<void> {
-  if (mandates.length === 0) return;
-  const rows = mandates.map(({ scope, grantedBy, ...mandate }) => ({
-    ...mandate,
-    scope: canonicalize(scope),
-    grantedBy: canonicalize(grantedBy),
-    uses: 0,
-  }));
-  await tx.insertInto('mandates').values(rows).execute();
+  for (const { scope, grantedBy, ...mandate } of mandates) {
+    // A restore brings a withdrawal back before the grant.
+    const ended = await findRestriction(tx, { kind: 'standingApproval', id: mandate.id });
+    const withdrawn = ended && { withdrawnAt: ended.time, withdrawnBy: ended.by, withdrawnBecause: ended.reason ?? '' };
+    await tx
+      .insertInto('mandates')
+      .values({ ...mandate, ...withdrawn, scope: canonicalize(scope), grantedBy: canonicalize(grantedBy), uses: 0 })
+      .execute();
+  }
 }
 
 /**
@@ -125,6 +127,7 @@ export function createStandingApprovals(database: Database) {
           .execute();
         if (withdrawn !== undefined) {
           await appendFacts(database, tx, [createWithdrawalFact(withdrawal, 'mandate.withdrawn')]);
+          await database.recordRestriction(tx, { subject: { kind: 'standingApproval', id }, by, reason, time });
           return { mandate: toStandingApproval(withdrawn), first: true };
         }
         const standing = await selectStandingApprovals(tx).where('id', '=', id).executeTakeFirst();

@@ -29,6 +29,7 @@ import {
 } from '../activities/index.ts';
 import { loadHookRules } from '../rules/hook-rules.ts';
 import { listChannelNames } from '../activities/notification/channels.ts';
+import { copyRestrictionsWhenMade } from '../activities/recovery/restriction-copies.ts';
 import { verifyAuthorOfMessageReply } from '../activities/reply/verify-mail.ts';
 import type { Config } from '../config/config.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
@@ -112,6 +113,7 @@ export async function createWorkers(options: WorkersOptions): Promise<RoleWorker
   const mail = roles.includes('mail') ? await createMailWorkers({ connection, namespace, config }) : [];
   const working = roles.filter((role) => role !== 'mail');
   sendNotificationsWhenAdded({ client, notifications: options.store.notifications });
+  copyRestrictionsWhenMade({ workflows: client.workflow, store: options.store });
   logFacts(options.store.ledger, () => Runtime.instance().logger);
   // A process with only the role `executor` loads no plug-ins, to protect the draft key.
   const plugIns = working.some((role) => role !== 'executor') ? config.enforcement.handlers : [];

@@ -142,3 +142,37 @@ it('restores rejections from a Temporal that has survived, and opens no gap', as
   expect(await call(after)).toMatchObject({ status: 'waiting' });
   await run('ledger', 'verify');
 });
+
+it('lets no agent pay that was denied or paused after the backup, and names what it cannot know', async () => {
+  const [denied, paused] = [access, await cli.json<typeof access>(['keys', 'create', 'billing'])];
+  await run('people', 'add', 'ben');
+  await run('backup', join(elsewhere, 'backup'));
+  await writeFile(join(elsewhere, 'deny.yaml'), 'deny: [{ tool: pay }]');
+  await run('apply', join(elsewhere, 'deny.yaml'), '--agent', 'support');
+  await run('pause', '--tool', 'pay', '--agent', 'billing', '--reason', 'fraud');
+  await run('people', 'disable', 'ben');
+  await run('agents', 'revoke', 'other', '--reason', 'fraud');
+  await stop();
+  const stoppedAt = new Date().toISOString();
+  await run('pause', '--tool', 'mail');
+  for (const name of await readdir(cli.folder)) if (name.startsWith('mandate.db')) await rm(join(cli.folder, name));
+
+  expect(await run('restore', join(elsewhere, 'backup'))).toMatch(/^restrictions +as of \d/m);
+  dev = cli.start(['dev']);
+  await dev.sees(/Ready\. Stop with Ctrl-C/);
+  const { url } = await cli.json<typeof access>(['keys', 'create', 'free']);
+  const listed = await until('the restrictions', async () => {
+    const text = await run('restored', '--accept');
+    return text.includes('agent other is revoked') && text;
+  });
+  for (const line of ['applied for support', 'pause of pay by agent billing', 'ben is disabled'])
+    expect(listed).toContain(line);
+  expect(/^Restrictions made after (\S+) are missing/m.exec(listed)?.[1]?.localeCompare(stoppedAt)).toBe(-1);
+  await resume();
+
+  access = { ...denied, url };
+  expect(await call(aCall('pay'))).toMatchObject({ status: 'denied' });
+  access = { ...paused, url };
+  expect(await call(aCall('pay'))).toMatchObject({ status: 'waiting' });
+  await run('ledger', 'verify');
+});

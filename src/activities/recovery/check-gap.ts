@@ -1,5 +1,6 @@
 import type { WorkflowClient } from '@temporalio/client';
 import { findGap } from '../../policy/dispatch/gap.ts';
+import { findUnknownSince } from '../../policy/restriction.ts';
 import type { Store } from '../../store/open.ts';
 import { hasRunSince, readMark, writeMark } from './marks.ts';
 
@@ -13,8 +14,11 @@ const MARK_EVERY_MS = 60_000;
 // The time of the last mark that this process has seen. A failover can lose it without a restart.
 const SEEN = new WeakMap<Store['gaps'], string>();
 
-/** Opens a gap for the time that a restored database has lost and that Temporal lacks too. Renews the mark. */
-export async function checkGap({ workflows, store }: GapDeps): Promise<void> {
+/**
+ * Opens a gap for the time that a restored database has lost and that Temporal lacks too. Renews the mark.
+ * `unverifiedAt` is the time of the first copy of a restriction that could not be used.
+ */
+export async function checkGap({ workflows, store }: GapDeps, unverifiedAt?: string): Promise<void> {
   const { gaps } = store;
   const seen = SEEN.get(gaps);
   const loss = await gaps.getLoss();
@@ -29,13 +33,16 @@ export async function checkGap({ workflows, store }: GapDeps): Promise<void> {
   const isCurrent = isWhole && (isWitnessed || (await hasRunSince(workflows, last)));
   const now = new Date().toISOString();
   // The mark comes first: if the process dies here, the next one finds a larger gap, and never none.
-  await writeMark(workflows, { origin, knownSince: isCurrent ? last.knownSince : now });
+  const kept = isCurrent ? last : undefined;
+  await writeMark(workflows, { origin, knownSince: kept?.knownSince ?? now, copiedSince: kept?.copiedSince ?? now });
   SEEN.set(gaps, (await readMark(workflows))?.time ?? '');
   if (loss === undefined) return;
 
   const [knownSince, keptSince] = [last?.knownSince ?? now, await readKeptSince(workflows)];
   const from = knownSince > keptSince ? knownSince : keptSince;
-  await gaps.settleLoss(loss, findGap(loss, { from, until: isCurrent ? undefined : (last?.time ?? now) }));
+  const gap = findGap(loss, { from, until: isCurrent ? undefined : (last?.time ?? now) });
+  const evidence = { markedAt: last?.time, copiedSince: last?.copiedSince, unverifiedAt };
+  await gaps.settleLoss(loss, gap, findUnknownSince(loss, gap, evidence));
 }
 
 /** Returns the time before which the namespace's retention has deleted ended work. */

@@ -5,6 +5,7 @@ import type { Store } from '../../store/open.ts';
 import type { LostWorkflow } from '../../store/recovery.ts';
 import { checkGap } from './check-gap.ts';
 import { findLostCalls } from './lost-calls.ts';
+import { copyRemainingRestrictions, restoreLostRestrictions } from './restriction-copies.ts';
 import { readWorkflowStart } from './workflow-history.ts';
 
 export interface Comparison {
@@ -22,26 +23,32 @@ const NOT_FOUND = 5;
 
 /**
  * Compares the database with the Temporal server. A workflow completes only after the database has recorded its end,
- * and the claim of a tool call is copied after its commit. If such a record is missing, the database was restored, and everything is stopped until an operator accepts the lost
- * outcomes. A database without a ledger is new.
+ * and claims and restrictions are copied after their commit. If such a record is missing, the database was restored.
+ * Restrictions come back at once, and everything is stopped until an operator accepts the lost outcomes. A database
+ * without a ledger is new.
  */
 export async function guardAgainstLoss(comparison: Comparison): Promise<void> {
-  await findLostResults(comparison);
-  await checkGap(comparison);
+  const unverifiedAt = await findLostResults(comparison);
+  // This comes first, because a mark says that all restrictions before it have their copies.
+  await copyRemainingRestrictions(comparison);
+  await checkGap(comparison, unverifiedAt);
 }
 
-async function findLostResults({ workflows, store }: Comparison): Promise<void> {
+/** Returns the time of the first copy of a restriction that could not be used. */
+async function findLostResults({ workflows, store }: Comparison): Promise<string | undefined> {
   const { ledger, recovery } = store;
   await recovery.guardLedger();
   const origin = await ledger.getFirstEntry();
-  if (origin === undefined) return;
+  if (origin === undefined) return undefined;
   const { namespace } = workflows.options;
   const before = await recovery.getComparedUntil(namespace);
   const since = before ?? new Date(Date.parse(origin.time) - CLOCKS_DIFFER_BY_MS).toISOString();
   const query = `WorkflowType IN ("action", "approval", "governedRun") AND ExecutionStatus = "Completed" AND CloseTime > "${since}"`;
+  const restrictions = await restoreLostRestrictions({ origin: origin.hash, since }, { workflows, store });
+  const { unverifiedAt } = restrictions;
   const calls = await findLostCalls({ origin: origin.hash, since }, { workflows, store });
   const lost = [...calls.lost];
-  let { lastMs } = calls;
+  let lastMs = Math.max(calls.lastMs, restrictions.lastMs);
   let page: WorkflowExecutionInfo[] = [];
   const flushPage = async (): Promise<void> => {
     lost.push(...(await findWorkflowsWithLostEnds(page, { workflows, store })));
@@ -53,12 +60,15 @@ async function findLostResults({ workflows, store }: Comparison): Promise<void> 
     if (page.length === PAGE) await flushPage();
   }
   await flushPage();
+  // Another process may have the key for a copy that this one cannot use.
+  if (unverifiedAt !== undefined) lastMs = Math.min(lastMs, Date.parse(unverifiedAt));
   // Only the server's clock is used.
   const until = new Date(lastMs - LISTED_WITHIN_MS).toISOString();
   const isLater = until > since;
   if (isLater || lost.length > 0 || (await recovery.listUnacceptedLostWorkflows()).length > 0) {
     await recovery.saveComparison({ namespace, until: isLater ? until : undefined, lost });
   }
+  return unverifiedAt;
 }
 
 /** Returns those workflows that this database had recorded and has lost. */

@@ -11,6 +11,8 @@ const MarkContent = z.object({
   origin: z.string(),
   /** Since when this Temporal server has seen everything that Mandate did. */
   knownSince: z.string(),
+  /** Since when it also has copies of restrictions. Missing in the marks of earlier releases. */
+  copiedSince: z.string().optional(),
 });
 type MarkContent = z.infer<typeof MarkContent>;
 

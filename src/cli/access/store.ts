@@ -2,6 +2,7 @@ import { existsSync } from 'node:fs';
 import { isTemporalConfigured, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
 import type { Store } from '../../store/open.ts';
 import { requireDirectDatabaseAccess } from './api.ts';
+import { createCommandCopier } from './copier.ts';
 import { CommandError } from '../errors.ts';
 
 /** Runs a command on the database, without a server. Throws NothingHere if the database does not exist. */
@@ -47,10 +48,13 @@ async function withOpenStore<T>(config: Config, work: (store: Store) => Promise<
   // Slow to load, and not always necessary.
   const { openStore } = await import('../../store/open.ts');
   const store = await openStore(getStoreLocation(config));
+  const copier = createCommandCopier(config, store);
+  store.recovery.setRestrictionCopier(copier.copy);
   try {
     await store.requireCompatibleSchema();
     return await work(store);
   } finally {
+    await copier.close();
     await store.close();
   }
 }

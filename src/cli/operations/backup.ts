@@ -74,6 +74,7 @@ export function addRestoreCommand(program: Command): void {
               ? "none, because Temporal's data has survived"
               : `${gap.from} to ${gap.until}, unless Temporal knows that time`,
           ],
+          ['restrictions', `as of ${createdAt}; later ones come back only if Temporal has their copies`],
           ['existing files kept', describeKeptFiles(kept)],
         ]),
       );
@@ -111,6 +112,7 @@ function listNextSteps({ temporal, gap }: Restored): string[] {
     'Everything is stopped, because the backup lacks what happened after it. Next:',
     `  1. Start Mandate: ${isLocal ? 'mandate dev' : 'mandate worker'}`,
     '  2. Store the results that Temporal still knows: mandate restored --accept',
+    '     It also says from which moment pauses, revocations and applied rules may be missing. Repeat those now.',
     '  3. Resume, in three steps: mandate start-again --reason restored',
     '  4. Confirm the actions that Mandate cannot look up: mandate inbox --unknown',
     ...(gap === undefined

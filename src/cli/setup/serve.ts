@@ -120,6 +120,11 @@ export async function startApproverPage(
     cleanUps.push(() => metrics?.stop());
     const { createCalls } = await import('../../calls/gate.ts');
     const { guardAgainstLoss } = await import('../../activities/recovery/compare.ts');
+    const { copyRestrictionsWhenMade } = await import('../../activities/recovery/restriction-copies.ts');
+    const comparison = { workflows: client.workflow, store };
+    copyRestrictionsWhenMade(comparison);
+    // A token that was revoked after the backup must not work until a worker has started.
+    if ((await store.gaps.getLoss()) !== undefined) await guardAgainstLoss(comparison);
     const user = isTrusted ? await ensureCurrentUser(store) : undefined;
     const rules = await followRules(config, store);
     let invited = await readInvited(store);
@@ -133,7 +138,7 @@ export async function startApproverPage(
       ...defaultApprovers,
       trustNamespace: isTrusted,
       limits: { limits, perAgent: limits?.perAgent },
-      checkRestore: () => guardAgainstLoss({ workflows: client.workflow, store }),
+      checkRestore: () => guardAgainstLoss(comparison),
     });
     const log = createPageLog(config.log);
     const { runInBackground } = await import('../../worker/role-worker.ts');

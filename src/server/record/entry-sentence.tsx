@@ -79,6 +79,8 @@ const SENTENCES: Readonly<Partial<Record<LedgerEntryType, readonly [string, Resu
   'everything.stopped': ['{by} stopped everything', 'rejected'],
   'everything.started': ['{by} allowed {step} again', 'running'],
   'gap.opened': ['A restore has left a gap in the record', 'unknown'],
+  'restriction.restored': ['A restriction came back after a restore: {restriction}', 'done'],
+  'restrictions.unknown': ['A restore may lack restrictions that were made after {since}', 'unknown'],
   'gap.closed': ['{by} closed the gap in the record', 'done'],
   'limits.paused': ['{by} paused actions', 'open'],
   'limits.resumed': ['{by} resumed actions', 'running'],

@@ -253,6 +253,12 @@ async function saveAgent(
     .where('id', '=', id)
     .execute();
   await appendAgentFacts(database, tx, id, version, changed);
+  const { revocation, spec } = changed.agent;
+  if (revocation !== undefined && current.agent.revocation === undefined) {
+    const subject = { kind: 'agentInRun', run: spec.runId, agent: spec.stage.agent.id, stage: spec.stage.name } as const;
+    const { by, reason } = revocation;
+    await database.recordRestriction(tx, { subject, by, reason, time: new Date().toISOString() });
+  }
   if (changed.agent.spec.stage.task !== undefined && hasAgentEnded(changed.agent))
     await releaseNonExpiringLocks(tx, id);
   const tally = tallyAgentChange(current.agent.usage, changed.agent.usage, changed.facts);

@@ -1,8 +1,9 @@
-import type { Kysely } from 'kysely';
+import type { Kysely, Transaction } from 'kysely';
 import type { LedgerFact } from '../../contract/ledger.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { ALL_AGENTS, type SeenNames, type RuleSource } from '../../contract/rules.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
+import type { RecordedRestriction } from '../../policy/restriction.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -64,8 +65,11 @@ export function createRules(database: Database) {
         await database.lockLedger(tx);
         const before = await selectSource(tx, change);
         const current = before?.revision ?? 0;
-        if ((revision ?? current) !== current || (before !== undefined && isSameSource(before, change))) return false;
+        if ((revision ?? current) !== current) return false;
         const { owner, kind, file, folder, version, faults } = change;
+        // Also if nothing changes: a restored database may have rules that were replaced after its backup.
+        if (version !== null && text !== undefined) await recordApplied(database, tx, change, author, { file, version, text });
+        if (before !== undefined && isSameSource(before, change)) return false;
         const columns = { file, folder, version, faults, by: author.by, since: now(), revision: current + 1 };
         if (version !== null && text !== undefined) {
           await tx
@@ -90,6 +94,7 @@ export function createRules(database: Database) {
         const before = await selectSource(tx, key);
         if (before === undefined) return undefined;
         await tx.deleteFrom('rule_sources').where('owner', '=', key.owner).where('kind', '=', key.kind).execute();
+        await recordApplied(database, tx, key, author);
         const removed = { ...before, version: null, faults: null };
         if (!isFallback(key)) await appendFacts(database, tx, [createFact('rules.removed', removed, before, author)]);
         return before;
@@ -97,6 +102,19 @@ export function createRules(database: Database) {
 
     listRecentTools: (): Promise<SeenNames['tools']> => database.read(listRecentTools),
   };
+}
+
+/** Other sources need no copy, because servers read their files again. */
+async function recordApplied(
+  database: Database,
+  tx: Transaction<Tables>,
+  { owner, kind }: Key,
+  { by, reason }: RulesAuthor,
+  rules?: RecordedRestriction['rules'],
+): Promise<void> {
+  if (kind !== 'applied') return;
+  const subject = { kind: 'rules', owner } as const;
+  await database.recordRestriction(tx, { subject, by, reason, time: now(), ...omitUndefined({ rules }) });
 }
 
 export function isSameSource(one: SourceChange, other: SourceChange): boolean {

@@ -6,6 +6,7 @@ import { Tier } from '../../contract/run/pipeline.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts, isOverruled } from '../ledger.ts';
+import { findRestriction } from '../restrictions.ts';
 
 export interface AuthenticatedAgentOrder extends OrderFields<'orderAgent'> {
   readonly orderId: string;
@@ -75,6 +76,10 @@ export function createTrust(database: Database) {
         if (changed.length === 0 && !isRevocation) return false;
         const type = isRevocation ? 'agent.revoked' : 'agent.reinstated';
         await appendFacts(database, tx, [{ entryId, run, agent, type, time, body: { by, reason } }]);
+        const made = { by, reason, time };
+        await database.recordRestriction(tx, { subject: { kind: 'agent', agent }, isLifted: !isRevocation, ...made });
+        // Reinstating the agent does not give its promotion back.
+        await database.recordRestriction(tx, { subject: { kind: 'promotion', agent }, ...made });
         return changed.length > 0;
       }),
   };
@@ -106,6 +111,18 @@ function reinstateAgent(tx: Transaction<Tables>, agent: string): Promise<unknown
     .execute();
 }
 
+/** Returns whether the agent had a promotion from before this time. */
+export async function endEarlierPromotion(tx: Transaction<Tables>, agent: string, time: string): Promise<boolean> {
+  const ended = await tx
+    .updateTable('trust')
+    .set(NO_PROMOTION)
+    .where('agent', '=', agent)
+    .where('since', '<', time)
+    .returning('agent')
+    .execute();
+  return ended.length > 0;
+}
+
 export async function readTrust(db: Kysely<Tables>, agent: string): Promise<AgentTrust> {
   return toAgentTrust(agent, await db.selectFrom('trust').selectAll().where('agent', '=', agent).executeTakeFirst());
 }
@@ -115,6 +132,8 @@ export async function readTrust(db: Kysely<Tables>, agent: string): Promise<Agen
  */
 export async function savePromotions(tx: Transaction<Tables>, promotions: readonly GrantedPromotion[]): Promise<void> {
   for (const { agent, tier, since, until = null, by } of promotions) {
+    // A restore can bring a promotion back that a revocation has ended.
+    if (since < ((await findRestriction(tx, { kind: 'promotion', agent }))?.time ?? '')) continue;
     const columns = { tier, since, until, promotedBy: JSON.stringify(by) };
     await tx
       .insertInto('trust')

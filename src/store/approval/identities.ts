@@ -10,6 +10,7 @@ import {
   findOtherActiveEmailHolder,
   addToGroups,
   findPrincipal,
+  recordPrincipalChange,
   sortUnique,
   type Changer,
 } from './principals.ts';
@@ -64,6 +65,9 @@ export function createIdentities(database: Database) {
         if (isChanged) {
           await tx.deleteFrom('principal_groups').where('principal', '=', principal.id).execute();
           await addToGroups(tx, principal.id, principal.groups);
+          const join = principal.groups.filter((group) => !before.groups.includes(group));
+          const leave = before.groups.filter((group) => !principal.groups.includes(group));
+          await recordPrincipalChange(database, tx, principal, { join, leave }, { by: issuer, time });
         }
         const change =
           known === undefined ? 'added' : link === undefined ? 'linked' : isChanged ? 'changed' : undefined;
@@ -92,6 +96,7 @@ export function createIdentities(database: Database) {
         await tx.insertInto('identities').values({ issuer, subject, principal: person }).execute();
         const fact = createPrincipalFact(principal, 'linked', changer);
         await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
+        await recordLink(database, tx, { issuer, subject }, person, changer, true);
         return 'linked';
       }),
 
@@ -104,12 +109,24 @@ export function createIdentities(database: Database) {
         await tx.deleteFrom('identities').where('issuer', '=', issuer).where('subject', '=', subject).execute();
         const fact = createPrincipalFact(principal, 'unlinked', changer);
         await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, issuer, subject } }]);
+        await recordLink(database, tx, { issuer, subject }, person, changer, false);
         return true;
       }),
 
     /** Returns the id of the person who has an account. */
     findPerson: (account: Account): Promise<string | undefined> => database.read((db) => findOwner(db, account)),
   };
+}
+
+function recordLink(
+  database: Database,
+  tx: Transaction<Tables>,
+  { issuer, subject: account }: Account,
+  id: string,
+  { by, time }: Changer,
+  isLifted: boolean,
+): Promise<void> {
+  return database.recordRestriction(tx, { subject: { kind: 'account', id, issuer, account }, isLifted, by, time });
 }
 
 async function findOwner(db: Kysely<Tables>, { issuer, subject }: Account): Promise<string | undefined> {

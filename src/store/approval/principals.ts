@@ -2,7 +2,9 @@ import { randomUUID } from 'node:crypto';
 import { isDeepStrictEqual } from 'node:util';
 import { sql, type Kysely, type Transaction } from 'kysely';
 import type { Principal } from '../../contract/approval/principal.ts';
+import { sha256Hex } from '../../contract/canonical.ts';
 import type { LedgerFact } from '../../contract/ledger.ts';
+import type { RecordedRestriction } from '../../policy/restriction.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -90,9 +92,11 @@ export function createPrincipals(database: Database) {
         if (before === undefined) return { outcome: 'unknown' };
         const after = applyPrincipalChange(before, change, changer.time);
         if (after.groups.length > MAX_GROUPS) return { outcome: 'too_many_groups' };
-        if (JSON.stringify(after) === JSON.stringify(before)) return { outcome: 'unchanged', principal: before };
-        const holder = await findOtherActiveEmailHolder(tx, after);
+        const isSame = JSON.stringify(after) === JSON.stringify(before);
+        const holder = isSame ? undefined : await findOtherActiveEmailHolder(tx, after);
         if (holder !== undefined) return { outcome: 'email_taken', holder };
+        await recordPrincipalChange(database, tx, after, change, changer);
+        if (isSame) return { outcome: 'unchanged', principal: before };
         await tx
           .updateTable('principals')
           .set({ email: after.email, disabledAt: after.disabledAt })
@@ -118,6 +122,27 @@ export function createPrincipals(database: Database) {
       );
     },
   };
+}
+
+/** Records what was ordered, also if it changes nothing: a restored database may lack a later permission. */
+export async function recordPrincipalChange(
+  database: Database,
+  tx: Transaction<Tables>,
+  { id, kind, groups }: Principal,
+  { active, email, join = [], leave = [] }: PrincipalChange,
+  { by, time }: Changer,
+): Promise<void> {
+  const record = (restriction: Omit<RecordedRestriction, keyof Changer>): Promise<void> =>
+    database.recordRestriction(tx, { ...restriction, by, time });
+  if (active !== undefined)
+    await record({ subject: { kind: kind === 'person' ? 'person' : 'keyHolder', id }, isLifted: active });
+  if (email !== undefined) await record({ subject: { kind: 'email', id }, emailDigest: toEmailDigest(email) });
+  for (const group of new Set([...join, ...leave]))
+    await record({ subject: { kind: 'group', id, group }, isLifted: groups.includes(group) });
+}
+
+export function toEmailDigest(email: string | null): string {
+  return sha256Hex(email?.toLowerCase() ?? '');
 }
 
 export async function findPrincipal(db: Kysely<Tables>, id: string): Promise<Principal | undefined> {

@@ -1,5 +1,6 @@
 import type { Kysely, Transaction } from 'kysely';
 import type { LedgerEntry } from '../../contract/ledger.ts';
+import type { RecordedRestriction } from '../../policy/restriction.ts';
 import type { Tables } from './tables.ts';
 import { isDiskFullError, retryDatabaseWork } from './unavailable.ts';
 
@@ -30,7 +31,11 @@ export interface Database {
   read<T>(work: (db: Kysely<Tables>) => Promise<T>): Promise<T>;
   /** Runs a transaction, which sees all earlier commits. On SQLite it is the only writer from its first statement. */
   write<T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T>;
-  runAfterCommit(tx: Transaction<Tables>, callback: () => void): void;
+  /** The write returns when the callback has ended, which must not fail. */
+  runAfterCommit(tx: Transaction<Tables>, callback: AfterCommit): void;
+  setRestrictionHook(record: RestrictionHook): void;
+  /** Each change that takes a permission away or lifts such a change calls this, so that it survives a restore. */
+  readonly recordRestriction: RestrictionHook;
   /** Sets a function that writes in each transaction that adds ledger entries. */
   setAppendHook(write: AppendHook): void;
   readonly runAppendHook: AppendHook;
@@ -63,6 +68,8 @@ export class DatabaseSetBack extends Error {
 }
 
 type AppendHook = (tx: Transaction<Tables>, added: readonly LedgerEntry[]) => Promise<void>;
+type RestrictionHook = (tx: Transaction<Tables>, restriction: RecordedRestriction) => Promise<void>;
+type AfterCommit = () => unknown;
 
 // Small writes still succeed on a full disk, so a success does not end this time.
 const DISK_FULL_MS = 30_000;
@@ -70,16 +77,17 @@ const DISK_FULL_MS = 30_000;
 export function createDatabase(connection: Connection): Database {
   const { kind, where, kysely } = connection;
   let appendHook: AppendHook = () => Promise.resolve();
+  let restrictionHook: RestrictionHook = () => Promise.resolve();
   const entryListeners = new Map<string, (entries: readonly LedgerEntry[]) => void>();
-  const following = new WeakMap<Transaction<Tables>, (() => void)[]>();
+  const following = new WeakMap<Transaction<Tables>, AfterCommit[]>();
   const runTransactionThenCallbacks = async <T>(work: (tx: Transaction<Tables>) => Promise<T>): Promise<T> => {
-    const follows: (() => void)[] = [];
+    const follows: AfterCommit[] = [];
     const run = (tx: Transaction<Tables>): Promise<T> => {
       following.set(tx, follows);
       return work(tx);
     };
     const result = await (connection.transact?.(run) ?? kysely.transaction().execute(run));
-    for (const follow of follows) follow();
+    await Promise.all(follows.map(async (follow) => follow()));
     return result;
   };
   let seen: LedgerPlace | undefined;
@@ -130,6 +138,10 @@ export function createDatabase(connection: Connection): Database {
     setAppendHook(write) {
       appendHook = write;
     },
+    setRestrictionHook(record) {
+      restrictionHook = record;
+    },
+    recordRestriction: (tx, restriction) => restrictionHook(tx, restriction),
     runAppendHook: (tx, added) => appendHook(tx, added),
     setLocalEntryListener: (listener, name) => void entryListeners.set(name, listener),
     notifyEntryListener(entries) {

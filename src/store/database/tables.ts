@@ -700,6 +700,17 @@ export const TABLES = {
     comparedUntil: text,
   },
 
+  /** The last restriction of each subject, or the change that has lifted it. */
+  restrictions: {
+    /** A digest. */
+    subject: asKey(text),
+    changedAt: text,
+    /** As JSON. */
+    restriction: text,
+    /** 1 once a worker has seen that Temporal has its copy. */
+    isCopied: whole,
+  },
+
   /** Times that a restore has lost. They are `open` once Temporal has turned out to lack them too. */
   gaps: {
     id: asKey(text),

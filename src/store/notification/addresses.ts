@@ -1,4 +1,5 @@
 import { randomBytes } from 'node:crypto';
+import type { Transaction } from 'kysely';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
 import { appendFacts } from '../ledger.ts';
@@ -34,6 +35,9 @@ export function createAddresses(database: Database) {
     return rows.map(toLinkedAddress);
   };
 
+  const recordEnd = (tx: Transaction<Tables>, channel: string, id: string, { by, time }: Changer): Promise<void> =>
+    database.recordRestriction(tx, { subject: { kind: 'address', id, channel }, by, time });
+
   return {
     /** Links an address to a person and replaces an earlier one. The ledger records the link without the address. */
     setForActivePerson: (
@@ -53,6 +57,8 @@ export function createAddresses(database: Database) {
         const fact = createPrincipalFact(principal, 'linked', changer);
         const body = { ...fact.body, channel: address.channel, mayDecideIrreversible };
         await appendFacts(database, tx, [{ ...fact, body }]);
+        // The new address replaces that of a backup.
+        await recordEnd(tx, address.channel, address.person, changer);
         return 'linked';
       }),
 
@@ -70,6 +76,7 @@ export function createAddresses(database: Database) {
         if (removed.length === 0 || principal === undefined) return false;
         const fact = createPrincipalFact(principal, 'unlinked', changer);
         await appendFacts(database, tx, [{ ...fact, body: { ...fact.body, channel } }]);
+        await recordEnd(tx, channel, person, changer);
         return true;
       }),
 

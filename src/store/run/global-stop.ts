@@ -36,6 +36,7 @@ export function createGlobalStops(database: Database) {
         if (await isRecorded(tx, toOrderEntryId(orderId))) return;
         for (const step of Steps.options) await addPause(tx, step, { by, reason, time });
         await appendGlobalStopOrderToLedger(database, tx, 'everything.stopped', { orderId, by, reason, time });
+        await database.recordRestriction(tx, { subject: { kind: 'stop' }, by, reason, time });
       }),
 
     /**
@@ -63,6 +64,8 @@ export function createGlobalStops(database: Database) {
           { orderId, by, reason, time },
           { step: next },
         );
+        if (next === 'runs')
+ await database.recordRestriction(tx, { subject: { kind: 'stop' }, isLifted: true, by, reason, time });
         return next;
       }),
 

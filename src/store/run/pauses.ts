@@ -46,6 +46,8 @@ export function createPauses(database: Database) {
   ): Promise<Paused> => {
     const { isPauseChanged, ...paused } = await addPause(tx, pauseKey(target), order);
     if (isPauseChanged) await appendFacts(database, tx, [createPauseFact(target, 'paused', order)]);
+    // Also if nothing changed: a restored database may have a pause that was lifted after its backup.
+    await recordPause(database, tx, target, order);
     return paused;
   };
   return {
@@ -73,7 +75,9 @@ export function createPauses(database: Database) {
           .where('what', '=', pauseKey(target))
           .returning(['by', 'reason', 'since'])
           .execute();
-        if (ended !== undefined) await appendFacts(database, tx, [createPauseFact(target, 'resumed', order)]);
+        if (ended === undefined) return undefined;
+        await appendFacts(database, tx, [createPauseFact(target, 'resumed', order)]);
+        await recordPause(database, tx, target, order, true);
         return ended;
       }),
 
@@ -90,6 +94,16 @@ export function createPauses(database: Database) {
       readonly agent: string;
     }): Promise<'revoked' | 'halted' | undefined> => database.read((db) => findProgramStop(db, agent)),
   };
+}
+
+function recordPause(
+  database: Database,
+  tx: Transaction<Tables>,
+  target: PartTarget,
+  { by, reason, time }: ResumeOrder,
+  isLifted = false,
+): Promise<void> {
+  return database.recordRestriction(tx, { subject: { kind: 'pause', target }, isLifted, by, reason, time });
 }
 
 /** Saves a pause, or adds a reason to it. `isPauseChanged` is false if nothing changed. */

@@ -5,6 +5,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Fact } from '../../policy/approval/request-state.ts';
 import type { RunRecord } from '../../policy/run/record.ts';
 import { pauseKey, type Pause } from '../../policy/pause.ts';
+import type { RecordedRestriction } from '../../policy/restriction.ts';
 import type { Database } from '../database/database.ts';
 import { omitNull } from '../database/rows.ts';
 import type { Tables } from '../database/tables.ts';
@@ -141,6 +142,20 @@ async function saveRun(
   const time = new Date(nowMs).toISOString();
   const entries = facts.map((fact, index) => ({ ...fact, time, entryId: `run/${id}/${version}/${index}` }));
   await appendFacts(database, tx, entries);
+  const restriction = findRunRestriction(run, current, time);
+  if (restriction !== undefined) await database.recordRestriction(tx, restriction);
+}
+
+function findRunRestriction(run: RunRecord, before: RunRecord | undefined, time: string): RecordedRestriction | undefined {
+  const { runId, stopping, pause, endedAt } = run;
+  if (stopping !== undefined) {
+    const { as, by, reason } = stopping;
+    return before?.stopping === undefined ? { subject: { kind: 'runEnd', run: runId, as }, by, reason, time } : undefined;
+  }
+  // The end of a run removes its pause, but is no order to resume.
+  if (pause === before?.pause || endedAt !== undefined) return undefined;
+  const subject = { kind: 'pause', target: { scope: 'run', run: runId } } as const;
+  return { subject, isLifted: pause === undefined, by: pause?.by ?? null, reason: pause?.reason, time };
 }
 
 async function syncRunPause(tx: Transaction<Tables>, id: string, pause: Pause | undefined): Promise<void> {
