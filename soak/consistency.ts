@@ -4,7 +4,17 @@ import type { Received } from './receiver.ts';
 /** What does not balance. */
 export interface Fault {
   readonly book:
-    'double' | 'lost' | 'unsettled' | 'disagrees' | 'forged' | 'stranger' | 'unpermitted' | 'budget' | 'gap' | 'ledger';
+    | 'double'
+    | 'lost'
+    | 'unsettled'
+    | 'disagrees'
+    | 'forged'
+    | 'stranger'
+    | 'unpermitted'
+    | 'restricted'
+    | 'budget'
+    | 'gap'
+    | 'ledger';
   /** Of a draft, a job, an agent or a restore. */
   readonly id: string;
   readonly why: string;

@@ -21,6 +21,14 @@ export interface Decision {
   readonly acceptedAtMs?: number;
 }
 
+/** An agent that was restricted after a backup, and has tried to pay after its restore. */
+export interface RestrictedAgent {
+  readonly agent: string;
+  /** When the operator gave the order, which Mandate confirmed while Temporal ran. */
+  readonly restrictedAtMs: number;
+  readonly hasPaid: boolean;
+}
+
 export interface Restore {
   readonly temporal: 'current' | 'old' | 'lost';
   /** The backup shows a moment between these two. */
@@ -33,6 +41,9 @@ export interface Restore {
   readonly gap: { readonly from: string; readonly until: string } | undefined;
   /** The requests that ended after the backup, and whose results Temporal still has. */
   readonly remembered: readonly string[];
+  readonly restricted: readonly RestrictedAgent[];
+  /** From when restrictions may be missing, as Mandate has said before anything ran. */
+  readonly unknownSince: string | undefined;
   /** Of the database that was lost. */
   readonly isLedgerSound: boolean;
 }
@@ -71,6 +82,7 @@ export function checkPayments(facts: PaymentFacts): Fault[] {
       .filter(([, sum]) => sum > BUDGET)
       .map(([id, sum]): Fault => ({ book: 'budget', id, why: `has paid ${sum} unasked, of a budget of ${BUDGET}` })),
     ...facts.restores.flatMap((restore) => checkRestore(restore).map((fault) => ({ ...fault, id: restore.temporal }))),
+    ...facts.restores.flatMap(checkRestrictions),
   ];
 }
 
@@ -155,6 +167,15 @@ function checkRestore({ temporal, gap, backedUpAtMs, lostAtMs, isLedgerSound }: 
   if (temporal === 'current' ? gap === undefined : isCovered) return faults;
   const lost = [backedUpAtMs, lostAtMs].map((ms) => new Date(ms).toISOString()).join(' to ');
   return [...faults, { book: 'gap', why: `the database has lost ${lost}, and Mandate names ${named}` }];
+}
+
+function checkRestrictions({ temporal, restricted, unknownSince }: Restore): Fault[] {
+  return restricted.flatMap(({ agent: id, restrictedAtMs, hasPaid }) => {
+    const isWarned = unknownSince !== undefined && Date.parse(unknownSince) <= restrictedAtMs;
+    if (!hasPaid || (temporal !== 'current' && isWarned)) return [];
+    const why = temporal === 'current' ? "although Temporal's data is current" : 'and the operator was not warned';
+    return { book: 'restricted', id, why: `has paid against a restriction, ${why}` };
+  });
 }
 
 function listEffects({ payments }: JobFacts): Payment[] {

@@ -35,9 +35,10 @@ export function formatReport(report: Report): string {
   row('most that an agent paid unasked', `${Math.max(0, ...Object.values(jobs.unasked))} of ${BUDGET}`);
   for (const [status, count] of Object.entries(jobs.answers)) row(`calls answered with ${status}`, count);
   for (const [verdict, count] of Object.entries(jobs.decisions)) row(`people said ${verdict}`, count);
-  for (const { temporal, gap } of report.restores) {
+  for (const { temporal, gap, restricted } of report.restores) {
     const gapSeconds = gap && Math.round((Date.parse(gap.until) - Date.parse(gap.from)) / 1_000);
     row(`restore with Temporal's data ${temporal}`, gapSeconds === undefined ? 'no gap' : `gap of ${gapSeconds} s`);
+    row('  restrictions that held', `${restricted.filter(({ hasPaid }) => !hasPaid).length} of ${restricted.length}`);
   }
   row('double effects', report.doubleEffects);
   row('lost', report.lost);

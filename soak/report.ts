@@ -31,7 +31,7 @@ export interface Report {
     /** The sum that each agent has paid without a person. */
     readonly unasked: Counts;
   };
-  readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap'>[];
+  readonly restores: readonly Pick<PaymentFacts['restores'][number], 'temporal' | 'gap' | 'restricted'>[];
   readonly doubleEffects: number;
   readonly lost: number;
   readonly ledger: LedgerSummary['verification'];
@@ -86,7 +86,7 @@ export function reportOf(findings: Findings): Report {
       ),
       unasked: Object.fromEntries(sumUnasked(payments)),
     },
-    restores: payments.restores.map(({ temporal, gap }) => ({ temporal, gap })),
+    restores: payments.restores.map(({ temporal, gap, restricted }) => ({ temporal, gap, restricted })),
     doubleEffects: inBook('double'),
     lost: inBook('lost'),
     ledger,

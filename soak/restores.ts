@@ -9,6 +9,7 @@ import type { Environment } from './environment.ts';
 import { ALLOWED_AMOUNT, DENIED_ABOVE, planBatch, type Job } from './jobs.ts';
 import type { Restore } from './payment-consistency.ts';
 import type { Random } from './random.ts';
+import { prepareRestrictions } from './restrictions.ts';
 
 interface Cast {
   readonly agents: Agents;
@@ -16,11 +17,16 @@ interface Cast {
   readonly random: Random;
 }
 
+/** The answer of `mandate restored --accept`. */
+interface Accepted extends Pick<Restore, 'gap'> {
+  readonly restrictions?: Pick<Restore, 'unknownSince'>;
+}
+
 const LOOK_MS = 200;
 
 /**
  * Makes a backup while an agent works, loses the database later, and restores it as the manual says. The agent then
- * tries all its jobs again, as if its queue had been restored too.
+ * tries all its jobs again, as if its queue had been restored too. Other agents are restricted after the backup.
  */
 export async function loseAndRestore(
   environment: Environment,
@@ -30,6 +36,7 @@ export async function loseAndRestore(
   const { folder, temporal, workers, servers } = environment;
   const agent = `payer-${temporalData}`;
   await agents.add(agent);
+  const restrictions = await prepareRestrictions(environment, temporalData);
   const plan = (): Job[] => planBatch(random, agent);
   const [early, late, last, fresh] = [plan(), plan(), plan(), plan()];
   // These wait in the backup, and are decided and paid after it.
@@ -45,7 +52,7 @@ export async function loseAndRestore(
   await environment.run('backup', backup);
   const backedUpAtMs = Date.now();
   approver.postponed.clear();
-  await Promise.all([before, agents.work(late)]);
+  await Promise.all([before, agents.work(late), restrictions.make()]);
 
   const interrupted = agents.work(last);
   await sleep(random.int(500, 2_000));
@@ -62,7 +69,7 @@ export async function loseAndRestore(
   workers.start();
   servers.start();
   await Promise.all([workers.complete(), servers.complete()]);
-  const gap = await resume(environment);
+  const { gap, unknownSince } = await resume(environment);
   approver.start();
   // Temporal lists its results with a delay, so Mandate may find further ones and stop again.
   while ((await Promise.race([again, sleep(LOOK_MS)])) === undefined)
@@ -71,20 +78,22 @@ export async function loseAndRestore(
   const closedAtMs = Date.now();
   if (gap !== undefined)
     await environment.run('restored', '--close-gap', '--reason', 'compared with the bank', '--as', 'olga');
+  const restricted = await restrictions.tryPayments();
   const times = { backupAtMs, backedUpAtMs, lostAtMs, restoredAtMs, closedAtMs };
-  return { temporal: temporalData, ...times, gap, remembered, isLedgerSound: ledger.ok };
+  return { temporal: temporalData, ...times, gap, remembered, restricted, unknownSince, isLedgerSound: ledger.ok };
 }
 
-/** Accepts the results that Temporal knows, and ends the global stop. Returns the gap that Mandate names. */
-async function resume(environment: Environment): Promise<Restore['gap']> {
+/** Accepts the results that Temporal knows, and ends the global stop. Returns what Mandate says is lost. */
+async function resume(environment: Environment): Promise<Pick<Restore, 'gap' | 'unknownSince'>> {
   const { client, calls, store } = environment;
   const mandate = createMandate(client);
   for (;;) {
-    const { gap } = (await environment.run('restored', '--accept', '--as', 'olga')) as Pick<Restore, 'gap'>;
+    const { gap, restrictions } = (await environment.run('restored', '--accept', '--as', 'olga')) as Accepted;
     const steps = (await store.globalStops.getGlobalStop())?.still ?? [];
     for (const step of steps)
       await calls.attempt('resume', () => mandate.resume({ scope: 'everything' }, { by: 'olga', reason: step }));
-    if ((await store.globalStops.getGlobalStop()) === undefined) return gap;
+    if ((await store.globalStops.getGlobalStop()) === undefined)
+      return { gap, unknownSince: restrictions?.unknownSince };
   }
 }
 

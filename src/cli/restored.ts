@@ -65,7 +65,11 @@ async function reportLostResults(options: Options): Promise<void> {
       };
     });
     printAnswer(json, { accepted: accept, workflows: found, restrictions, gap, closedGap }, () =>
-      [missingResultsText(found, accept, gap ?? closedGap), ...listRestrictionLines(restrictions), ...listGapLines(gap, closedGap, closeGap)].join('\n'),
+      [
+        missingResultsText(found, accept, gap ?? closedGap),
+        ...listRestrictionLines(restrictions),
+        ...listGapLines(gap, closedGap, closeGap),
+      ].join('\n'),
     );
     process.exitCode = accept || closeGap || (found.length === 0 && gap === undefined) ? EXIT.ok : EXIT.denied;
   } finally {

@@ -55,7 +55,9 @@ export function createDatabaseRestoreGuard(database: Database, notices: Notifica
         const inOrder = copied.toSorted((a, b) => Date.parse(a.changedAt) - Date.parse(b.changedAt));
         const last = new Map(inOrder.map((change) => [change.key, change]));
         const known = await readChangeTimes(tx, [...last.keys()]);
-        const lost = inOrder.filter((each) => last.get(each.key) === each && each.changedAt > (known.get(each.key) ?? ''));
+        const lost = inOrder.filter(
+          (each) => last.get(each.key) === each && each.changedAt > (known.get(each.key) ?? ''),
+        );
         for (const change of lost) await saveChange(tx, change, true);
         const restrictions = lost.map(({ restriction }) => restriction).filter(({ isLifted }) => isLifted !== true);
         if (restrictions.length === 0) return;

@@ -36,7 +36,11 @@ export async function restoreRestriction(
 }
 
 /** Uses the code that made the restriction, so that the ledger gets its usual entry with its author. */
-async function restrictAgain(database: Database, tx: Transaction<Tables>, restriction: RecordedRestriction): Promise<boolean> {
+async function restrictAgain(
+  database: Database,
+  tx: Transaction<Tables>,
+  restriction: RecordedRestriction,
+): Promise<boolean> {
   const { subject, reason = NO_REASON, time, rules } = restriction;
   const order = { orderId: `restored/${randomUUID()}`, by: restriction.by ?? 'mandate', reason, time };
   const principals = createPrincipals(database);

@@ -65,7 +65,10 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
     for (const id of [run, 'paused', 'revoked']) await new RunOnStore(store, id).open(aRunRequest([aGate()]));
     await store.agents.getOrCreate('stage', { run, agent }, () => openedAgent(spec));
     await issueAgentKey(store, 'support');
-    await store.principals.add({ id: 'ben', kind: 'person', groups: ['finance', 'staff'], email: 'b@example.com' }, order());
+    await store.principals.add(
+      { id: 'ben', kind: 'person', groups: ['finance', 'staff'], email: 'b@example.com' },
+      order(),
+    );
     await store.identities.linkAccount(ACCOUNT, 'ben', order());
     const phone = { channel: 'ntfy', person: 'ben', address: 'topic', mayDecideIrreversible: true };
     await store.addresses.setForActivePerson(phone, order());
@@ -76,7 +79,9 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
     await store.pauses.pause(PAY, order());
     await store.globalStops.stopEverything(order());
     await store.trust.setRevoked({ ...order(), order: 'revoke', agent: 'support' });
-    await store.agents.update('stage', (each) => each.recordFirstRevocation({ by: 'policy', reason: 'it broke a rule' }));
+    await store.agents.update('stage', (each) =>
+      each.recordFirstRevocation({ by: 'policy', reason: 'it broke a rule' }),
+    );
     await changeRun(store, 'paused', (each) => each.pauseRun({ by: 'olga', reason: 'fraud' }));
     await changeRun(store, 'revoked', (each) => each.beginStoppingRun({ as: 'revoked', by: 'olga', reason: 'fraud' }));
     await withdraw(store, standing.id);
@@ -92,7 +97,9 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
 
     expect(await readApplied(restored)).toEqual(['deny: [{ tool: pay }]']);
     expect(await listPaused(restored)).toEqual(['pay', 'run', 'everything']);
-    expect(await restored.globalStops.getGlobalStop()).toMatchObject({ reason: expect.stringContaining('olga: fraud') });
+    expect(await restored.globalStops.getGlobalStop()).toMatchObject({
+      reason: expect.stringContaining('olga: fraud'),
+    });
     expect(await restored.trust.get('support')).toMatchObject({ revocation: { by: 'olga', reason: 'fraud' } });
     expect(await restored.pauses.findProgramStop({ run, agent })).toBe('revoked');
     expect(await restored.runs.get('revoked')).toMatchObject({ stopping: { as: 'revoked', by: 'olga' } });
@@ -110,7 +117,10 @@ describeOnEachDatabase('restrictions after a restore', (fresh) => {
 
   it('follow the last change of each subject, also at a second restore, and lift nothing', async () => {
     const { store, backUp, restore, listCopies } = await world.start();
-    const [old, brief] = [{ ...PAY, tool: 'old' }, { ...PAY, tool: 'brief' }];
+    const [old, brief] = [
+      { ...PAY, tool: 'old' },
+      { ...PAY, tool: 'brief' },
+    ];
     await store.pauses.pause(old, order());
     await apply(store, 'first');
     const backup = await backUp();
@@ -207,7 +217,15 @@ it('goes on without a copy that Temporal has deleted, and names a moment before 
   const [{ id: activityId } = { id: '' }] = await listCopies(1);
   const { namespace } = client.options;
   await client.workflowService.deleteActivityExecution({ namespace, activityId });
-  await until('the deletion', () => client.activity.getHandle(activityId).describe().then(() => false, () => true));
+  await until('the deletion', () =>
+    client.activity
+      .getHandle(activityId)
+      .describe()
+      .then(
+        () => false,
+        () => true,
+      ),
+  );
   const restored = await restore(backup);
 
   expect(await listPaused(restored)).toEqual(['everything']);
@@ -242,7 +260,11 @@ it('restores all of a comparison or nothing, so that a process may die during it
   const [change] = await store.recovery.listUncopied();
   await listCopies(1);
   const restored = await install(backup);
-  const failing = { key: 'other', changedAt: '2999-01-01T00:00:00.000Z', restriction: { ...change!.restriction, subject: { kind: 'stop' }, time: 'never' } } as const;
+  const failing = {
+    key: 'other',
+    changedAt: '2999-01-01T00:00:00.000Z',
+    restriction: { ...change!.restriction, subject: { kind: 'stop' }, time: 'never' },
+  } as const;
 
   await expect(restored.recovery.restoreRestrictions([change!, failing])).rejects.toThrow('Invalid ledger entry');
   expect(await listPaused(restored)).toEqual(['everything']);

@@ -105,7 +105,20 @@ function gap(fromMs: number, untilMs: number): Restore['gap'] {
 function restored(temporal: Restore['temporal'], overrides: Partial<Restore> = {}): Pick<Story, 'restores'> {
   const times = { backupAtMs: 100, backedUpAtMs: 110, lostAtMs: 290, restoredAtMs: 300, closedAtMs: 400 };
   const named = temporal === 'current' ? undefined : gap(105, 295);
-  return { restores: [{ temporal, ...times, gap: named, remembered: [], isLedgerSound: true, ...overrides }] };
+  return {
+    restores: [
+      {
+        temporal,
+        ...times,
+        gap: named,
+        remembered: [],
+        restricted: [],
+        unknownSince: undefined,
+        isLedgerSound: true,
+        ...overrides,
+      },
+    ],
+  };
 }
 
 function rejected(...decisions: Decision[]): Story {
@@ -223,4 +236,23 @@ describe('the books of governed calls', () => {
     expect(checkPayments({ ...facts, decisions: [said('approve', 10)] })).toEqual([]);
     expect(checkPayments({ ...facts, jobs: shared })).toEqual([]);
   });
+});
+
+describe('a payment against a restriction', () => {
+  it.each([
+    ['current', 0, true, ['restricted']],
+    ['current', 0, false, []],
+    ['lost', 0, true, []],
+    ['lost', 160, true, ['restricted']],
+    ['old', undefined, true, ['restricted']],
+  ] as const)(
+    'with the data %s, a warning from %s and paid %s has the faults %j',
+    (temporal, sinceMs, hasPaid, books) => {
+      const unknownSince = sinceMs === undefined ? undefined : new Date(sinceMs).toISOString();
+      const restricted = [{ agent: 'paused', restrictedAtMs: 150, hasPaid }];
+      const { restores = [] } = restored(temporal, { restricted, unknownSince });
+
+      expect(checkPayments({ jobs: [], payments: [], decisions: [], restores }).map(({ book }) => book)).toEqual(books);
+    },
+  );
 });

@@ -37,6 +37,12 @@ describe('npm run soak', () => {
         ['lost', true],
         ['current', false],
       ]);
+      // Where Temporal has no copies, the same agents do pay.
+      expect(report.restores.map(({ restricted }) => restricted.some(({ hasPaid }) => hasPaid))).toEqual([
+        true,
+        true,
+        false,
+      ]);
       expect(Object.keys(report.jobs.ends)).toEqual(['denied', 'done', 'rejected']);
       expect(Object.keys(report.jobs.decisions)).toEqual(
         expect.arrayContaining(['approve', 'approve, warned', 'reject', 'reject, warned']),

@@ -88,7 +88,8 @@ export async function restoreLostRestrictions(
   for await (const { activityId: id, scheduleTime: time = new Date(since) } of client.activity.list(query)) {
     lastMs = Math.max(lastMs, time.getTime());
     const [, key, changedAt] = /^([0-9a-f]+)\/([^/]+)\//.exec(id.slice(prefix.length)) ?? [];
-    if (id.startsWith(prefix) && key !== undefined && changedAt !== undefined) listed.push({ id, key, changedAt, time });
+    if (id.startsWith(prefix) && key !== undefined && changedAt !== undefined)
+      listed.push({ id, key, changedAt, time });
   }
   const known = await recovery.mapChangeTimes(listed.map(({ key }) => key));
   const lost: RestrictionChange[] = [];

@@ -255,7 +255,12 @@ async function saveAgent(
   await appendAgentFacts(database, tx, id, version, changed);
   const { revocation, spec } = changed.agent;
   if (revocation !== undefined && current.agent.revocation === undefined) {
-    const subject = { kind: 'agentInRun', run: spec.runId, agent: spec.stage.agent.id, stage: spec.stage.name } as const;
+    const subject = {
+      kind: 'agentInRun',
+      run: spec.runId,
+      agent: spec.stage.agent.id,
+      stage: spec.stage.name,
+    } as const;
     const { by, reason } = revocation;
     await database.recordRestriction(tx, { subject, by, reason, time: new Date().toISOString() });
   }

@@ -68,7 +68,8 @@ export function createRules(database: Database) {
         if ((revision ?? current) !== current) return false;
         const { owner, kind, file, folder, version, faults } = change;
         // Also if nothing changes: a restored database may have rules that were replaced after its backup.
-        if (version !== null && text !== undefined) await recordApplied(database, tx, change, author, { file, version, text });
+        if (version !== null && text !== undefined)
+          await recordApplied(database, tx, change, author, { file, version, text });
         if (before !== undefined && isSameSource(before, change)) return false;
         const columns = { file, folder, version, faults, by: author.by, since: now(), revision: current + 1 };
         if (version !== null && text !== undefined) {

@@ -96,7 +96,8 @@ export function createTokens(database: Database) {
         const { principal } = token;
         const facts = ended.map((each) => createPeopleFact('token.revoked', time, { token: each.id, principal, by }));
         await appendFacts(database, tx, facts);
-        for (const each of ended) await database.recordRestriction(tx, { subject: { kind: 'token', id: each.id }, by, time });
+        for (const each of ended)
+          await database.recordRestriction(tx, { subject: { kind: 'token', id: each.id }, by, time });
         isRevoked = true;
         return { outcome: 'revoked', token: { ...token, revokedAt: time } };
       });

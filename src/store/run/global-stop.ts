@@ -65,7 +65,7 @@ export function createGlobalStops(database: Database) {
           { step: next },
         );
         if (next === 'runs')
- await database.recordRestriction(tx, { subject: { kind: 'stop' }, isLifted: true, by, reason, time });
+          await database.recordRestriction(tx, { subject: { kind: 'stop' }, isLifted: true, by, reason, time });
         return next;
       }),
 

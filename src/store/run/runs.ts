@@ -146,11 +146,17 @@ async function saveRun(
   if (restriction !== undefined) await database.recordRestriction(tx, restriction);
 }
 
-function findRunRestriction(run: RunRecord, before: RunRecord | undefined, time: string): RecordedRestriction | undefined {
+function findRunRestriction(
+  run: RunRecord,
+  before: RunRecord | undefined,
+  time: string,
+): RecordedRestriction | undefined {
   const { runId, stopping, pause, endedAt } = run;
   if (stopping !== undefined) {
     const { as, by, reason } = stopping;
-    return before?.stopping === undefined ? { subject: { kind: 'runEnd', run: runId, as }, by, reason, time } : undefined;
+    return before?.stopping === undefined
+      ? { subject: { kind: 'runEnd', run: runId, as }, by, reason, time }
+      : undefined;
   }
   // The end of a run removes its pause, but is no order to resume.
   if (pause === before?.pause || endedAt !== undefined) return undefined;
