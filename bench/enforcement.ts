@@ -66,7 +66,7 @@ async function measureProposals(): Promise<void> {
       const began = performance.now();
       const judged = await judgeWithDetectors(
         { id: ID, spec, proposal },
-        { store, workspaces: folder, hostEnv: process.env, enforcement },
+        { store, workspaces: folder, startFolder: process.cwd(), hostEnv: process.env, enforcement },
       );
       const between = performance.now();
       await store.agents.judgeProposalOnce(ID, proposal, (agent) => {

@@ -4,6 +4,7 @@ import { readConfig, getStoreLocation } from '../src/config/config.ts';
 import { openStore } from '../src/store/open.ts';
 import type { RoleWorker } from '../src/worker/role-worker.ts';
 import { createWorkers } from '../src/worker/create-workers.ts';
+import { describeHost } from '../src/worker/host.ts';
 import { bareActivities } from './bare-activities.ts';
 import { BARE_TASK_QUEUE } from './bare-messages.ts';
 import type { WorkerQuestion, WorkerSettings } from './worker-settings.ts';
@@ -48,6 +49,7 @@ async function createMandateWorkers(): Promise<RoleWorker[]> {
   const store = await openStore(getStoreLocation(config));
   await store.migrate();
   return createWorkers({
+    host: describeHost(process.env, process.cwd()),
     connection,
     namespace: 'default',
     config,

@@ -12,6 +12,7 @@ import { openStore } from '../store/open.ts';
 import { registerSearchAttributes } from '../temporal/registration.ts';
 import { ROLES } from '../worker/required-settings.ts';
 import { createWorkers, endUnstartedWorker } from '../worker/create-workers.ts';
+import { describeHost } from '../worker/host.ts';
 import { getMetricsOptions, startMonitoring } from '../worker/monitoring.ts';
 import type { BackgroundTask } from '../worker/role-worker.ts';
 import type { TemporalConnection } from './connect.ts';
@@ -45,6 +46,7 @@ export async function startEmbeddedWorkers(server: TemporalServer, config: Confi
       connection,
       namespace: NAMESPACE,
       config,
+      host: describeHost(process.env, process.cwd()),
       store,
       roles: ROLES,
       makeDraftKey: true,

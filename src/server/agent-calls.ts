@@ -1,4 +1,5 @@
 import { randomUUID } from 'node:crypto';
+import { tmpdir } from 'node:os';
 import type { Context } from 'hono';
 import { streamText } from 'hono/streaming';
 import { needsGate, withdrawDeniedCall } from '../calls/hook/ask-people.ts';
@@ -113,7 +114,7 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     const [stop, pause] = [status.stop ?? ofClient?.stop, status.pause ?? ofClient?.pause];
     if (stop !== undefined) return deny({ rule: 'stopped', because: stop.reason }, explainStop(stop));
     if (pause !== undefined) return deny({ rule: 'paused', because: pause.reason }, explainPause(pause));
-    const judged = adopted ?? (await judgeCallInProject(call, options.dataFolder, hook.variables));
+    const judged = adopted ?? (await judgeCallInProject(call, options, hook.variables));
     const { decision, faults } = judged;
     // A hook that has given up asks again or records its own verdict.
     if (hook.signal.aborted) return UNAVAILABLE;
@@ -222,10 +223,10 @@ export function createAgentCallHandler(options: AgentCallOptions): AgentCallHand
     },
 
     async warmUp() {
-      const call = { client: 'claude', session: '', folder: process.cwd(), tool: 'Bash' } as const;
+      const call = { client: 'claude', session: '', folder: tmpdir(), tool: 'Bash' } as const;
       for (const command of TYPICAL_COMMANDS) {
         await store.agentSessions.getStatus(toSessionId(call));
-        await judgeCallInProject({ ...call, input: { command } });
+        await judgeCallInProject({ ...call, input: { command } }, options);
       }
     },
 

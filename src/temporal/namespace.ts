@@ -3,8 +3,10 @@ import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { GRPC, getGrpcCode } from './status-codes.ts';
 
 export function createUnknownNamespaceError(namespace: string, cause: unknown): BadConfiguration {
+  // oxlint-disable-next-line no-restricted-properties -- Only the advice depends on it.
+  const source = describeNamespaceSource(process.env);
   return new BadConfiguration(
-    `Temporal namespace ${quoteInvalidValue(namespace)} not found. ${describeNamespaceSource(process.env)} Correct the name, or create the ` +
+    `Temporal namespace ${quoteInvalidValue(namespace)} not found. ${source} Correct the name, or create the ` +
       'namespace with "temporal operator namespace create --namespace NAME" and then run: mandate migrate',
     { cause },
   );

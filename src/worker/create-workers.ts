@@ -35,6 +35,7 @@ import type { Config } from '../config/config.ts';
 import { BadConfiguration } from '../config/configuration-errors.ts';
 import { loadConfiguredKinds, takeCredentials } from '../config/kinds.ts';
 import { readIncomingMailSettings } from '../config/mail.ts';
+import { listPrivateFiles } from '../config/secret-files.ts';
 import { TASK_QUEUES } from '../contract/ids.ts';
 import type { Store } from '../store/open.ts';
 import { requireChannelSettings, type WorkerRole } from './required-settings.ts';
@@ -42,6 +43,7 @@ import { addLedgerIdToOpeningResults, redactingInterceptor, refuseEffectsOnShutd
 import { followGithubRuns } from './follow-github-runs.ts';
 import { createSilenceWatch, failOrphanedActivities, LOOKS } from './orphaned-activities.ts';
 import { listenForAnswers, createConfiguredChannels } from './channels.ts';
+import type { Host } from './host.ts';
 import { logFacts } from './log-facts.ts';
 import { createActionChecker, createLocalChecker } from './check-action.ts';
 import { watchExecutors } from './executor-watch.ts';
@@ -67,6 +69,7 @@ export interface WorkersOptions {
   /** The address of Temporal, which the sandbox keeps closed. That of an embedded server is in the data folder. */
   readonly address?: string | undefined;
   readonly config: Config;
+  readonly host: Host;
   readonly store: Store;
   readonly roles: readonly WorkerRole[];
   /** Creates a missing draft key in the data folder. Only for a developer's machine. */
@@ -104,7 +107,10 @@ export async function createWorkers(options: WorkersOptions): Promise<RoleWorker
   const { config, roles, connection, namespace } = options;
   // Checked before any worker is created, because a worker that never runs keeps its process alive.
   requireChannelSettings(roles, config);
-  const credentials = takeCredentials(process.env, await loadConfiguredKinds(config));
+  const { env } = options.host;
+  const names = await loadConfiguredKinds(config);
+  const host = { ...options.host, privateFiles: [...options.host.privateFiles, ...listPrivateFiles(env, names)] };
+  const credentials = takeCredentials(env, names);
   if (roles.includes('executor')) await createDraftKeyReader(options)();
   if (roles.includes('agents')) await testAgentUser(config);
   const extensions = await loadExtensions(config);
@@ -119,7 +125,7 @@ export async function createWorkers(options: WorkersOptions): Promise<RoleWorker
   const plugIns = working.some((role) => role !== 'executor') ? config.enforcement.handlers : [];
   const handlers = createHandlers(plugIns, (line) => Runtime.instance().logger.warn(line));
   const made = await Promise.allSettled(
-    working.map((role) => createWorker(role, { ...options, handlers, credentials, client, extensions })),
+    working.map((role) => createWorker(role, { ...options, host, handlers, credentials, client, extensions })),
   );
   const workers = made.flatMap((each) => (each.status === 'fulfilled' ? [each.value] : []));
   const failed = made.find((each) => each.status === 'rejected');
@@ -156,7 +162,7 @@ export async function createMailWorkers({
 }
 
 async function createWorker(role: WorkingRole, options: RoleOptions): Promise<RoleWorker> {
-  const { connection, namespace, config, store, handlers, client, extensions } = options;
+  const { connection, namespace, config, host, store, handlers, client, extensions } = options;
   const common = {
     ...extensions.options,
     connection,
@@ -182,6 +188,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
       notifyDefaults: config.notifications.defaults,
       notifyApprovals: config.notifications.approvals.notify,
       notifyRoutes: config.notifications.routes,
+      host,
       kindCredentials: options.credentials,
     },
   });
@@ -203,7 +210,7 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
       const checkWarnings = watchWarnings(store, shared.limits);
       const worker: Worker = await Worker.create({
         ...common,
-        workflowBundle: options.bundle ?? (await loadExtendedBundle(extensions)),
+        workflowBundle: options.bundle ?? (await loadExtendedBundle(config, extensions)),
         ...WORKFLOW_STEP,
         activities: {
           ...createRunActivities(deps),
@@ -299,11 +306,13 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
               workspaces: getWorkspacesFolder(config),
               enforcement: { ...config.enforcement, handlers },
               user: config.agentUser,
-              ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl)],
+              ownHosts: [options.address ?? '', ...listDatabaseHosts(config.databaseUrl, host.env)],
+              privateFiles: host.privateFiles,
+              startFolder: host.startFolder,
               loadRules: (project) => loadHookRules(project, config.dataFolder),
               gate: createTaskGate({ calls: createCalls({ ...shared, client }), store: shared.store }),
               // The agents' user cannot use the home folder of this user.
-              hostEnv: config.agentUser === undefined ? process.env : { ...process.env, HOME: undefined },
+              hostEnv: config.agentUser === undefined ? host.env : { ...host.env, HOME: undefined },
             }),
           },
         }),
@@ -320,8 +329,9 @@ async function createWorker(role: WorkingRole, options: RoleOptions): Promise<Ro
   }
 }
 
-function loadExtendedBundle({ options, traces }: Extensions): Promise<WorkflowBundle> {
+function loadExtendedBundle({ cacheFolder }: Config, { options, traces }: Extensions): Promise<WorkflowBundle> {
   return loadWorkflowBundle(
+    cacheFolder,
     omitUndefined({
       failureConverterPath: options.dataConverter?.failureConverterPath,
       workflowInterceptorModules: traces && [traces.workflowInterceptors],

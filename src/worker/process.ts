@@ -26,6 +26,7 @@ import { errorMessage } from '../contract/text.ts';
 import type { BackgroundTask, RoleWorker } from './role-worker.ts';
 import { requireChannelSettings, ROLES, type WorkerRole } from './required-settings.ts';
 import { createMailWorkers, createWorkers } from './create-workers.ts';
+import { describeHost } from './host.ts';
 import { getMetricsOptions, startMonitoring } from './monitoring.ts';
 import { loadExtensions } from '../temporal/extensions.ts';
 import { warnAboutTraces } from '../temporal/trace-support.ts';
@@ -40,6 +41,7 @@ export class NotReady extends Error {
  * immediately. The database must be migrated.
  */
 export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line: string) => void): Promise<void> {
+  const host = describeHost(process.env, process.cwd());
   const dropped = removeCredentialsOfOtherRoles(process.env, roles);
   if (dropped.length > 0) {
     const [these, them] = dropped.length === 1 ? ['this secret', 'it'] : ['these secrets', 'them'];
@@ -73,7 +75,7 @@ export async function runWorkerProcess(roles: readonly WorkerRole[], say: (line:
       const workers =
         store === undefined
           ? await createMailWorkers(common)
-          : await createWorkers({ ...common, address, store, roles, makeDraftKey: false });
+          : await createWorkers({ ...common, address, host, store, roles, makeDraftKey: false });
       const signals = exitOnSecondStopSignal((signal) => {
         say(`${signal}: waiting for running work to finish. Send the signal again to stop immediately.`);
         isWorking = false;

@@ -6,7 +6,6 @@ import path from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { bundleWorkflowCode, type BundleOptions, type WorkerOptions } from '@temporalio/worker';
 import { CODE_FOLDER, IS_SOURCE } from '../code-folder.ts';
-import { getCacheFolder } from '../config/cache-folder.ts';
 
 export type WorkflowBundle = NonNullable<WorkerOptions['workflowBundle']>;
 
@@ -18,12 +17,12 @@ type Additions = Pick<BundleOptions, 'failureConverterPath' | 'workflowIntercept
  * Temporal's worker only accepts bundles of the same version. For another version, and with additions, a new bundle is
  * created once and cached.
  */
-export async function loadWorkflowBundle(additions: Additions = {}): Promise<WorkflowBundle> {
+export async function loadWorkflowBundle(cacheFolder: string, additions: Additions): Promise<WorkflowBundle> {
   if (IS_SOURCE) return bundleWorkflows(additions);
   const codePath = getPrebuiltBundlePath();
   const names = Object.keys(additions);
   if (names.length === 0 && existsSync(codePath)) return { codePath };
-  const folder = path.join(getCacheFolder(process.env), ['workflows', ...names].join('-'));
+  const folder = path.join(cacheFolder, ['workflows', ...names].join('-'));
   return ensureCachedBundle(folder, () => bundleWorkflows(additions));
 }
 

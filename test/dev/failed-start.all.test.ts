@@ -6,6 +6,7 @@ import { afterAll, beforeAll, expect, inject, it } from 'vitest';
 import { readConfig } from '../../src/config/config.ts';
 import { openStore } from '../../src/store/open.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
+import { describeHost } from '../../src/worker/host.ts';
 import { quietRuntime } from '../support/open-mandate.ts';
 
 let folder: string;
@@ -21,6 +22,7 @@ it('a worker that cannot be made leaves none of the others with the connection o
   const connection = await NativeConnection.connect({ address: inject('temporalAddress') });
 
   const making = createWorkers({
+    host: describeHost(process.env, process.cwd()),
     connection,
     namespace: 'default',
     config: readConfig({ MANDATE_DATA: folder }),

@@ -62,7 +62,7 @@ it('asks about the checkout that a command runs in', async () => {
 
   const judgeInServer = async (command: string): Promise<string> => {
     const call = { client: 'claude', session: '1', folder: main, tool: 'Bash', input: { command } } as const;
-    return (await judgeCallInProject(call)).decision.verdict;
+    return (await judgeCallInProject(call, { env: process.env })).decision.verdict;
   };
   expect(await judgeInServer('git -C ../fix reset --hard')).toBe('deny');
   expect(await judgeInServer('git reset --hard main')).toBe('allow');

@@ -278,6 +278,7 @@ describeOnSharedDatabases('erasure', (useDatabase) => {
         gate: createTaskGate({ calls: world.calls, store }),
         dataFolder,
         workspaces,
+        startFolder: process.cwd(),
         hostEnv: {},
       } as AgentDeps,
     });

@@ -109,7 +109,14 @@ export async function startDeliveryWorld({
 
   async function propose(proposal: ProposalEvent): Promise<DecisionLine | undefined> {
     const enforcement = { ...config.enforcement, handlers: createHandlers([], () => undefined) };
-    const deps = { store, enforcement, tierRules: config.tierRules, workspaces: world.root, hostEnv: {} };
+    const deps = {
+      store,
+      enforcement,
+      tierRules: config.tierRules,
+      workspaces: world.root,
+      startFolder: process.cwd(),
+      hostEnv: {},
+    };
     return new MockActivityEnvironment({}, { client }).run(async () => {
       const answer = await submitProposal(id, spec, proposal, draftOf(proposal.id), deps);
       if (answer.outcome === 'refused') throw new Error(answer.reason);

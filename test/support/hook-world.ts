@@ -133,7 +133,7 @@ function startPage(mandate: Mandate): Promise<PageServer> {
       cancelStandingApproval: () => Promise.resolve(undefined),
       operators: undefined,
       calls: createCallsOn(mandate),
-      agentCalls: { hookSecret: SECRET, user: 'ana' },
+      agentCalls: { hookSecret: SECRET, user: 'ana', env: process.env },
     },
     '127.0.0.1',
     0,

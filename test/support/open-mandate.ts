@@ -10,6 +10,7 @@ import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.t
 import { openStore, type Store } from '../../src/store/open.ts';
 import { ROLES, type WorkerRole } from '../../src/worker/required-settings.ts';
 import { createWorkers } from '../../src/worker/create-workers.ts';
+import { describeHost } from '../../src/worker/host.ts';
 import { writeMigratedSqlite } from './migrated-sqlite.ts';
 
 const SENT = 'notification.sent';
@@ -90,6 +91,7 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     async work(roles = ROLES, codePath = bundle) {
       for (const role of roles.filter((each) => !atWork.has(each))) {
         const [worker] = await createWorkers({
+          host: describeHost(process.env, process.cwd()),
           connection: nativeConnection,
           namespace,
           config,

@@ -15,6 +15,8 @@ export interface AgentDeps extends EnforcementDeps {
   readonly tierRules: TierRules;
   /** The sandbox hides this folder. */
   readonly dataFolder: string;
+  /** The configuration file and the files of secrets, which the sandbox hides too. */
+  readonly privateFiles?: readonly string[];
   /** The hosts and ports of Temporal and the database, which the sandbox keeps closed. */
   readonly ownHosts?: readonly string[];
   /** What the user has passed to a coding agent's stage. No record and no commit may have the `secrets`. */

@@ -18,8 +18,7 @@ export function validateBaselineFileCounts(baseline: Readonly<Record<string, str
 }
 
 /** Returns a digest per path that the stage's agents must not change, or `absent` for a missing one. */
-export async function digestProtectedPaths(spec: AgentRunInput): Promise<Record<string, string>> {
-  const folder = spec.baseDirectory ?? process.cwd();
+export async function digestProtectedPaths(spec: AgentRunInput, folder: string): Promise<Record<string, string>> {
   const paths = renderCommand(spec.stage.baseline, createCommandContext(spec, spec.artifacts));
   const digests = await Promise.all(
     paths.map(async (each) => [each, await fingerprintPath(path.resolve(folder, each))]),

@@ -13,6 +13,7 @@ import { readEventLine } from './command/event-line.ts';
 import { waitForExit, startProgram, type ProcessExit, type Program } from './command/process.ts';
 import { keepLogTail, type LogTail } from './command/streams.ts';
 import { getWorkspacePath, selectAgentEnvironment } from './agent-user.ts';
+import { getBaseFolder } from './base-folder.ts';
 import { listLatestStageArtifacts } from './package.ts';
 import { confineTo, isSandboxed, withSandbox, type ProgramLaunch } from './sandbox.ts';
 import { explainRefusals } from './sandbox-refusals.ts';
@@ -48,7 +49,7 @@ export async function runPhaseChecks(
   const names = createCommandContext(input, [...input.artifacts, ...own]);
   const results: CheckResult[] = [];
   const where = place ?? {
-    cwd: input.baseDirectory ?? process.cwd(),
+    cwd: getBaseFolder(input, deps),
     env: selectAgentEnvironment(deps.hostEnv, []),
     confinement: confineTo(getWorkspacePath(input, deps.workspaces), [...input.artifacts, ...own], deps),
   };

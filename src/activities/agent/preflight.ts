@@ -14,6 +14,7 @@ import { TASK_CLIENTS } from './coding/clients.ts';
 import { describeOutput, recordBaseFailures } from './coding/base-checks.ts';
 import { prepareClone, type Prepared } from './coding/prepare.ts';
 import { findProgram, type ProgramSearchResult } from '../../lib/find-program.ts';
+import { getBaseFolder } from './base-folder.ts';
 import { findSandboxFault, isSandboxed } from './sandbox.ts';
 import { findPortFault } from './sandbox-ports.ts';
 import type { AgentWork } from './turn/agent-work.ts';
@@ -27,7 +28,7 @@ export async function runPreflight(id: string, deps: AgentDeps, { signal }: Agen
   await store.agents.update(id, (changing) => changing.enterPhase('PREFLIGHT'));
   const checks = await checkPrerequisites(spec, deps);
   const wrong = checks.find(({ ok }) => !ok);
-  const baseline = wrong === undefined ? await digestProtectedPaths(spec) : {};
+  const baseline = wrong === undefined ? await digestProtectedPaths(spec, getBaseFolder(spec, deps)) : {};
   const fault = wrong === undefined ? validateBaselineFileCounts(baseline) : `${wrong.name}: ${wrong.detail}`;
   const prepared = fault === undefined ? await prepareWork(id, spec, deps, signal) : { fault };
   return store.agents.update(id, (changing) => {
@@ -61,7 +62,8 @@ interface CheckedPrerequisite {
 /** Checks that the folder, program, files and environment of a stage exist. */
 async function checkPrerequisites(input: AgentRunInput, deps: AgentDeps): Promise<CheckedPrerequisite[]> {
   const { hostEnv, artifacts } = deps;
-  const { inputs, stage, baseDirectory: folder = process.cwd() } = input;
+  const { inputs, stage } = input;
+  const folder = getBaseFolder(input, deps);
   const entries = await readdir(folder).catch(() => undefined);
   const absent = stage.agent.environment.filter((name) => (deps.passed?.variables ?? hostEnv)[name] === undefined);
   const intact = input.artifacts.map(async ({ name, path: file, digest }) => {

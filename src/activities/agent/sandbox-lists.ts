@@ -15,6 +15,8 @@ export const CREDENTIALS = [
   '.azure',
   '.kube',
   '.docker',
+  '.config/temporalio',
+  'Library/Application Support/temporalio',
   '.npmrc',
   '.pypirc',
   '.pgpass',

@@ -19,10 +19,10 @@ const TEMPORAL_PORT = 7233;
 const CONNECT_MS = 5_000;
 
 /** Returns `host:port` of a PostgreSQL address. */
-export function listDatabaseHosts(url: string | undefined): string[] {
+export function listDatabaseHosts(url: string | undefined, env: NodeJS.ProcessEnv): string[] {
   if (url === undefined || !URL.canParse(url)) return [];
   const { hostname, port, searchParams } = new URL(url);
-  return [`${hostname || 'localhost'}:${searchParams.get('port') ?? (port || process.env['PGPORT'] || 5432)}`];
+  return [`${hostname || 'localhost'}:${searchParams.get('port') ?? (port || env['PGPORT'] || 5432)}`];
 }
 
 /** Returns the addresses that no program in the sandbox may reach, local ones under each of their names. */

@@ -42,11 +42,11 @@ export function isSandboxed({ sandbox }: Pick<AgentSpec, 'sandbox'>): boolean {
 export function confineTo(
   folder: string,
   artifacts: readonly { readonly path: string }[],
-  deps: OwnAddresses & { readonly hostEnv: Env },
+  deps: OwnAddresses & { readonly hostEnv: Env; readonly privateFiles?: readonly string[] },
 ): Confinement {
-  const { dataFolder, hostEnv } = deps;
+  const { dataFolder, hostEnv, privateFiles = [] } = deps;
   const logins = listLoginFiles((place) => listMovedPaths(place, hostEnv));
-  const hidden = [dataFolder, hostEnv['MANDATE_CONFIG'], hostEnv['GOOGLE_APPLICATION_CREDENTIALS'], ...logins];
+  const hidden = [dataFolder, ...privateFiles, hostEnv['GOOGLE_APPLICATION_CREDENTIALS'], ...logins];
   return {
     write: [folder],
     read: artifacts.map((each) => each.path),

@@ -100,11 +100,11 @@ export const DETECTORS: Readonly<Record<string, Detector>> = {
 };
 
 /** The stage nearly always names everything that the action uses. Other sources are loaded only if it does not. */
-async function detectUnknownIdentifiers({ id, spec, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {
+async function detectUnknownIdentifiers({ id, spec, proposal }: Proposed, deps: EvidenceDeps): Promise<Detection> {
   const given = { text: listScalars(spec).join('\n') };
   const verdict = judgeIdentifierOrigin(proposal.action, [given]);
   if (verdict.confidence === 'NONE') return verdict;
-  return judgeIdentifierOrigin(proposal.action, [given, ...(await readTextsAvailableToAgent(id, spec, store))]);
+  return judgeIdentifierOrigin(proposal.action, [given, ...(await readTextsAvailableToAgent(id, spec, deps))]);
 }
 
 async function detectRepetition({ id, proposal }: Proposed, { store }: EvidenceDeps): Promise<Detection> {

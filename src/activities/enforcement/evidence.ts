@@ -7,12 +7,15 @@ import { listScalars } from '../../policy/enforcement/provenance.ts';
 import type { Store } from '../../store/open.ts';
 import { selectAgentEnvironment, getWorkspacePath, type AgentUser } from '../agent/agent-user.ts';
 import { askGit } from '../../git/git.ts';
+import { getBaseFolder } from '../agent/base-folder.ts';
 
 /** Dependencies for checking an agent's claims with the permissions of the agents' user. */
 export interface EvidenceDeps {
   readonly store: Store;
   /** The folder with the workspaces of all stages. */
   readonly workspaces: string;
+  /** The folder of stages whose run names none. */
+  readonly startFolder: string;
   /** The user that runs the agents' programs. Default: the user of this process. */
   readonly user?: AgentUser | undefined;
   /** The environment from which the agents' variables are copied by name. */
@@ -58,8 +61,8 @@ async function hasTestEvidence({ runId }: AgentRunInput, { store }: EvidenceDeps
   );
 }
 
-async function doesFileExist(file: string, spec: AgentRunInput, { workspaces }: EvidenceDeps): Promise<boolean> {
-  const folders = [getWorkspacePath(spec, workspaces), spec.baseDirectory ?? process.cwd()];
+async function doesFileExist(file: string, spec: AgentRunInput, deps: EvidenceDeps): Promise<boolean> {
+  const folders = [getWorkspacePath(spec, deps.workspaces), getBaseFolder(spec, deps)];
   const found = await Promise.all(folders.map((folder) => stat(path.resolve(folder, file)).catch(() => undefined)));
   return found.some((each) => each !== undefined);
 }

@@ -3,14 +3,20 @@ import path from 'node:path';
 import type { AgentRunInput } from '../../contract/agent/agent.ts';
 import { containsBlockedMark } from '../../policy/enforcement/corrective-result.ts';
 import { listScalars, type SourceText } from '../../policy/enforcement/provenance.ts';
-import type { Store } from '../../store/open.ts';
+import { getBaseFolder } from '../agent/base-folder.ts';
+import type { EvidenceDeps } from './evidence.ts';
 
 /**
  * Returns the texts that an agent can know besides its stage: the inputs of the run, earlier results, outputs and
  * files.
  */
-export async function readTextsAvailableToAgent(id: string, spec: AgentRunInput, store: Store): Promise<SourceText[]> {
-  const { runId, stage, inputs, artifacts, baseDirectory = '' } = spec;
+export async function readTextsAvailableToAgent(
+  id: string,
+  spec: AgentRunInput,
+  deps: EvidenceDeps,
+): Promise<SourceText[]> {
+  const { store } = deps;
+  const { runId, stage, inputs, artifacts } = spec;
   const [run, outputs, results] = await Promise.all([
     store.runs.get(runId),
     store.outputs.list({ run: runId }),
@@ -18,7 +24,9 @@ export async function readTextsAvailableToAgent(id: string, spec: AgentRunInput,
   ]);
   const told = [run?.request, ...outputs.map(({ content }) => content), ...results.map(({ receipt }) => receipt)];
   const named = [...stage.agent.command, ...Object.values(inputs), ...artifacts.map((artifact) => artifact.path)];
-  const files = named.filter((each) => typeof each === 'string').map((each) => path.resolve(baseDirectory, each));
+  const files = named
+    .filter((each) => typeof each === 'string')
+    .map((each) => path.resolve(getBaseFolder(spec, deps), each));
   return [
     ...told.map((value) => ({
       text: listScalars(value).join('\n'),

@@ -27,6 +27,8 @@ export interface ExecutorSettings {
   readonly notifyApprovals?: readonly string[] | undefined;
   /** The routes of the configuration file. */
   readonly notifyRoutes?: ConfiguredRoutes | undefined;
+  /** The variables and the working folder of the executor, with which git finds its credentials. Default: none. */
+  readonly host?: { readonly env: NodeJS.ProcessEnv; readonly startFolder: string } | undefined;
   /** The credentials of configured kinds, by the name of their environment variable. */
   readonly kindCredentials?: Readonly<Record<string, string>> | undefined;
 }

@@ -67,7 +67,7 @@ export async function checkHosts({ hosts, isSandboxed }: Task, { dataFolder, dat
     throw refuse(
       '--allow-host needs the port of a local server, such as localhost:5432. Tests need none for servers that they start.',
     );
-  const fault = await findPortFault(hosts, { dataFolder, ownHosts: listDatabaseHosts(databaseUrl) });
+  const fault = await findPortFault(hosts, { dataFolder, ownHosts: listDatabaseHosts(databaseUrl, process.env) });
   if (fault !== undefined) throw refuse(fault);
   if (opensAll) printToStderr(ALL_PORTS_RISK);
   else if (process.platform === 'darwin' && hosts.some((host) => parseHost(host).isLocal))

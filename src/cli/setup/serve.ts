@@ -1,11 +1,14 @@
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { realpath } from 'node:fs/promises';
 import path from 'node:path';
 import type { Command } from 'commander';
 import { isTemporalConfigured, readConfig, getStoreLocation, type Config } from '../../config/config.ts';
 import { parseAddress } from '../../config/address.ts';
+import { prepareDataFolder } from '../../config/data-folder.ts';
 import { replaceConfiguredKindNames } from '../../config/kind-names.ts';
 import { INVITATION } from '../../contract/approval/principal.ts';
+import { errorMessage } from '../../contract/text.ts';
 import { findEnvironment, type TemporalEnvironment } from '../../dev/environment.ts';
 import type { HookCall } from '../../judge/hook/message.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
@@ -15,7 +18,7 @@ import type { Store } from '../../store/open.ts';
 import { announceServerToHooks, HOOK_FOLDER, ensureHookSecret } from '../agent/hook-server.ts';
 import { CommandError, usageError } from '../errors.ts';
 import { printAnswer, printToStderr } from '../output.ts';
-import { currentUser } from '../access/current-user.ts';
+import { findLoginName } from '../access/current-user.ts';
 import { exitWhenNpmEnds } from './end-with-npm.ts';
 import { findRunningPageServer } from './running-server.ts';
 import { followSharing } from './share.ts';
@@ -110,7 +113,9 @@ export async function startApproverPage(
       cancelStandingRequest(client, id);
     const { AGENT_CALLS_PATH } = await import('../../server/agent-calls.ts');
     const isTrusted = isTrustedNamespace(config);
-    const hookSecret = ensureHookSecret(config.dataFolder);
+    const sharedSecret = await prepareLocalHooks(config);
+    // The hooks of other machines come with a key.
+    const hookSecret = sharedSecret ?? randomUUID();
     const hookFolder = path.join(config.dataFolder, HOOK_FOLDER);
     const { noteUnknownTool } = await import('../agent/unknown-tools.ts');
     const { importLocalCalls } = await import('../agent/local-calls.ts');
@@ -194,7 +199,7 @@ export async function startApproverPage(
     const announced = await findRunningPageServer(config.dataFolder);
     const url = `${server.localUrl}${AGENT_CALLS_PATH}`;
     // At its own address, this server has answered for one that was killed.
-    if (announced === undefined || announced.page === new URL(url).origin) {
+    if (sharedSecret !== undefined && (announced === undefined || announced.page === new URL(url).origin)) {
       await mcp.listen(source === 'embedded' && config.databaseUrl === undefined);
       cleanUps.push(
         importLocalCalls(hookFolder, store.agentSessions),
@@ -205,6 +210,19 @@ export async function startApproverPage(
   } catch (error) {
     await close();
     throw error;
+  }
+}
+
+/** Returns the secret of this machine's hooks, or undefined without a data folder, as in a read-only container. */
+async function prepareLocalHooks({ dataFolder, databaseUrl, agentUser }: Config): Promise<string | undefined> {
+  try {
+    await prepareDataFolder(dataFolder, () => undefined, agentUser !== undefined);
+    return ensureHookSecret(dataFolder);
+  } catch (error) {
+    // SQLite needs the folder too.
+    if (databaseUrl === undefined) throw error;
+    printToStderr(`Serving without local hooks and MCP servers. ${errorMessage(error)}`);
+    return undefined;
   }
 }
 
@@ -235,17 +253,16 @@ function isTrustedNamespace({ trustNamespace }: Config): boolean {
 
 /** Returns the address of a page, with a link that signs in the user of this machine if the namespace is trusted. */
 export async function createPageLink(page: string, config: Config, store: Store): Promise<RunningPage['shown']> {
-  if (!isTrustedNamespace(config)) return { page };
+  const user = isTrustedNamespace(config) ? await ensureCurrentUser(store) : undefined;
+  if (user === undefined) return { page };
   const { createOneTimeSignInToken } = await import('../../server/sign-in/session.ts');
-  return {
-    page,
-    signIn: `${page}/sign-in#${await createOneTimeSignInToken(await ensureCurrentUser(store), store)}`,
-  };
+  return { page, signIn: `${page}/sign-in#${await createOneTimeSignInToken(user, store)}` };
 }
 
-/** Adds the user of this machine, so that they can sign in at once. */
-async function ensureCurrentUser(store: Store): Promise<string> {
-  const id = currentUser(undefined);
+/** Adds the user of this machine, so that they can sign in at once. Returns undefined if the user has no name. */
+async function ensureCurrentUser(store: Store): Promise<string | undefined> {
+  const id = findLoginName();
+  if (id === undefined) return undefined;
   await store.principals.add(
     { id, kind: 'person', groups: [], email: null },
     { by: id, time: new Date().toISOString() },

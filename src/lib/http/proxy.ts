@@ -1,4 +1,5 @@
 // A separate file, because a bundle loses the export names of CommonJS packages that are imported on demand.
+// oxlint-disable no-restricted-properties -- Proxies apply to the whole process, and undici reads NO_PROXY itself.
 import { Client, EnvHttpProxyAgent, fetch as fetchBy, type Dispatcher } from 'undici';
 import { isCidrNetwork, isInAnyNetwork } from '../../policy/addresses.ts';
 

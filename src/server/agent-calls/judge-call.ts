@@ -9,6 +9,7 @@ import type { HookCall } from '../../judge/hook/message.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext, MAX_GIT_MS } from '../../judge/local-context.ts';
 import { readsTime, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
+import type { AgentCallSettings } from '../routes.ts';
 
 // The limit that Node sets for the hook's own calls of git.
 const MAX_GIT_BYTES = 1_024 * 1_024;
@@ -44,19 +45,23 @@ export async function followRules(
 }
 
 /** Judges a call by the rules of its project. */
-export function judgeCallInProject(call: HookCall, dataFolder?: string, variables: Env = {}): Promise<JudgedCall> {
+export function judgeCallInProject(
+  call: HookCall,
+  { dataFolder, env = {} }: Pick<AgentCallSettings, 'dataFolder' | 'env'>,
+  variables: Env = {},
+): Promise<JudgedCall> {
   const context = addMoves(createLocalContext(call.folder, true), variables, { MANDATE_DATA: dataFolder });
   return followRules(
     () => loadHookRules(context.project, dataFolder),
     async (loaded) => ({
-      ...(await decideWithGit(call, context, loaded.rules)),
+      ...(await decideWithGit(call, context, loaded.rules, env)),
       source: { loaded, folder: context.project },
     }),
   );
 }
 
 /** Other sessions must not wait for git, so it answers in the background, and the call is then judged again. */
-async function decideWithGit(call: HookCall, context: Context, rules: RuleSet): Promise<HookDecision> {
+async function decideWithGit(call: HookCall, context: Context, rules: RuleSet, env: Env): Promise<HookDecision> {
   const answers = new Map<string, string | undefined>();
   const open = new Map<string, Parameters<AskGit>>();
   const askGit: AskGit = (folder, args) => {
@@ -68,15 +73,15 @@ async function decideWithGit(call: HookCall, context: Context, rules: RuleSet): 
   for (;;) {
     const decision = decideCall(call, { ...context, askGit }, rules);
     if (open.size === 0 || Date.now() >= deadline) return decision;
-    for (const [key, [folder, args]] of open) answers.set(key, await runGit(folder, args, deadline - Date.now()));
+    for (const [key, [folder, args]] of open) answers.set(key, await runGit(folder, args, env, deadline - Date.now()));
     open.clear();
   }
 }
 
-async function runGit(cwd: string, args: readonly string[], timeout: number): Promise<string | undefined> {
+async function runGit(cwd: string, args: readonly string[], env: Env, timeout: number): Promise<string | undefined> {
   if (timeout <= 0) return undefined;
   try {
-    const call = { cwd, env: process.env, asUser: true, maxBytes: MAX_GIT_BYTES, signal: AbortSignal.timeout(timeout) };
+    const call = { cwd, env, asUser: true, maxBytes: MAX_GIT_BYTES, signal: AbortSignal.timeout(timeout) };
     return (await gitBytes(args, call)).toString();
   } catch {
     return undefined;

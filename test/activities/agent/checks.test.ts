@@ -29,6 +29,7 @@ async function check(script: string, timeoutSeconds = 600, signal?: AbortSignal)
     enforcement: nothing,
     lockSeconds: 300,
     workspaces: '',
+    startFolder: process.cwd(),
     hostEnv: process.env,
     dataFolder: '',
     loadRules: undefined as never,

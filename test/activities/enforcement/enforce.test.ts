@@ -25,7 +25,7 @@ describeOnSqlite('judging a proposal', (fresh) => {
   const judge = (proposal: object, on = store): Promise<JudgedAction | undefined> =>
     judgeWithDetectors(
       { id: 'agent/run-1/work', spec, proposal: closesItem({ ...proposal }) },
-      { store: on, workspaces, hostEnv: process.env, enforcement: ENFORCEMENT },
+      { store: on, workspaces, startFolder: process.cwd(), hostEnv: process.env, enforcement: ENFORCEMENT },
     );
 
   it('says nothing of an ordinary one', async () => {

@@ -5,6 +5,7 @@ import { readConfig, getStoreLocation } from '../../../src/config/config.ts';
 import { MinimumApprovalRules } from '../../../src/policy/approval/approval-rules.ts';
 import { openStore, type Store } from '../../../src/store/open.ts';
 import { createWorkers } from '../../../src/worker/create-workers.ts';
+import { describeHost } from '../../../src/worker/host.ts';
 import { LAX_RULES, quietRuntime } from '../../support/open-mandate.ts';
 import type { ChildOptions } from '../../support/start-child-worker.ts';
 
@@ -14,6 +15,7 @@ quietRuntime();
 const config = { ...readConfig(process.env), approvalRules: MinimumApprovalRules.parse(LAX_RULES) };
 const store = await openStore(getStoreLocation(config));
 const workers = await createWorkers({
+  host: describeHost(process.env, process.cwd()),
   connection: await NativeConnection.connect({ address }),
   namespace,
   config,

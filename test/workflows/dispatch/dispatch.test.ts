@@ -3,6 +3,7 @@ import { afterAll, afterEach, beforeAll, describe, expect, inject, it } from 'vi
 import { createMandate } from '../../../src/client.ts';
 import type { DispatchRequest } from '../../../src/contract/dispatch/dispatch.ts';
 import { createWorkers, endUnstartedWorker } from '../../../src/worker/create-workers.ts';
+import { describeHost } from '../../../src/worker/host.ts';
 import { withClockAhead } from '../../support/clock-ahead.ts';
 import { aDispatch, becomes, dispatchApproved, requestOf, startDispatch } from '../../support/dispatches.ts';
 import { withEnoughTime } from '../../support/enough-time.ts';
@@ -68,6 +69,7 @@ it('checks an action without an activity if the process is an executor too', asy
   const bundle = { codePath: inject('workflowBundle') };
   const roles = ['worker', 'executor'] as const;
   const [worker, executor] = await createWorkers({
+    host: describeHost(process.env, process.cwd()),
     connection,
     namespace,
     config,

@@ -6,6 +6,7 @@ import { findProjectFolder } from '../../../judge/local-context.ts';
 import { splitEntries, tryGit } from '../../../git/git.ts';
 import type { AgentDeps } from '../agent-deps.ts';
 import { getWorkspacePath } from '../agent-user.ts';
+import { getBaseFolder } from '../base-folder.ts';
 import { runCheck, runPhaseChecks, type CheckPlace } from '../checks.ts';
 import { confineTo, isSandboxed } from '../sandbox.ts';
 import type { Confinement } from '../sandbox-settings.ts';
@@ -28,12 +29,12 @@ export interface Folders {
 const SETUP_SECONDS = 1_800;
 const PRIVATE_FILES = ['.git', '.env', '.envrc'];
 
-export function foldersOf(spec: AgentRunInput, { workspaces }: Pick<AgentDeps, 'workspaces'>): Folders {
+export function foldersOf(spec: AgentRunInput, deps: Pick<AgentDeps, 'workspaces' | 'startFolder'>): Folders {
   // Clients report their folders without links.
-  const workspace = realpathSync(getWorkspacePath(spec, workspaces));
+  const workspace = realpathSync(getWorkspacePath(spec, deps.workspaces));
   const inside = (name: string): string => path.join(workspace, name);
   return {
-    checkout: path.resolve(spec.baseDirectory ?? '', spec.stage.repository?.path ?? ''),
+    checkout: path.resolve(getBaseFolder(spec, deps), spec.stage.repository?.path ?? ''),
     workspace,
     tree: inside('tree'),
     gitFolder: inside('git'),

@@ -15,6 +15,7 @@ import type { AgentTurnOutcome } from '../command/turn-outcome.ts';
 import type { TurnProcessOptions } from '../command/turn-process.ts';
 import type { TurnHandlers } from '../command/turn-reader.ts';
 import { selectAgentEnvironment } from '../agent-user.ts';
+import { getBaseFolder } from '../base-folder.ts';
 import { confineTo, withSandbox } from '../sandbox.ts';
 import { readdir, readFile, stat } from 'node:fs/promises';
 
@@ -40,7 +41,7 @@ const EVERY_MS = 500;
 export function runAgentProgram(program: AgentProgram, deps: AgentDeps): Promise<AgentTurnOutcome> {
   const { spec, agent, packet } = program;
   const command = renderCommand(agent.command, createCommandContext(spec, spec.artifacts));
-  const cwd = spec.baseDirectory ?? process.cwd();
+  const cwd = getBaseFolder(spec, deps);
   const launch = {
     command,
     cwd,

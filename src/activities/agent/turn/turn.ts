@@ -21,6 +21,7 @@ import { describeTurnFailure, wasKilledFromOutside, type AgentTurnOutcome } from
 import type { RefusedLine, TurnEvent } from '../command/turn-reader.ts';
 import { applyPendingRevocation } from '../agent-record.ts';
 import { signalRunToContinue } from '../../run/continue-run.ts';
+import { getBaseFolder } from '../base-folder.ts';
 import { NOT_REPEATABLE } from '../end-agent.ts';
 import { prepareAgentForTurn, type PriorQuestion } from './begin-turn.ts';
 import type { AgentWork } from './agent-work.ts';
@@ -62,7 +63,7 @@ export async function takeTurn(id: string, input: TurnInput, deps: AgentDeps, wo
     work,
     retrying,
   );
-  const baseline = await digestProtectedPaths(agent.spec);
+  const baseline = await digestProtectedPaths(agent.spec, getBaseFolder(agent.spec, deps));
   // Instructions that arrive just before the program ends also need another turn.
   const isRedirected =
     outcome.status === 'done' &&

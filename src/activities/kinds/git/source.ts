@@ -7,6 +7,7 @@ import { isDelivery, pushRemoteOf } from '../../../policy/agent/delivery.ts';
 import { OutputChecksumMismatch } from '../../../store/run/outputs.ts';
 import type { GitOptions } from '../../../git/git.ts';
 import { addAccess } from '../../../git/remote.ts';
+import { getBaseFolder } from '../../agent/base-folder.ts';
 import type { EffectContext } from '../kind.ts';
 
 export type PushContext = EffectContext<PushTarget, PushPayload>;
@@ -52,11 +53,16 @@ async function judgePush({ draft, target, payload, store, artifacts }: PushConte
 
 /** Returns the git credentials of the executor's user, with those of the stage's checkout if it is on this machine. */
 export async function findAccess(
-  { draft, target, store, signal }: PushContext,
+  { draft, target, store, settings, signal }: PushContext,
   remote = target.remote,
 ): Promise<GitOptions> {
-  const options = { env: process.env, signal };
+  const { env = {}, startFolder = '/' } = settings.host ?? {};
+  const options = { env, signal };
   const { spec } = (await store.agents.findProposingAgent(draft.id)) ?? {};
   if (spec === undefined) return options;
-  return addAccess(path.resolve(spec.baseDirectory ?? '', spec.stage.repository?.path ?? ''), remote, options);
+  return addAccess(
+    path.resolve(getBaseFolder(spec, { startFolder }), spec.stage.repository?.path ?? ''),
+    remote,
+    options,
+  );
 }

@@ -72,6 +72,7 @@ async function prepareStage(script: string, settings: object = {}): Promise<Stag
     enforcement: ENFORCEMENT,
     lockSeconds: 300,
     workspaces: path.join(root, 'workspaces'),
+    startFolder: process.cwd(),
     hostEnv: options.env,
     dataFolder: mandate.folder,
     loadRules: loadCodingAgentRules,

@@ -30,7 +30,14 @@ describeOnSqlite('a proposal is refused', (fresh) => {
       opened.beginWork();
       return opened;
     });
-    const deps = { store, enforcement: ENFORCEMENT, tierRules: TierRules.parse({}), workspaces: tmpdir(), hostEnv: {} };
+    const deps = {
+      store,
+      enforcement: ENFORCEMENT,
+      tierRules: TierRules.parse({}),
+      workspaces: tmpdir(),
+      startFolder: process.cwd(),
+      hostEnv: {},
+    };
     return {
       store,
       submit: (proposal = closesItem(), more = {}) => submitProposal(ID, spec, proposal, 'draft', { ...deps, ...more }),

@@ -44,6 +44,7 @@ describeOnSqlite('a turn of an agent', (fresh) => {
       enforcement: ENFORCEMENT,
       lockSeconds: 300,
       workspaces: folder,
+      startFolder: process.cwd(),
       hostEnv: process.env,
       dataFolder: '',
       loadRules: undefined as never,
