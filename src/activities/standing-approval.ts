@@ -1,7 +1,9 @@
 import type { Action } from '../contract/action.ts';
+import type { ApproverSet } from '../contract/approval/terms.ts';
 import { isFullyReversible } from '../contract/dispatch/kinds.ts';
 import type { NonDelegable } from '../contract/dispatch/non-delegable.ts';
 import { isVoteEntitled } from '../policy/approval/rights.ts';
+import { listOpenSets } from '../policy/approval/sets.ts';
 import { checkCoverage, type Coverage, type CoverageQuery } from '../policy/standing-approval/coverage.ts';
 import type { Store } from '../store/open.ts';
 import { findEntitled } from './approval/current-rights.ts';
@@ -36,12 +38,14 @@ export async function checkDraftCoverage(
 
 /**
  * Returns the standing approval for a draft: the one that it already used, otherwise the first to expire that covers
- * it. Ignores those in `notCoveredBy`, and withdraws one whose granter has lost the right to grant it.
+ * it. Ignores those in `notCoveredBy`, and withdraws one whose granter has lost the right to grant it. Its granters
+ * must reach the quorum of each of the `sets`, so that it replaces no approvers of a call by others.
  */
 export async function findStandingApproval(
   deps: RequestDeps,
   draft: DraftToCover,
   notCoveredBy: readonly string[] = [],
+  sets: readonly ApproverSet[] = [],
 ): Promise<string | undefined> {
   const { standingApprovals } = deps.store;
   const used = await standingApprovals.findUsedStandingApprovalId(draft.draftId);
@@ -53,7 +57,10 @@ export async function findStandingApproval(
   for (const standingApproval of live) {
     if (notCoveredBy.includes(standingApproval.id) || !checkCoverage(standingApproval, question, nowMs).ok) continue;
     const granter = await findLapsedGranter(standingApproval.requestId, deps);
-    if (granter === undefined) return standingApproval.id;
+    if (granter === undefined) {
+      if (await couldApprove(standingApproval.grantedBy, sets, deps)) return standingApproval.id;
+      continue;
+    }
     const reason = `${granter} granted it, and has since lost the right to do so`;
     await standingApprovals.withdraw({
       id: standingApproval.id,
@@ -63,6 +70,14 @@ export async function findStandingApproval(
     });
   }
   return undefined;
+}
+
+async function couldApprove(ids: readonly string[], sets: readonly ApproverSet[], { store }: RequestDeps): Promise<boolean> {
+  if (sets.length === 0) return true;
+  const people = await Promise.all(
+    [...new Set(ids)].map(async (id) => ({ id, groups: [...((await store.principals.get(id))?.groups ?? [])] })),
+  );
+  return listOpenSets(sets, people, []).length === 0;
 }
 
 /** Returns a person who approved the request for a standing approval, and could not do so now. */

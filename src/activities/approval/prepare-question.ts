@@ -1,4 +1,5 @@
 import type { ApprovalRequest } from '../../contract/approval/request.ts';
+import type { ApprovalTerms } from '../../contract/approval/terms.ts';
 import { digestOf } from '../../contract/canonical.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { openApproval } from '../../policy/approval/opening.ts';
@@ -14,7 +15,7 @@ type QuestionResult =
 
 /** Resolves the approvers of a request and checks that they can decide it. */
 export async function prepareQuestion(
-  request: ApprovalRequest,
+  request: ApprovalRequest & Pick<ApprovalTerms, 'sets'>,
   nowMs: number,
   deps: RequestDeps,
 ): Promise<QuestionResult> {

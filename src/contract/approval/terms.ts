@@ -66,6 +66,13 @@ export const ApproverList = z
   .meta({ id: 'Asked' });
 export type ApproverList = z.infer<typeof ApproverList>;
 
+/** People of whom a number must approve, whoever else does. */
+export const ApproverSet = z.strictObject({
+  approvers: z.array(z.union([z.strictObject({ id: Name }), ApproverGroup], A_PERSON_OR_GROUP)),
+  quorum: z.int().min(1),
+});
+export type ApproverSet = z.infer<typeof ApproverSet>;
+
 const A_FRACTION = 'a reminder must be a fraction of the time until the deadline, between 0 and 1';
 
 /** When to remind approvers who have not decided, as fractions of the time until the deadline. */
@@ -120,6 +127,8 @@ export const ApprovalTerms = z
     actingAgent: Name.exactOptional(),
     approvers: z.array(Approver).min(1, 'a request must name at least one approver'),
     rule: ApprovalRule.prefault({}),
+    /** Set for a call that needs the approvers of several lines. Each set must reach its quorum. */
+    sets: z.array(ApproverSet).exactOptional(),
     timeoutSeconds: Seconds.default(APPROVAL_TIMEOUT_SECONDS),
     onTimeout: OnTimeout.default('reject'),
     irreversible: z.boolean().default(false),

@@ -4,6 +4,7 @@ import {
   MAX_APPROVERS,
   APPROVAL_TIMEOUT_SECONDS,
   type ApprovalTerms,
+  type ApproverSet,
 } from '../../contract/approval/terms.ts';
 import { TOOL_CALL } from '../../contract/call/call.ts';
 import { findBuiltIn, Kind, getReversibility } from '../../contract/dispatch/kinds.ts';
@@ -20,6 +21,7 @@ import { ApprovalSettings } from '../../contract/run/pipeline.ts';
 import { advanceRequest } from './deadline.ts';
 import { openApproval } from './opening.ts';
 import { allowsVeto, eligibleApprovers, formatUpToFiveNames, isRequester, remainingVotes } from './quorum.ts';
+import { isInSet } from './sets.ts';
 import { isEnded, type ApprovalState } from './state.ts';
 
 const People = z.array(KnownPersonOrGroup).max(MAX_APPROVERS);
@@ -229,14 +231,18 @@ function validateRequiredApprovals(
   known: Known,
   needed: string,
 ): string | undefined {
-  const { rule: own } = state.terms;
+  const { sets = [], ...withoutSets } = state.terms;
+  const { rule: own } = withoutSets;
   const countsTowardQuorum = (id: string): boolean =>
     (known.trustNamespace || !isRequester(state.terms, id)) &&
     (rule.approvers === undefined || isPersonAmong([...rule.approvers, ...rule.atHalfTime], id, known));
   // Includes the approvers of all escalation levels.
   const others = eligibleApprovers(advanceRequest(state, Infinity)).filter(({ id }) => !countsTowardQuorum(id));
+  const isEnough = (set: ApproverSet): boolean =>
+    set.quorum - others.filter((person) => isInSet(person, set)).length >= rule.quorum;
+  if (sets.some(isEnough)) return undefined;
   // Assume that the other approvers fill as many places as they can.
-  const { approvals, groups = [{ group: undefined, approvals }] } = remainingVotes(state);
+  const { approvals, groups = [{ group: undefined, approvals }] } = remainingVotes({ ...state, terms: withoutSets });
   const left = groups.map(({ group, approvals: places }) => {
     const rivals = others.filter((each) => group === undefined || each.groups.includes(group));
     return Math.max(0, places - rivals.length);

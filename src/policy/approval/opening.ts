@@ -4,6 +4,7 @@ import { digestOf } from '../../contract/canonical.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { canReachQuorum, eligibleApprovers } from './quorum.ts';
+import { isInSet } from './sets.ts';
 import { mergeApprovers, type ApprovalState } from './state.ts';
 
 export type OpenedApproval =
@@ -45,6 +46,12 @@ export function openApproval(input: unknown, nowMs: number): OpenedApproval {
 function describeUnreachableQuorum(state: Pick<ApprovalState, 'terms' | 'approvers'>): string {
   const { quorum } = state.terms.rule;
   const deciders = eligibleApprovers(state);
+  for (const set of state.terms.sets ?? []) {
+    const able = deciders.filter((person) => isInSet(person, set)).length;
+    const names = quoteNames(set.approvers.map((each) => ('id' in each ? each.id : `group:${each.group}`)));
+    if (able < set.quorum)
+      return `a line needs ${set.quorum} of ${names}, but ${able} of them may decide; add approvers, or lower its quorum`;
+  }
   const given = `rule.quorum: given ${JSON.stringify(quorum)}`;
   const asked = new Set(deciders.flatMap(({ groups }) => groups));
   const strange = typeof quorum === 'number' ? [] : Object.keys(quorum).filter((group) => !asked.has(group));
@@ -69,7 +76,8 @@ type Fault = Extract<OpenedApproval, { ok: false }>;
 /** The parts of a request that determine how it is decided. */
 type Asking = Pick<ApprovalRequest, 'requester' | 'rule' | 'timeoutSeconds' | 'onTimeout' | 'action'> &
   Pick<ApprovalRequest, 'approvers' | 'escalation'> &
-  Partial<Pick<ApprovalRequest, 'actingAgent' | 'irreversible' | 'editable' | 'digest'>>;
+  Partial<Pick<ApprovalRequest, 'actingAgent' | 'irreversible' | 'editable' | 'digest'>> &
+  Pick<ApprovalTerms, 'sets'>;
 
 /**
  * Returns why no decision could satisfy a request, before anything starts. Returns undefined if one could, or if that
@@ -77,13 +85,13 @@ type Asking = Pick<ApprovalRequest, 'requester' | 'rule' | 'timeoutSeconds' | 'o
  */
 export function validateApprovalRequest(request: Asking): Fault | undefined {
   const { requester, rule, timeoutSeconds, onTimeout, action, approvers, escalation } = request;
-  const { actingAgent, irreversible, editable, digest = digestOf(action) } = request;
+  const { actingAgent, irreversible, editable, sets, digest = digestOf(action) } = request;
   const terms = { requester, rule, timeoutSeconds, onTimeout, action, digest };
   const whom = {
     approvers: approvers.map(replaceGroupBySampleMember),
     escalation: escalation.map((level) => ({ ...level, to: level.to.map(replaceGroupBySampleMember) })),
   };
-  const opened = openApproval({ ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable }) }, 0);
+  const opened = openApproval({ ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable, sets }) }, 0);
   if (opened.ok) return undefined;
   const groups = new Set(approvers.flatMap((each) => ('group' in each ? [each.group] : each.groups)));
   const areAsked = typeof rule.quorum === 'number' || Object.keys(rule.quorum).every((group) => groups.has(group));

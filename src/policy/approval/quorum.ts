@@ -1,7 +1,8 @@
 import type { ApprovalTerms, Approver } from '../../contract/approval/terms.ts';
 import { listAgentsGainingRights } from '../../contract/standing-approval.ts';
 import { mayBeSamePerson } from '../../contract/github-login.ts';
-import type { ApprovalState } from './state.ts';
+import { countMissingPeople, listOpenSets, type OpenSet } from './sets.ts';
+import { currentApprovers, type ApprovalState } from './state.ts';
 
 /** The missing approvals of different people, of one group or of all approvers. */
 export interface Places {
@@ -9,13 +10,15 @@ export interface Places {
   readonly count: number;
 }
 
-type Ballot = Pick<ApprovalState, 'terms' | 'approvers' | 'approvals' | 'rejections'>;
+type Ballot = Pick<ApprovalState, 'terms' | 'approvers' | 'approvals' | 'rejections' | 'entitled' | 'level'>;
 
 /** The missing approvals as plain JSON. */
 export type Needs = {
   readonly approvals: number;
   /** Set if the rule requires approvals by group. */
   readonly groups?: { group: string; approvals: number }[];
+  /** Set if the request has several sets of approvers: those that lack approvals. */
+  readonly sets?: OpenSet[];
   readonly reason?: true;
 };
 
@@ -24,15 +27,27 @@ export function remainingVotes(state: Ballot): Needs {
   const missing = countMissingApprovals(state);
   const approvals = missing.reduce((sum, { count }) => sum + count, 0);
   const groups = missing.map(({ group = '', count }) => ({ group, approvals: count }));
+  const sets = findOpenSets(state);
   return {
-    approvals,
+    approvals: Math.max(approvals, countMissingPeople(sets)),
+    ...(sets.length > 0 && { sets }),
     ...(typeof quorum === 'number' ? {} : { groups }),
     ...(needsReason ? { reason: true } : {}),
   };
 }
 
 export function hasQuorum(state: Ballot): boolean {
-  return countMissingApprovals(state).every(({ count }) => count === 0);
+  return countMissingApprovals(state).every(({ count }) => count === 0) && findOpenSets(state).length === 0;
+}
+
+/** Returns the sets of approvers that lack approvals. A person who has left a group no longer counts for it. */
+export function findOpenSets(state: Ballot): OpenSet[] {
+  const { terms, approvals, rejections } = state;
+  if (terms.sets === undefined) return [];
+  const people = eligibleApprovers({ terms, approvers: currentApprovers(state) });
+  const approving = people.filter(({ id }) => approvals.some(({ by }) => by === id));
+  const undecided = people.filter(({ id }) => ![...approvals, ...rejections].some(({ by }) => by === id));
+  return listOpenSets(terms.sets, approving, undecided);
 }
 
 export function allowsVeto({ rule }: ApprovalTerms): boolean {
@@ -42,6 +57,7 @@ export function allowsVeto({ rule }: ApprovalTerms): boolean {
 /** Returns whether the remaining approvers could still fill the quorum. */
 export function canReachQuorum(state: Ballot): boolean {
   const voted = new Set([...state.approvals, ...state.rejections].map(({ by }) => by));
+  if (findOpenSets(state).some(({ approvals, from }) => from.length < approvals)) return false;
   return canFillPlaces(
     countMissingApprovals(state),
     eligibleApprovers(state).filter(({ id }) => !voted.has(id)),

@@ -33,7 +33,9 @@ function describeOpenQuestion({ subject, approval }: ApprovalQuestion): WaitingR
   const due = new Date(deadlineMs).toISOString();
   const then = timeoutEffectText({ onTimeout: timeoutOutcome(approval), runId: run });
   const deadline = status === 'suspended' ? `overdue since ${due}` : `deadline ${due}, then ${then}`;
-  const missing = `needs ${missingVotesText({ needs: remainingVotes(approval) })} from ${people.slice(0, MOST_NAMES).join(', ')}${more}`;
+  const needs = remainingVotes(approval);
+  const from = needs.sets === undefined ? ` from ${people.slice(0, MOST_NAMES).join(', ')}${more}` : '';
+  const missing = `needs ${missingVotesText({ needs })}${from}`;
   const groups = [...new Set(approvers.flatMap((each) => each.groups))];
   return {
     text: `${titleText(title, proposer)}: ${missing}; ${deadline}`,

@@ -1,5 +1,7 @@
 import type { InboxItem } from '../../contract/approval/request.ts';
 import { timeoutEffectText, missingVotesText } from '../../policy/approval/request-text.ts';
+import type { Needs } from '../../policy/approval/quorum.ts';
+import { openSetText } from '../../policy/approval/sets.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import type { Viewer } from '../frame/frame.tsx';
 import { Icon, type Html } from '../frame/icon.tsx';
@@ -75,7 +77,9 @@ function Votes({ item, person }: { item: InboxItem; person: string }): Html {
   const who = summarizeNames(names, left.length > missing ? 'or' : 'and');
   const approvals = votes.filter(({ verdict }) => verdict === 'approve');
   const total = approvals.length + missing;
-  if (total < 2) return escapeMisleadingCharacters(`${who}.`);
+  const { sets } = needs as Partial<Needs>;
+  const lacking = sets?.map(openSetText) ?? [`${missingVotesText(item)}: ${who}`];
+  if (total < 2 && sets === undefined) return escapeMisleadingCharacters(`${who}.`);
   return (
     <>
       <b>
@@ -88,9 +92,11 @@ function Votes({ item, person }: { item: InboxItem; person: string }): Html {
             {escapeMisleadingCharacters(group === undefined ? by : `${by}, ${group}`)}
           </li>
         ))}
-        <li>
-          <Icon name="open" says="Missing:" /> {escapeMisleadingCharacters(`${missingVotesText(item)}: ${who}`)}
-        </li>
+        {lacking.map((text) => (
+          <li>
+            <Icon name="open" says="Missing:" /> {escapeMisleadingCharacters(text)}
+          </li>
+        ))}
       </ul>
     </>
   );
