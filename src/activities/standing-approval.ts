@@ -72,7 +72,11 @@ export async function findStandingApproval(
   return undefined;
 }
 
-async function couldApprove(ids: readonly string[], sets: readonly ApproverSet[], { store }: RequestDeps): Promise<boolean> {
+async function couldApprove(
+  ids: readonly string[],
+  sets: readonly ApproverSet[],
+  { store }: RequestDeps,
+): Promise<boolean> {
   if (sets.length === 0) return true;
   const people = await Promise.all(
     [...new Set(ids)].map(async (id) => ({ id, groups: [...((await store.principals.get(id))?.groups ?? [])] })),

@@ -1,3 +1,4 @@
+import { describeUses } from '../judge/budget.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 import type { DraftLifecycle } from '../policy/dispatch/draft-lifecycle.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
@@ -12,6 +13,8 @@ interface Asking {
   readonly ruling: Ruling;
   /** Default: the budget or the standing approval is used up. */
   readonly reason?: string | undefined;
+  /** The budget that is used up. Default: one of those of the ruling. */
+  readonly exceeded?: string | undefined;
 }
 
 /** Passes an action to people that a line or a standing approval no longer covers. A worker opens the request. */
@@ -22,9 +25,10 @@ export async function passToPeople(call: Call, asking: Asking, deps: CallDeps): 
   );
 }
 
-export function reopen(draft: DraftLifecycle, call: Call, { action, ruling, reason }: Asking): Partial<CallState> {
+export function reopen(draft: DraftLifecycle, call: Call, asking: Asking): Partial<CallState> {
+  const { action, ruling, reason } = asking;
   const budget = reason === undefined ? findBudget(action.state, ruling) : undefined;
-  const exceeded = budget && `the call exceeds the budget of ${budget.text}`;
+  const exceeded = budget && `the call exceeds the budget of ${asking.exceeded ?? describeUses(budget)}`;
   draft.reopenUncoveredDraft(reason ?? exceeded ?? 'its standing approval has ended');
   return { ...toCallState(call, ruling), because: exceeded ?? ruling.because };
 }

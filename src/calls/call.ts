@@ -7,6 +7,8 @@ import { isHookCall } from '../contract/dispatch/subject.ts';
 import { codingAgentSessionLedgerRun } from '../contract/ids.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import { listApproverSets, type LineApprovers, type LineTerms } from '../judge/terms.ts';
+import { uniteSets } from '../policy/approval/sets.ts';
 import { findEdits, identifyCall, type CallDraft, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallQuestion, CallState } from '../policy/call/call-state.ts';
 import type { RecordedCall } from '../store/agent/agent-sessions.ts';
@@ -102,7 +104,8 @@ export function createCall(
 /** Returns the request to people under the terms of a ruling. */
 export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuestion {
   const { terms, title, lineText, offersSession, isIrreversible: irreversible } = ruling;
-  const { quorum = question.rule?.quorum ?? 1, approvers, timeoutSeconds } = terms;
+  const { quorum = question.rule?.quorum ?? 1, approvers, sets } = toPeople(terms);
+  const { timeoutSeconds } = terms;
   const fields = terms.editable?.filter((name) => !isKey(given, name));
   const editable = offersSession ? [...(fields ?? []), ALLOWED_FOR] : fields;
   const undo = irreversible === false ? 'yes' : undefined;
@@ -110,7 +113,7 @@ export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuest
   const hasFacts = given.context !== undefined || undefined;
   return {
     ...question,
-    ...omitUndefined({ approvers, timeoutSeconds, editable, irreversible, title }),
+    ...omitUndefined({ approvers, sets, timeoutSeconds, editable, irreversible, title }),
     rule: { ...question.rule, quorum },
     context: { ...question.context, ...omitUndefined({ lineText, undo, isTitled, hasFacts, offersSession }) },
   };
@@ -120,6 +123,14 @@ export function toQuestion({ question, given }: Call, ruling: Ruling): CallQuest
 function isKey({ key, input }: ToolCall, name: string): boolean {
   const value = input[name];
   return (typeof value === 'string' || typeof value === 'number') && String(value) === key;
+}
+
+/** Returns whom a request asks. With several sets of approvers, it asks the people of all. */
+function toPeople(terms: LineTerms): LineApprovers & Pick<CallQuestion, 'sets'> {
+  if (terms.also === undefined) return terms;
+  const all = listApproverSets(terms);
+  const sets = all.flatMap(({ approvers, quorum = 1 }) => (approvers === undefined ? [] : { approvers, quorum }));
+  return { approvers: uniteSets(sets), quorum: Math.max(...all.map(({ quorum = 1 }) => quorum)), sets };
 }
 
 /** Returns a call whose request is about the arguments as approvers have changed them. */

@@ -1,10 +1,10 @@
 import { applyClaimRefusal } from '../activities/dispatch/claim-draft.ts';
 import type { CallAnswer } from '../contract/call/call.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import type { BudgetUse } from '../judge/rule-line.ts';
 import { findEdits, isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import { currentAction, currentDigest } from '../policy/dispatch/draft-state.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
+import type { Charge } from '../store/call/budgets.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
 import type { ClaimRequest } from '../store/dispatch/claim.ts';
 import { reopen } from './ask.ts';
@@ -33,16 +33,17 @@ export async function claimCall(
 ): Promise<CallAnswer | Changed> {
   await call.connection.checkKey?.();
   if (call.connection.signal?.aborted === true) return 'changed';
-  const saved = await saveClaim(call, approved, ruling, deps);
+  const charges = await deps.store.budgets.toCharges(findBudget(approved.state, ruling) ?? []);
+  const saved = await saveClaim(call, approved, { ruling, charges }, deps);
   if (saved === 'changed' || saved.state.draft.status !== 'executing') return notifyWorkflow(deps.client, saved);
-  return handOverClaim(call, saved, findBudget(approved.state, ruling), deps);
+  return handOverClaim(call, saved, charges, deps);
 }
 
-/** Checks pauses, limits and the budget, and writes the claim or its refusal, all in one transaction. */
+/** Checks pauses, limits and budgets, and writes the claim or its refusal, all in one transaction. */
 async function saveClaim(
   call: Call,
   { unsaved, ...action }: StoredCall,
-  ruling: Ruling,
+  { ruling, charges }: { readonly ruling: Ruling; readonly charges: readonly Charge[] },
   deps: CallDeps,
 ): Promise<Changed> {
   const { attemptDigest: holder, callId, sessionId, given } = call;
@@ -64,12 +65,17 @@ async function saveClaim(
   const claiming = deps.store.requests.claimRequestEffect(
     { ...caller, version: action.version, byMs: Math.min(nowMs + CLAIM_WITHIN_MS, draft.expiresAtMs) },
     claim,
-    { ...deps.limits, attestations: [], mandate: draft.mandate, budget: findBudget(state, ruling) },
+    { ...deps.limits, attestations: [], mandate: draft.mandate, charges },
     (_, result) => {
       const update = buildCallUpdate(result.claimed ? before : action.state, (changing) => {
         changing.addLimitAlertNotifications('alerts' in result ? result.alerts : []);
         if (!result.claimed && result.why === 'not_covered')
-          return reopen(changing, call, { action, ruling, reason: result.reason });
+          return reopen(changing, call, {
+            action,
+            ruling,
+            reason: result.reason,
+            exceeded: 'exceeded' in result ? result.exceeded : undefined,
+          });
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
@@ -89,12 +95,15 @@ async function saveClaim(
 async function handOverClaim(
   { connection }: Call,
   claimed: StoredCall,
-  budget: BudgetUse | undefined,
+  charges: readonly Charge[],
   deps: CallDeps,
 ): Promise<CallAnswer | 'changed'> {
   let isFirst: boolean;
   try {
-    isFirst = await storeCopy({ state: claimed.state, version: claimed.version, ...omitUndefined({ budget }) }, deps);
+    isFirst = await storeCopy(
+      { state: claimed.state, version: claimed.version, ...(charges.length > 0 && { charges }) },
+      deps,
+    );
   } catch (error) {
     await giveBackUndelivered(claimed, deps);
     throw error;
@@ -110,7 +119,9 @@ export async function repeatClaim(call: Call, stored: StoredCall, deps: CallDeps
   await call.connection.checkKey?.();
   const { repeats = 0 } = stored.state.draft.call;
   const claimed = await changeCall(stored, deps.store, () => ({ repeats: repeats + 1 }));
-  return claimed === 'changed' ? claimed : handOverClaim(call, claimed, undefined, deps);
+  if (claimed === 'changed') return claimed;
+  // The first request may have ended before Temporal had the copy.
+  return handOverClaim(call, claimed, await deps.store.budgets.listCharges(stored.state.requestId), deps);
 }
 
 /**

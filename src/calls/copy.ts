@@ -1,8 +1,8 @@
 import { ActivityExecutionAlreadyStartedError, type Client } from '@temporalio/client';
 import { TOOL_CALL } from '../contract/call/call.ts';
 import { callActivityId, CALLS_QUEUE } from '../contract/ids.ts';
-import type { BudgetUse } from '../judge/rule-line.ts';
 import type { CallRequest } from '../policy/call/call-request.ts';
+import type { Charge } from '../store/call/budgets.ts';
 import type { Store } from '../store/open.ts';
 import type { OutcomeDeps } from './deps.ts';
 import { withinTime } from './workflow.ts';
@@ -14,7 +14,9 @@ import { withinTime } from './workflow.ts';
 export interface ClaimCopyInput {
   readonly state: CallRequest;
   readonly version: number;
-  readonly budget?: BudgetUse;
+  readonly charges?: readonly Charge[];
+  /** The only charge, in a copy of format 4. */
+  readonly budget?: Charge;
 }
 
 // Reports that are this late still reach the copy.

@@ -3,7 +3,7 @@ import type { CallAnswer } from '../contract/call/call.ts';
 import { digestOf } from '../contract/canonical.ts';
 import type { JsonObject } from '../contract/json.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { isFreeEdit } from '../judge/tool-rules.ts';
+import { permitsAnyEdit } from '../judge/terms.ts';
 import { describeConflict } from '../policy/call/answer.ts';
 import {
   deriveCallId,
@@ -16,7 +16,7 @@ import {
 } from '../policy/call/call-request.ts';
 import { getCallStatus } from '../policy/call/call-status.ts';
 import { isSameEdit } from '../policy/call/executed-arguments.ts';
-import { formatTerms, meetsTerms } from '../policy/call/terms.ts';
+import { asksEnough, formatTerms, meetsTerms } from '../policy/call/terms.ts';
 import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
@@ -50,7 +50,8 @@ export interface Situation {
     /** Why people's approval no longer counts. */
     readonly lapse?: string | undefined;
     readonly mayClaim: boolean;
-    readonly isOverBudget: boolean;
+    /** The budget that has no room for the call. */
+    readonly exceeded?: string | undefined;
     readonly restore?: RestoreObstacle | undefined;
   };
 }
@@ -75,7 +76,13 @@ export type CallStep =
       readonly edits?: JsonObject | undefined;
     }
   | { readonly do: 'end'; readonly action: StoredCall; readonly obstacle: Obstacle }
-  | { readonly do: 'ask'; readonly action: StoredCall; readonly ruling: Ruling; readonly reason?: string }
+  | {
+      readonly do: 'ask';
+      readonly action: StoredCall;
+      readonly ruling: Ruling;
+      readonly reason?: string;
+      readonly exceeded?: string;
+    }
   | { readonly do: 'claim'; readonly action: StoredCall; readonly ruling: Ruling }
   | { readonly do: 'wait'; readonly action: StoredCall; readonly ruling?: Ruling }
   | { readonly do: 'repeat claim' | 'mark overdue' | 'answer outcome' | 'block'; readonly action: StoredCall };
@@ -109,11 +116,11 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
 
   const obstacle = findObstacle(approval.claim, nowMs);
   if (obstacle?.why === 'expired' || obstacle?.why === 'out_of_scope') return { do: 'end', action, obstacle };
-  const reason = explainAsking(action.state, ruling, obstacle);
+  const reason = explainAsking(call, action.state, ruling, obstacle);
   if (reason !== undefined) return { do: 'ask', action, ruling, reason };
   if (obstacle !== undefined) return { do: 'end', action, obstacle };
   if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
-  if (approval.isOverBudget) return { do: 'ask', action, ruling };
+  if (approval.exceeded !== undefined) return { do: 'ask', action, ruling, exceeded: approval.exceeded };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
   return toReady(action.state.requestId, findEdits(action.state.draft));
 }
@@ -198,7 +205,7 @@ function findNewTerms(call: Call, request: CallRequest, ruling: Ruling): string 
   if (ruling.isIrreversible === true && draft.call.question.irreversible !== true) return IRREVERSIBLE;
   const isEdited = draft.edited !== undefined;
   // The same test has accepted the edit. Approval rules are checked before the claim.
-  if (isEdited && isFreeEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
+  if (isEdited && permitsAnyEdit(ruling.isRaised === true ? { ...ruling, verdict: 'allow' } : ruling)) return undefined;
   // The line of the edited arguments need not permit edits itself.
   const needed = { ...toQuestion(call, ruling), ...(isEdited && { editable: draft.call.question.editable ?? [] }) };
   return meetsTerms(request, needed) ? undefined : formatTerms(needed);
@@ -220,8 +227,15 @@ function isDeferred({ requestId, draft: { deferred } }: CallRequest, progress: P
 }
 
 /** Returns why people must decide about an action that a line or a standing approval has approved. */
-function explainAsking(request: CallRequest, ruling: Ruling, obstacle: Obstacle | undefined): string | undefined {
+function explainAsking(
+  call: Call,
+  request: CallRequest,
+  ruling: Ruling,
+  obstacle: Obstacle | undefined,
+): string | undefined {
   if (request.question !== undefined) return undefined;
   if (isAllowedByLine(request)) return ruling.verdict === 'allow' ? undefined : ruling.because;
-  return ruling.concern ?? obstacle?.reason;
+  // The standing approval was chosen for the approvers that the call needed then. Rules and facts may have changed.
+  const needsOthers = !isUnrestricted(ruling) && !asksEnough(request.draft.call.question, toQuestion(call, ruling));
+  return ruling.concern ?? obstacle?.reason ?? (needsOthers ? 'the call now needs other approvers' : undefined);
 }

@@ -2,12 +2,13 @@ import { ActivityNotFoundError, type WorkflowClient } from '@temporalio/client';
 import { toClient } from '../activities/recovery/lost-calls.ts';
 import { isCall, type CallDraft } from '../policy/call/call-request.ts';
 import { createCaller } from '../store/approval/create-caller.ts';
+import type { Charge } from '../store/call/budgets.ts';
 import { NO_WORKFLOW } from '../store/call/tool-calls.ts';
 import type { LimitTerms } from '../store/dispatch/permits.ts';
 import type { Store } from '../store/open.ts';
 import { buildCallUpdate } from './change.ts';
 import { toClaimRequest } from './claim.ts';
-import { readCopy } from './copy.ts';
+import { readCopy, type ClaimCopyInput } from './copy.ts';
 import { isGivenBack, UNSTARTED } from './give-back.ts';
 import { wakeWorkflow } from './workflow.ts';
 
@@ -31,7 +32,7 @@ export async function restoreCall(activityId: string, { workflows, store, limits
     throw error;
   });
   if (copy === undefined) return false;
-  const { state, version, budget } = copy;
+  const { state, version } = copy;
   const { requestId: draftId, draft } = state;
   const existing = (await store.requests.get(draftId))?.state;
   const known = existing !== undefined && isCall(existing) ? existing.draft : undefined;
@@ -53,12 +54,18 @@ export async function restoreCall(activityId: string, { workflows, store, limits
     () => update,
     {
       claim: toClaimRequest(state, draft.begunAtMs ?? state.createdAtMs),
-      terms: { ...limits, attestations: [], mandate: draft.mandate, budget },
+      terms: { ...limits, attestations: [], mandate: draft.mandate, charges: listCharges(copy) },
       request: { version, execution: NO_WORKFLOW, given: draft.call.identity, lastCall: '', state },
     },
   );
   if (ended === undefined) await wakeWorkflow(client, state);
   return true;
+}
+
+function listCharges({ charges = [], budget, state }: ClaimCopyInput): readonly Charge[] {
+  if (budget === undefined) return charges;
+  // Format 4 does not name the project. All projects inherit from the empty one.
+  return state.draft.call.folder === '' ? [budget] : [budget, { ...budget, project: '' }];
 }
 
 /** Returns whether the database already says as much about a claim as its copy. */

@@ -1,17 +1,13 @@
 import type { Action } from '../contract/action.ts';
 import type { ServerTool } from '../contract/mcp.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import {
-  describeLine,
-  mergeTerms,
-  type BudgetUse,
-  type FactPath,
-  type LineTerms,
-  type RuleLine,
-} from '../judge/rule-line.ts';
+import { findBudgetProject } from '../judge/budget-project.ts';
+import type { BudgetUse, BudgetUses } from '../judge/budget.ts';
+import { describeLine, type FactPath } from '../judge/rule-line.ts';
 import type { LoadedRules, RuleSet } from '../judge/rule-set.ts';
 import type { Permission } from '../judge/rules.ts';
-import { satisfies, type ToolJudgement } from '../judge/tool-rules.ts';
+import { combineTerms, mergeTerms, type LineTerms } from '../judge/terms.ts';
+import type { ToolJudgement } from '../judge/tool-rules.ts';
 import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approval/approval-rules.ts';
 import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
@@ -35,7 +31,7 @@ export interface Ruling extends Pick<
   readonly source?: RulesSource | undefined;
   /** Who decides. For an allowed call: who decides if its budget is spent, or if something else requires people. */
   readonly terms: LineTerms;
-  readonly budget?: BudgetUse | undefined;
+  readonly budget?: BudgetUses | undefined;
   /** Set while the rules file has mistakes, which must not undo people's decisions. */
   readonly isFaulty?: boolean;
   /** Set if the line allows the call, but a concern or an approval rule requires people. */
@@ -65,27 +61,30 @@ export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTo
     source,
     because,
     terms,
-    budget,
+    budget: placeBudgets(budget, source),
     isIrreversible,
     title,
     serverTool,
-    lineText: decided && describeLine(decided),
+    // The ledger and notifications get it, so it has no condition that the name of the rule omits.
+    lineText: decided && describeLine(decided) === rule ? rule : undefined,
     isFaulty: loaded.faults !== undefined,
     // Workers judge the edits of approvers, and have no rules file.
     ...(Boolean(terms.editable?.length) && { rules: formatEditRules(loaded.rules, serverTool) }),
   };
 }
 
-/** No facts are known about edited arguments, so lines that read facts count in favour of an edit until its claim. */
+/** Gives the budgets of a project's rules to that project, so that they count all its clients and only those. */
+export function placeBudgets(
+  budget: BudgetUse | BudgetUses | undefined,
+  source: RulesSource | undefined,
+): BudgetUses | undefined {
+  if (budget === undefined) return undefined;
+  const project = source === undefined || source.folder === '' ? undefined : findBudgetProject(source.folder);
+  return [budget].flat().map((use) => ({ ...use, ...omitUndefined({ project }) }));
+}
+
 function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): string {
-  const lines = rules.lines
-    .filter(({ kind }) => kind === 'tool' || serverTool !== undefined)
-    .flatMap((line): RuleLine[] => {
-      if (line.facts === undefined) return [line];
-      const { facts: _facts, budget: _budget, ...plain } = line;
-      if (line.verdict === 'deny') return [];
-      return [{ ...plain, verdict: 'allow', when: 'true' }];
-    });
+  const lines = rules.lines.filter(({ kind }) => kind === 'tool' || serverTool !== undefined);
   return JSON.stringify({ ...rules, lines });
 }
 
@@ -113,8 +112,8 @@ export function overrule(ruling: Ruling, verdict: Permission, because: string): 
   return { ...ruling, verdict, because, byLines };
 }
 
-/** Returns the budget that the claim of an action uses. Calls that people have approved use none. */
-export function findBudget(request: CallRequest, { budget }: Ruling): BudgetUse | undefined {
+/** Returns the budgets that the claim of an action uses. Calls that people have approved use none. */
+export function findBudget(request: CallRequest, { budget }: Ruling): BudgetUses | undefined {
   return isAllowedByLine(request) ? budget : undefined;
 }
 
@@ -134,35 +133,8 @@ function combineVerdicts(own: Ruling, applied: Ruling): Ruling {
   if (own.verdict === 'deny' || isUnrestricted(applied)) return own;
   if (applied.verdict === 'deny') return applied;
   if (isUnrestricted(own)) return { ...applied, terms: mergeTerms(applied.terms, { ...own.terms, editable: [] }) };
-  const terms = combineTerms(own.terms, applied.terms);
-  if (terms === undefined) {
-    const because = "the project's rules and the applied rules name different approvers for this call";
-    return { ...applied, verdict: 'deny', because, terms: {}, budget: undefined };
-  }
+  const terms = combineTerms([own.terms, applied.terms]);
   if (applied.verdict === 'ask') return { ...applied, terms };
-  if (own.verdict === 'ask' || isWithin(own.budget, applied.budget)) return { ...own, terms };
-  if (isWithin(applied.budget, own.budget)) return { ...applied, terms };
-  const because = "the project's rules and the applied rules have different budgets for this call";
-  return { ...applied, verdict: 'ask', because, terms, budget: undefined };
-}
-
-/** Returns terms whose approval satisfies both, or undefined if the approvers of neither do. */
-function combineTerms(a: LineTerms, b: LineTerms): LineTerms | undefined {
-  const quorum = Math.max(a.quorum ?? 1, b.quorum ?? 1);
-  const named = [a, b].filter(({ approvers }) => approvers !== undefined);
-  const people: LineTerms | undefined =
-    named.length === 0 ? {} : named.find((one) => named.every((each) => satisfies({ ...one, quorum }, each)));
-  if (people === undefined) return undefined;
-  const timeouts = [a, b].flatMap(({ timeoutSeconds }) => timeoutSeconds ?? []);
-  return omitUndefined({
-    approvers: people.approvers,
-    quorum,
-    timeoutSeconds: timeouts.length === 0 ? undefined : Math.min(...timeouts),
-    editable: a.editable?.filter((name) => b.editable?.includes(name)),
-  });
-}
-
-/** A claim counts for one budget, so that one must imply the other. */
-export function isWithin(a: BudgetUse | undefined, b: BudgetUse | undefined): boolean {
-  return a !== undefined && a.name === b?.name && a.max <= b.max && a.seconds >= b.seconds;
+  if (own.verdict === 'ask') return { ...own, terms };
+  return { ...own, terms, budget: [...(own.budget ?? []), ...(applied.budget ?? [])] };
 }

@@ -40,10 +40,11 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   const mayClaim = call.attemptDigest !== undefined && call.connection.signal?.aborted !== true;
   const budget = findBudget(action.state, ruling);
   // A claim checks its budget and the gap in its own transaction.
-  const isOverBudget = !mayClaim && budget !== undefined && !(await store.toolCalls.fitsBudget(call.agent, budget));
+  const charges = mayClaim || budget === undefined ? undefined : await store.budgets.toCharges(budget);
+  const exceeded = charges && (await store.budgets.findExceeded(call.agent, charges))?.text;
   const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
   const lapse = await explainLapse(action.state, store);
-  return { ...known, ruling, approval: { claim, lapse, mayClaim, isOverBudget, restore } };
+  return { ...known, ruling, approval: { claim, lapse, mayClaim, exceeded, restore } };
 }
 
 /** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */

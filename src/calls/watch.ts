@@ -7,7 +7,7 @@ import type { CallDeps } from './deps.ts';
 import { toLoggedCall } from './log.ts';
 import { raiseRuling, type Ruling } from './ruling.ts';
 
-type Verdict = Pick<WatchAnswer, 'would' | 'rule' | 'because'> & Pick<WatchRecord, 'budget'>;
+type Verdict = Pick<WatchAnswer, 'would' | 'rule' | 'because'> & Pick<WatchRecord, 'charges'>;
 type Place = Pick<WatchRecord, 'id' | 'time' | 'agent'>;
 
 const NO_FACTS: Verdict = { would: 'fail', rule: '', because: 'the look-up of the context has failed' };
@@ -24,11 +24,12 @@ export async function watchCall(
   const id = deriveCallId(digestOf([agent, watched.attempt]), 0);
   const place = { id, agent, time: new Date().toISOString() };
   const judged = watched.contextFailed === true ? undefined : await entrance.judge(given.input);
-  const { budget, ...verdict } = await foresee(call, judged, place, deps);
+  const { charges, ...verdict } = await foresee(call, judged, place, deps);
   const outcome = reported === 'unknown' && judged?.isIrreversible === false ? 'failed' : reported;
+  const isRefunded = reported === 'failed' && judged?.isIrreversible !== false;
   const { identity, callId } = call;
   await deps.store.watchedCalls.add(
-    { ...place, identity, callId, would: verdict.would, outcome, budget: outcome === 'failed' ? undefined : budget },
+    { ...place, identity, callId, would: verdict.would, outcome, charges: isRefunded ? undefined : charges },
     judged && { ...toLoggedCall(id, call, judged), isWatched: true },
   );
   return { status: 'recorded', id, ...verdict };
@@ -36,7 +37,7 @@ export async function watchCall(
 
 /** Assumes that people would have approved each request. */
 async function foresee(call: Call, judged: Ruling | undefined, place: Place, deps: CallDeps): Promise<Verdict> {
-  const { watchedCalls, toolCalls } = deps.store;
+  const { watchedCalls, budgets } = deps.store;
   const { repeatable } = call.given;
   const earlier = await watchedCalls.findExecuted(call.identity, place.id);
   if (earlier !== undefined && (!repeatable || earlier.outcome === 'unknown' || earlier.callId === call.callId))
@@ -45,8 +46,9 @@ async function foresee(call: Call, judged: Ruling | undefined, place: Place, dep
   const concern = earlier !== undefined && repeatable === 'ask' ? 'An equal call has run.' : undefined;
   const { verdict, rule, because, budget } = raiseRuling({ ...judged, concern }, call.action, deps.approvalRules);
   if (verdict !== 'allow' || budget === undefined) return { would: verdict, rule, because };
-  const amount = budget.amount + (await watchedCalls.sumSpent(place, budget));
-  return (await toolCalls.fitsBudget(call.agent, { ...budget, amount }))
-    ? { would: 'allow', rule, because, budget }
-    : { would: 'ask', rule, because: `the call exceeds the budget of ${budget.text}` };
+  const charges = await budgets.toCharges(budget);
+  const exceeded = await watchedCalls.findExceeded(place, charges);
+  return exceeded === undefined
+    ? { would: 'allow', rule, because, charges }
+    : { would: 'ask', rule, because: `the call exceeds the budget of ${exceeded.text}` };
 }

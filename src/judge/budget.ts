@@ -1,76 +1,146 @@
-import { describeLine, NOT_LOADED, type RuleLine } from './rule-line.ts';
+import { digestBudgetKey, overlapsBudget, toBudgetKey } from './budget-name.ts';
+import { describeLine, NOT_LOADED, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** How much a line allows within a sliding window. */
 export interface Budget {
   /** A CEL expression for the amount of a call. Default: each call counts as 1. */
   readonly sum?: string;
+  /** A CEL expression whose values each have their own total, such as the customer. */
+  readonly by?: string;
   readonly max: number;
   /** The window as the file writes it. */
   readonly per: string;
   readonly seconds: number;
 }
 
-/** What one call takes from a budget. Amounts are whole millionths, so that sums are exact. */
-export interface BudgetUse {
+/** The limit of a budget. Amounts are whole millionths, so that sums are exact. */
+export interface BudgetLimit {
   /** Stays the same when the line's `max` or `per` changes. */
   readonly name: string;
-  readonly amount: number;
   readonly max: number;
   readonly seconds: number;
   /** The budget for people, such as `500 of input.amount per 24h`. */
   readonly text: string;
+  /** Digests of the file's budgets for such calls. The line of any other has been edited or removed. */
+  readonly peers?: string[];
+  /** The folder of the project whose agents share the budget. Default: each agent has its own. */
+  readonly project?: string;
 }
 
-/** What one call takes from all budgets that count for it. */
-export type BudgetUses = BudgetUse;
+/** What one call takes from a budget. */
+export interface BudgetUse extends BudgetLimit {
+  readonly amount: number;
+  /** The value of `by`. It may be a fact, so only its keyed digest is stored. */
+  readonly by?: string;
+}
+
+/** What one call takes from all budgets that count for it. Never empty. */
+export type BudgetUses = readonly BudgetUse[];
 
 /** Larger amounts have no exact number of millionths. */
 export const MAX_BUDGET = 1e9;
 
-/** Returns what a call takes from the budgets of lines, or why it cannot be counted. Undefined if they have none. */
+export const MAX_BY_LENGTH = 1_000;
+
+/**
+ * Returns what a call takes from the budgets of lines, or why it cannot be counted. Undefined if they have none. `file`
+ * are all lines of their rules file.
+ */
 export function measureBudgets(
   lines: readonly RuleLine[],
   call: ClientToolCall,
   evaluate = NOT_LOADED,
-  _file: readonly RuleLine[] = lines,
+  file: readonly RuleLine[] = lines,
 ): BudgetUses | string | undefined {
-  const uses = [...new Set(lines)].flatMap((line) =>
-    line.budget ? measureBudget(line, line.budget, call, evaluate) : [],
-  );
-  return uses.length > 1 ? 'the call falls under several budgets' : uses[0];
+  const uses: BudgetUse[] = [];
+  for (const line of new Set(lines)) {
+    for (const budget of listBudgets(line)) {
+      const measured = measure(budget, call, evaluate);
+      if (typeof measured === 'string') return `the budget cannot count this call, because ${measured}`;
+      uses.push({ ...toLimit(line, budget, file), ...measured });
+    }
+  }
+  return uses.length === 0 ? undefined : uses;
 }
 
-export function describeUses({ text }: BudgetUses): string {
-  return text;
+function measure(
+  { sum, by }: Budget,
+  { input, context }: ClientToolCall,
+  evaluate: Evaluate,
+): Pick<BudgetUse, 'amount' | 'by'> | string {
+  const read = (expression: string): unknown => {
+    const result = evaluate(expression, input, context);
+    return result.ok ? result.value : undefined;
+  };
+  const given = sum === undefined ? 1 : read(sum);
+  if (typeof given !== 'number' || !(given >= 0 && given <= MAX_BUDGET))
+    return `${sum} is not a number from 0 to ${MAX_BUDGET}`;
+  const amount = Math.round(given * 1e6);
+  if (by === undefined) return { amount };
+  const value = read(by);
+  // 42 and "42" are one customer, and so are "ana" and "Ana ". Otherwise each spelling would have a whole budget.
+  const isPlain = typeof value === 'string' || typeof value === 'boolean' || Number.isFinite(value);
+  const text = isPlain ? String(value).normalize('NFKC').trim().toLowerCase() : '';
+  if (text === '') return `${by} is missing, or is not a single text or number`;
+  return text.length > MAX_BY_LENGTH ? `${by} has more than ${MAX_BY_LENGTH} characters` : { amount, by: text };
+}
+
+/** Returns the limit of one of a line's budgets. */
+export function toLimit(line: RuleLine, budget: Budget, file: readonly RuleLine[]): BudgetLimit {
+  const name = nameBudget(line, budget);
+  const key = toBudgetKey(name);
+  const peers = listKeys(file).flatMap((each) => (overlapsBudget(key, each.key) ? each.digest : []));
+  return { name, max: Math.round(budget.max * 1e6), seconds: budget.seconds, text: describeBudget(budget), peers };
+}
+
+function nameBudget(line: RuleLine, { sum, by, seconds }: Budget): string {
+  // Each name has one running total, so a shorter window for the same amounts needs its own.
+  const isShorter = listBudgets(line).some((each) => each.sum === sum && each.by === by && each.seconds > seconds);
+  const more = `${by === undefined ? '' : ` @by ${by}`}${isShorter ? ` @per ${seconds}` : ''}`;
+  return `${line.kind} ${describeLine(line)}: ${sum ?? 'calls'}${more}`;
+}
+
+const KEYS = new WeakMap<readonly RuleLine[], readonly { readonly key: string; readonly digest: string }[]>();
+
+function listKeys(file: readonly RuleLine[]): NonNullable<ReturnType<typeof KEYS.get>> {
+  const known =
+    KEYS.get(file) ??
+    file
+      .flatMap((line) => listBudgets(line).map((budget) => toBudgetKey(nameBudget(line, budget))))
+      .map((key) => ({ key, digest: digestBudgetKey(key) }));
+  KEYS.set(file, known);
+  return known;
+}
+
+/** Returns the budgets of a line, which writes one or a list. */
+export function listBudgets({ budget }: Pick<RuleLine, 'budget'>): readonly Budget[] {
+  return budget === undefined ? [] : [budget].flat();
 }
 
 /** Returns the CEL expressions of a line's budgets. */
-export function listBudgetExpressions({ budget }: Pick<RuleLine, 'budget'>): string[] {
-  return budget?.sum === undefined ? [] : [budget.sum];
+export function listBudgetExpressions(line: Pick<RuleLine, 'budget'>): string[] {
+  return listBudgets(line).flatMap(({ sum, by }) => [sum ?? [], by ?? []].flat());
 }
 
-/** Returns what a call takes from the budget of a line, or why its amount cannot be counted. */
+export function describeUses(uses: BudgetUses): string {
+  return [...new Set(uses.map(({ text }) => text))].join(' and ');
+}
+
+export function describeBudget({ sum, by, max, per }: Budget): string {
+  const unit = sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`;
+  return `${max} ${unit} per ${per}${by === undefined ? '' : ` for each ${by}`}`;
+}
+
+/** Returns what a call takes from one budget of a line, or why it cannot be counted. */
 export function measureBudget(
   line: RuleLine,
   budget: Budget,
-  { input, context }: ClientToolCall,
+  call: ClientToolCall,
   evaluate = NOT_LOADED,
 ): BudgetUse | string {
-  const { sum, max, seconds } = budget;
-  const result = sum === undefined ? { ok: true, value: 1 } : evaluate(sum, input, context);
-  const amount = 'value' in result ? result.value : undefined;
-  if (typeof amount !== 'number' || !(amount >= 0 && amount <= MAX_BUDGET))
-    return `the budget cannot count this call, because ${sum} is not a number from 0 to ${MAX_BUDGET}`;
-  return {
-    name: `${line.kind} ${describeLine(line)}: ${sum ?? 'calls'}`,
-    amount: Math.round(amount * 1e6),
-    max: Math.round(max * 1e6),
-    seconds,
-    text: describeBudget(budget),
-  };
-}
-
-export function describeBudget({ sum, max, per }: Budget): string {
-  return `${max} ${sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`} per ${per}`;
+  const measured = measure(budget, call, evaluate);
+  return typeof measured === 'string'
+    ? `the budget cannot count this call, because ${measured}`
+    : { ...toLimit(line, budget, []), ...measured };
 }

@@ -53,7 +53,7 @@ function intersectEditable(all: readonly LineTerms[]): string[] | undefined {
 
 /** Sorts sets, and drops each that is met whenever another one is. */
 function dropImplied(sets: readonly LineApprovers[]): LineApprovers[] {
-  const sorted = [...new Map(sets.map((set) => [JSON.stringify([set.quorum ?? 1, set.approvers, set.quorum]), set]))]
+  const sorted = [...new Map(sets.map((set) => [JSON.stringify([set.approvers, set.quorum ?? 1, set.quorum]), set]))]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([, set]) => set);
   return sorted.filter(
@@ -84,7 +84,7 @@ function listNames({ approvers }: LineApprovers): string[] {
 
 /** Adds the approvers of the file to terms that name none. */
 export function completeTerms(terms: LineTerms | undefined, approvers: readonly string[] | undefined): LineTerms {
-  return { ...(approvers !== undefined && { approvers: toApprovers(approvers) }), ...terms };
+  return combineTerms([terms], approvers);
 }
 
 /** Fills the gaps of a line's terms from another line. A quorum stays with the approvers for whom it was written. */
@@ -95,4 +95,17 @@ export function mergeTerms(first: LineTerms = {}, second: LineTerms = {}): LineT
 
 export function namesPeople({ approvers, quorum }: LineTerms): boolean {
   return approvers !== undefined || quorum !== undefined;
+}
+
+/** Returns whether any approver may edit a call into one with this judgement. The approvers of a budget guard it. */
+export function permitsAnyEdit({
+  verdict,
+  budget,
+  terms,
+}: {
+  readonly verdict: string;
+  readonly budget?: unknown;
+  readonly terms: LineTerms;
+}): boolean {
+  return verdict === 'allow' && (budget === undefined || !namesPeople(terms));
 }

@@ -60,15 +60,22 @@ export function warnOfStandingApproval({ id, uses, maxUses }: StandingApprovalRe
 /** Returns an entry if a call takes a budget across 80 %. Its id allows one in each period of the budget. */
 export function warnOfBudget(
   { agent, time }: { readonly agent: string; readonly time: string },
-  { name, amount, max, seconds, text }: Record<'amount' | 'max' | 'seconds', number> & Record<'name' | 'text', string>,
+  {
+    name,
+    amount,
+    max,
+    seconds,
+    text,
+    project,
+  }: Record<'amount' | 'max' | 'seconds', number> & Record<'name' | 'text', string> & { readonly project?: string },
   spentBefore: number,
 ): LedgerFact[] {
   const spent = spentBefore + amount;
   if (isNear(spentBefore, max) || !isNear(spent, max)) return [];
-  const key = `budget/${sha256Hex(JSON.stringify([agent, name]))}`;
+  const key = `budget/${sha256Hex(JSON.stringify([project ?? agent, name]))}`;
   const entryId = `${WARNINGS_RUN}/${key}/${Math.floor(Date.parse(time) / 1_000 / seconds)}`;
   // The exact share would reveal an amount that is a fact.
-  const message = `Agent ${agent} has used at least 80 % of its budget of ${text}. Beyond it, approvers are asked.`;
+  const message = `${project === undefined ? `Agent ${agent}` : `Project ${project}`} has used at least 80 % of its budget of ${text}. Beyond it, approvers are asked.`;
   return [{ entryId, run: WARNINGS_RUN, agent: null, type: 'limit.near', time, body: { key, message } }];
 }
 

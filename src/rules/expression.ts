@@ -12,7 +12,7 @@ const EXPRESSIONS = {
 export function parseExpression(
   value: unknown,
   field: keyof typeof EXPRESSIONS,
-  parents: readonly string[] = [],
+  parents: LineFault['path'] = [],
 ): string {
   const path = [...parents, field];
   const { example, result, types } = EXPRESSIONS[field];

@@ -7,15 +7,15 @@ const MAX_DAYS = 366;
 
 /** A mistake in a line of a rules file. `path` leads from the line to the faulty field. */
 export class LineFault extends Error {
-  readonly path: readonly string[];
+  readonly path: readonly (string | number)[];
 
-  constructor(message: string, ...path: string[]) {
+  constructor(message: string, ...path: (string | number)[]) {
     super(message);
     this.path = path;
   }
 }
 
-export function parseSeconds(value: unknown, ...path: string[]): number {
+export function parseSeconds(value: unknown, ...path: LineFault['path']): number {
   const seconds = typeof value === 'string' ? parseDurationToSeconds(value) : undefined;
   if (seconds !== undefined && seconds > 0 && seconds <= MAX_DAYS * 86_400) return seconds;
   throw new LineFault(`"${path.at(-1)}" must be ${DURATION_EXAMPLES}, at most ${MAX_DAYS}d`, ...path);

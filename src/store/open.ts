@@ -36,6 +36,7 @@ import { createRuns } from './run/runs.ts';
 import { createLoginSessions } from './approval/login-sessions.ts';
 import { createGithubRuns } from './run/github-runs.ts';
 import { createGlobalStops } from './run/global-stop.ts';
+import { createBudgetQueries } from './call/budgets.ts';
 import { createCallLog } from './call/call-log.ts';
 import { createMcpCalls } from './call/mcp-calls.ts';
 import { createToolCalls } from './call/tool-calls.ts';
@@ -125,6 +126,7 @@ function createStore(database: Database, approvalsOver: readonly string[], route
     pauses: createPauses(database),
     accessSettings: createSavedAccessSettings(database),
     toolCalls: createToolCalls(database),
+    budgets: createBudgetQueries(database),
     mcpCalls: createMcpCalls(database),
     callLog: createCallLog(database),
     unknownCalls: createUnknownCalls(database),

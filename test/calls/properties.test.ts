@@ -24,7 +24,7 @@ import { ToolCall, type CallAnswer, type ToolCallInput } from '../../src/contrac
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { decideCall } from '../../src/judge/hook/decide.ts';
-import { satisfies } from '../../src/judge/tool-rules.ts';
+import { satisfies } from '../../src/judge/terms.ts';
 import type { LoadedRules } from '../../src/judge/rule-set.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
@@ -244,7 +244,12 @@ it('applied rules keep each restriction of both files', async () => {
       const keepsPeople = both.verdict === 'deny' || !alone.terms.approvers || rate(alone) === 3;
       expect(rate(both)).toBeLessThanOrEqual(rate(alone));
       expect(keepsPeople || satisfies(both.terms, alone.terms)).toBe(true);
-      expect(both.budget?.max ?? 0).toBeLessThanOrEqual(alone.budget?.max ?? Infinity);
+      if (rate(both) === 2)
+        expect(both.budget).toEqual(
+          expect.arrayContaining(
+            [...(alone.budget ?? [])].map((use) => expect.objectContaining({ name: use.name, max: use.max })),
+          ),
+        );
     }
   });
   await fc.assert(property, { seed, numRuns: 250 });

@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
-import { refundBudget, sumSpent, useBudget } from '../../src/store/call/budgets.ts';
+import { readTallies, refundBudget, useBudgets } from '../../src/store/call/budgets.ts';
 import { migrate } from '../../src/store/database/migrate.ts';
 import { MIGRATIONS } from '../../src/store/database/migrations.ts';
 import { openDatabase } from '../../src/store/open.ts';
@@ -38,9 +38,9 @@ describeOnEachDatabase('the total of a budget', (fresh) => {
         const budget = { name, amount, seconds, max: 1e9, text: '' };
         const counted = [...uses.values()].filter((use) => use.name === name && use.ms > ms - seconds * 1_000);
 
-        const spent = await sumSpent(tx, claim, budget);
-        expect(spent, `step ${index}`).toBe(counted.reduce((sum, use) => sum + use.amount, 0));
-        await useBudget(tx, claim, budget, spent);
+        const tallies = await readTallies(tx, claim, [budget]);
+        expect(tallies[0]?.spent, `step ${index}`).toBe(counted.reduce((sum, use) => sum + use.amount, 0));
+        await useBudgets(tx, claim, tallies);
         uses.set(index, { name, ms, amount });
       }
     });
@@ -51,10 +51,17 @@ describeOnEachDatabase('the total of a budget', (fresh) => {
     const time = new Date(START_MS).toISOString();
     const names = ['tool pay when input.a<5: calls', 'tool pay when (input.a < 5): calls', 'tool mail: calls'];
     const rows = names.map((budget) => ({ draftId: budget, agent: 'support', budget, amount: 7, usedAt: time }));
-    await database.write((tx) => tx.insertInto('budget_uses').values(rows).execute());
+    await database.write((tx) =>
+      tx
+        .insertInto('budget_uses')
+        .values(rows as never)
+        .execute(),
+    );
     await migrate(database);
 
     const budget = { name: 'tool pay when input.a < 5: calls', amount: 1, seconds: 60, max: 100, text: '' };
-    expect(await database.read((db) => sumSpent(db, { agent: 'support', time }, budget))).toBe(14);
+    expect(await database.read((db) => readTallies(db, { agent: 'support', time }, [budget]))).toMatchObject([
+      { spent: 14 },
+    ]);
   });
 });

@@ -1,5 +1,6 @@
 import { basename, dirname } from 'node:path';
 import { ApprovalRequest } from '../../contract/approval/request.ts';
+import type { ApproverSet } from '../../contract/approval/terms.ts';
 import { summarizeIssues } from '../../contract/issues.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
@@ -24,9 +25,11 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
   const { draftId, action, agent, run } = draft.request;
   const { rule, line, rulesVersion, because, concern } = draft.call;
   const covered = { draftId, action, agent, run, declared: [], ready: { nonDelegable: [] } };
-  const mandate = !mustAsk && concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy));
+  const { sets, ...question } = applyApprovalRules(draft, deps);
+  const needed = sets ?? listNeededSets(question);
+  const mandate =
+    !mustAsk && concern === undefined && (await findStandingApproval(deps, covered, draft.notCoveredBy, needed));
   if (typeof mandate === 'string') return { kind: 'covered', mandate };
-  const question = applyApprovalRules(draft, deps);
   if (question.approvers === undefined) return { kind: 'refused', reason: NO_APPROVERS };
   const given = { ...question, action };
   const { data: request, error } = ApprovalRequest.safeParse(given);
@@ -39,8 +42,20 @@ async function choosePath(draft: CallDraft, mustAsk: boolean, nowMs: number, dep
     because,
     ...omitUndefined({ line, rulesVersion, concern }),
   };
-  const asked = await prepareQuestion({ ...request, context }, nowMs, deps);
+  const asked = await prepareQuestion({ ...request, ...omitUndefined({ sets }), context }, nowMs, deps);
   return asked.ok ? { kind: 'asked', question: asked.question } : { kind: 'refused', reason: asked.message };
+}
+
+/** Returns who could approve a request with one list of approvers, as sets. Without approvers, anybody could. */
+function listNeededSets({ approvers, escalation = [], rule }: CallQuestion): ApproverSet[] {
+  if (approvers === undefined) return [];
+  const all = [approvers, ...escalation.map(({ to }) => to)].flat();
+  const { quorum = 1 } = rule ?? {};
+  if (typeof quorum === 'number') return [{ approvers: all, quorum }];
+  return Object.entries(quorum).map(([group, count]) => ({
+    approvers: all.filter((each) => ('id' in each ? each.groups?.includes(group) : each.group === group)),
+    quorum: count,
+  }));
 }
 
 /** Returns the name of the folder whose rules file judges the calls of an agent with a key. */
@@ -53,10 +68,11 @@ async function findProject(agent: string, { store }: RequestDeps): Promise<strin
 function applyApprovalRules({ request, call: { question } }: CallDraft, { approvalRules }: RequestDeps): CallQuestion {
   const minimum = minimumRuleForCall(approvalRules, request.action);
   if (minimum.where.length === 0) return question;
-  const { approvers, timeoutSeconds, rule } = question;
+  const { approvers, sets, timeoutSeconds, rule } = question;
   const { quorum = 1, ...terms } = tightenTerms(
     omitUndefined({
       approvers: approvers?.map((each) => ('id' in each ? { id: each.id } : each)),
+      sets,
       quorum: typeof rule?.quorum === 'number' ? rule.quorum : undefined,
       timeoutSeconds: typeof timeoutSeconds === 'number' ? timeoutSeconds : undefined,
     }),

@@ -11,7 +11,7 @@ import { findProjectFolder } from '../../judge/local-context.ts';
 import type { CallQuestion } from '../../policy/call/call-state.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
 import type { Entrance } from '../call.ts';
-import type { Ruling } from '../ruling.ts';
+import { placeBudgets, type Ruling } from '../ruling.ts';
 
 /** The decision about a hook's call, with the state of the rules that made it. */
 export type HookDecision = RuleDecision & Pick<Ruling, 'source' | 'isFaulty'>;
@@ -75,7 +75,7 @@ function toHookRuling(decision: HookDecision): Ruling {
     source,
     because: redactSecrets(because),
     terms,
-    budget,
+    budget: placeBudgets(budget, source),
     isFaulty,
   };
 }

@@ -3,6 +3,8 @@ import { readConfig } from '../../config/config.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { describeUses } from '../../judge/budget.ts';
+import { listApproverSets } from '../../judge/terms.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
@@ -51,6 +53,9 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
   const names = abbreviateNameList(others.map((each) => each.agent));
   const asked = verdict === 'deny' || (verdict === 'allow' && budget === undefined) ? {} : terms;
+  const sets = listApproverSets(asked).flatMap(({ approvers, quorum = 1 }) =>
+    approvers === undefined ? [] : `${quorum} of ${approversText(approvers)}`,
+  );
   const rows: [string, string | undefined][] = [
     ['result', `${RESULTS[verdict]}: ${because}`],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
@@ -66,8 +71,8 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
       'effect',
       isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible',
     ],
-    ['budget', budget && `${budget.text}; beyond that, a person decides`],
-    ['approvers', asked.approvers && `${asked.quorum ?? 1} of ${approversText(asked.approvers)}`],
+    ['budget', budget && `${describeUses([budget].flat())}; beyond that, a person decides`],
+    ['approvers', sets.length === 0 ? undefined : sets.join('; and ')],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
     ['file', describeSource(source)],

@@ -4,6 +4,7 @@ import { createCallTitle } from '../../activities/agent/calls/describe-call.ts';
 import type { WaitingNotice } from '../../contract/agent/agent-call.ts';
 import type { HookAnswer, HookMessageInput } from '../../contract/agent/team-hook.ts';
 import type { JsonObject } from '../../contract/json.ts';
+import { omitUndefined } from '../../contract/omit-undefined.ts';
 import { truncate } from '../../contract/truncate.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import {
@@ -63,11 +64,18 @@ export async function answerTeamCall(call: HookCall, hook: TeamHook): Promise<st
   return 'failure' in answer ? formatRefusalAnswer(hook.client, explainFailure(decision, answer)) : answer.output;
 }
 
-function shorten({ instead: _instead, ...decision }: RuleDecision): TeamCall['decision'] {
+function shorten({ instead: _instead, terms, budget, ...decision }: RuleDecision): TeamCall['decision'] {
   if (decision.verdict === 'allow') return { verdict: 'allow', rule: '', because: '' };
   const { because, reason } = decision;
   const cut = (text: string): string => truncate(redactSecrets(text), MAX_TEXT);
-  return { ...decision, because: cut(because), ...(reason !== undefined && { reason: cut(reason) }) };
+  const { also = [], ...first } = terms ?? {};
+  const uses = budget === undefined ? [] : [budget].flat();
+  // Only what an earlier server cannot enforce is sent as a list.
+  const restrictions = omitUndefined({
+    terms: also.length === 0 ? terms : [first, ...also],
+    budget: uses.length > 1 || uses[0]?.by !== undefined ? uses : uses[0],
+  });
+  return { ...decision, ...restrictions, because: cut(because), ...(reason !== undefined && { reason: cut(reason) }) };
 }
 
 async function awaitDecision(

@@ -4,7 +4,7 @@ import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { describeBudget } from '../../judge/budget.ts';
+import { describeBudget, listBudgets } from '../../judge/budget.ts';
 import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
 import { toApprovers } from '../../judge/terms.ts';
 import { DEFAULT_RULES, describeRulesOff } from '../../judge/rule-set.ts';
@@ -161,9 +161,9 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
 }
 
 function formatLine(line: RuleLine): string[] {
-  const { verdict, kind, text, because, budget, terms = {} } = line;
+  const { verdict, kind, text, because, terms = {} } = line;
   const details = [
-    budget && `budget: ${describeBudget(budget)}`,
+    ...listBudgets(line).map((budget) => `budget: ${describeBudget(budget)}`),
     (terms.approvers ?? terms.quorum) &&
       `approvers: ${terms.quorum ?? 1} of ${terms.approvers ? approversText(terms.approvers) : 'the default'}`,
     terms.timeoutSeconds && `deadline: ${formatDuration(terms.timeoutSeconds * 1_000)}`,

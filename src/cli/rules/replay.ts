@@ -1,10 +1,10 @@
 import { summarizeCall } from '../../activities/kinds/tool-call.ts';
 import { createServerToolEntrance } from '../../calls/entrances/mcp.ts';
-import type { Ruling } from '../../calls/ruling.ts';
+import { placeBudgets, toRuling, type Ruling } from '../../calls/ruling.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import { evaluateCondition } from '../../judge/conditions.ts';
-import { measureBudget, type BudgetUse } from '../../judge/budget.ts';
+import { listBudgetExpressions, measureBudgets, type BudgetUses } from '../../judge/budget.ts';
 import { citeLine, citeWithNumber, findMissingFact, namesTool } from '../../judge/rule-line.ts';
 import type { LoadedRules } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
@@ -89,7 +89,7 @@ async function judgeBoth(
   const was = { verdict, rule, line, because: '', budget: findRecordedBudget(call, recorded) };
   if (serverTool === undefined) {
     const judgement = judgeTool(call, loaded);
-    return [was, { ...judgement, verdict: judgement.verdict === 'unmatched' ? 'ask' : judgement.verdict }];
+    return [was, toRuling(judgement, { loaded, folder: '' })];
   }
   // Built-in rules also read the checkout, which has changed since.
   if (applied === undefined && loaded.faults === undefined && loaded.version === call.rulesVersion) return [was, was];
@@ -97,10 +97,11 @@ async function judgeBoth(
   return [was, await createServerToolEntrance(session, serverTool, input).judge(input)];
 }
 
-function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUse | undefined {
+function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUses | undefined {
   const line = recorded?.rules.lines.find((each) => each.line === call.line && citeLine(each).rule === call.rule);
-  const use = line?.budget && measureBudget(line, line.budget, call, evaluateCondition);
-  return typeof use === 'string' ? undefined : use;
+  const use = line && measureBudgets([line], call, evaluateCondition);
+  const folder = call.serverTool === undefined ? '' : call.folder;
+  return recorded && typeof use !== 'string' ? placeBudgets(use, { loaded: recorded, folder }) : undefined;
 }
 
 /** Returns a fact that the call lacks, that its verdict depends on, and that its program had no reason to send. */
@@ -118,22 +119,26 @@ function findNewFact(
     if (line.facts === undefined || (line.line ?? 0) > (decided.line ?? Infinity)) continue;
     const fact = namesTool(line, call.tool) ? findMissingFact(line, call) : undefined;
     if (fact === undefined || known.some((each) => each.startsWith(`${fact}.`))) continue;
-    if (fails(line.when) || (line.line === decided.line && fails(line.budget?.sum))) return fact;
+    if (fails(line.when) || (line.line === decided.line && listBudgetExpressions(line).some(fails))) return fact;
   }
   return undefined;
 }
 
-/** Returns a function that makes an allowed call ask once the calls before it have spent its budget. */
+/** Returns a function that makes an allowed call ask once the calls before it have spent one of its budgets. */
 function createBudgets(): (call: PastToolCall, verdict: Verdict) => Verdict {
   const budgets = new Map<string, { readonly timeMs: number; readonly amount: number }[]>();
   return ({ agent, time }, judged) => {
     const { verdict, budget } = judged;
     if (verdict !== 'allow' || budget === undefined) return judged;
-    const [key, timeMs] = [`${agent} ${toBudgetKey(budget.name)}`, Date.parse(time)];
-    const uses = (budgets.get(key) ?? []).filter((use) => use.timeMs > timeMs - budget.seconds * 1_000);
-    if (uses.reduce((sum, { amount }) => sum + amount, budget.amount) > budget.max)
-      return { ...judged, verdict: 'ask', because: `the budget of ${budget.text} is spent` };
-    budgets.set(key, [...uses, { timeMs, amount: budget.amount }]);
+    const timeMs = Date.parse(time);
+    const totals = budget.map((use) => {
+      const key = JSON.stringify([use.project ?? agent, toBudgetKey(use.name), use.by]);
+      const earlier = (budgets.get(key) ?? []).filter((each) => each.timeMs > timeMs - use.seconds * 1_000);
+      return { ...use, key, uses: [...earlier, { timeMs, amount: use.amount }] };
+    });
+    const spent = totals.find(({ uses, max }) => uses.reduce((sum, { amount }) => sum + amount, 0) > max);
+    if (spent !== undefined) return { ...judged, verdict: 'ask', because: `the budget of ${spent.text} is spent` };
+    for (const { key, uses } of totals) budgets.set(key, uses);
     return judged;
   };
 }

@@ -8,6 +8,32 @@ const Short = Text.max(200);
 const Long = Text.max(10_000);
 const Count = z.int().min(0);
 
+const HookTerms = z.object({
+  approvers: z
+    .array(z.union([z.strictObject({ id: KnownId }), ApproverGroup]))
+    .min(1)
+    .max(MAX_APPROVERS)
+    .exactOptional(),
+  quorum: z.int().min(1).exactOptional(),
+  timeoutSeconds: z.int().min(1).exactOptional(),
+});
+
+const HookBudget = z.object({
+  name: Long,
+  amount: Count,
+  max: Count,
+  seconds: z
+    .int()
+    .min(1)
+    .max(366 * 86_400),
+  text: Long,
+  by: Long.exactOptional(),
+  peers: z
+    .array(z.string().regex(/^[\w-]{1,43}$/))
+    .max(10_000)
+    .exactOptional(),
+});
+
 /** A hook's judgement of a call, by the rules on its machine. */
 const HookDecision = z.object({
   verdict: z.enum(['allow', 'ask', 'deny']),
@@ -16,29 +42,9 @@ const HookDecision = z.object({
   /** The agent's reason for requesting a denied call. */
   reason: Long.exactOptional(),
   isIrreversible: z.literal(true).exactOptional(),
-  terms: z
-    .object({
-      approvers: z
-        .array(z.union([z.strictObject({ id: KnownId }), ApproverGroup]))
-        .min(1)
-        .max(MAX_APPROVERS)
-        .exactOptional(),
-      quorum: z.int().min(1).exactOptional(),
-      timeoutSeconds: z.int().min(1).exactOptional(),
-    })
-    .exactOptional(),
-  budget: z
-    .object({
-      name: Long,
-      amount: Count,
-      max: Count,
-      seconds: z
-        .int()
-        .min(1)
-        .max(366 * 86_400),
-      text: Long,
-    })
-    .exactOptional(),
+  // An earlier server refuses a list. It would ignore a further field, and with it a restriction.
+  terms: z.union([HookTerms, z.array(HookTerms).min(1).max(MAX_APPROVERS)]).exactOptional(),
+  budget: z.union([HookBudget, z.array(HookBudget).min(1).max(1_000)]).exactOptional(),
 });
 
 /** A message of a coding agent's hook to its team's server. Without `call` and `event`, it only checks the key. */

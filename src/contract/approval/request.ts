@@ -19,12 +19,15 @@ import {
 // Mandate writes these fields itself, so requesters cannot set them.
 const RESERVED_FIELDS = ['concern', 'found', 'nonDelegable', 'summary', 'titledBy'];
 
+// Only the lines of a rules file give a request several sets of approvers.
+const { sets: _sets, ...REQUESTED_TERMS } = ApprovalTerms.shape;
+
 /**
  * Input of the workflow `approval`: the exact action, its approvers, the deadline and what happens on timeout. Any
  * program may start one; the request id is the workflow id without `approval/`.
  */
 export const ApprovalRequest = z.strictObject({
-  ...ApprovalTerms.shape,
+  ...REQUESTED_TERMS,
   digest: ApprovalTerms.shape.digest.optional(),
   /** People, and groups that are resolved to their current members. */
   approvers: ApproverList,

@@ -91,7 +91,10 @@ export function validateApprovalRequest(request: Asking): Fault | undefined {
     approvers: approvers.map(replaceGroupBySampleMember),
     escalation: escalation.map((level) => ({ ...level, to: level.to.map(replaceGroupBySampleMember) })),
   };
-  const opened = openApproval({ ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable, sets }) }, 0);
+  const opened = openApproval(
+    { ...terms, ...whom, ...omitUndefined({ actingAgent, irreversible, editable, sets }) },
+    0,
+  );
   if (opened.ok) return undefined;
   const groups = new Set(approvers.flatMap((each) => ('group' in each ? [each.group] : each.groups)));
   const areAsked = typeof rule.quorum === 'number' || Object.keys(rule.quorum).every((group) => groups.has(group));

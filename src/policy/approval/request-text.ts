@@ -9,6 +9,7 @@ import { quoteLines, valuesText } from '../review/values-text.ts';
 import type { Needs } from './quorum.ts';
 import { listNamedFiles } from './request-files.ts';
 import { findActionReversibility } from './request-undo.ts';
+import { openSetText } from './sets.ts';
 import { readCodingAgentCall, type CodingAgentCallRequest } from './agent-call-request.ts';
 import { codingAgentCallRows } from './agent-call-text.ts';
 import { isOpen, requestStatusText, voteText } from './request-state.ts';
@@ -181,8 +182,8 @@ export function timeoutEffectText({
 }
 
 export function missingVotesText({ needs }: { readonly needs: Needs | InboxItem['needs'] }): string {
-  const { approvals, groups = [], reason } = needs as Partial<Needs>;
+  const { approvals, groups = [], sets = [], reason } = needs as Partial<Needs>;
   const byGroup = groups.map(({ group, approvals: count }) => `${count} of ${escapeControls(group)}`);
-  const missing = byGroup.length > 0 ? byGroup.join(', ') : `${approvals ?? '?'} more`;
+  const missing = sets.map(openSetText).join('; and ') || byGroup.join(', ') || `${approvals ?? '?'} more`;
   return reason === true ? `${missing}, each with a reason` : missing;
 }

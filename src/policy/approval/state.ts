@@ -57,7 +57,11 @@ export function listValidVotes(state: ApprovalState): (Vote & { readonly verdict
 }
 
 /** Returns the people who were asked and have not lost their right since, with the groups that they are still in. */
-export function currentApprovers({ approvers, entitled, level }: Pick<ApprovalState, 'approvers' | 'entitled' | 'level'>): readonly Approver[] {
+export function currentApprovers({
+  approvers,
+  entitled,
+  level,
+}: Pick<ApprovalState, 'approvers' | 'entitled' | 'level'>): readonly Approver[] {
   return entitled === undefined ? approvers : mergeApprovers(...entitled.slice(0, level + 1));
 }
 

@@ -1,10 +1,13 @@
 import type { ApprovalRequestInput } from '../../contract/approval/request.ts';
+import type { ApproverSet } from '../../contract/approval/terms.ts';
 import type { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 
 /** What people are asked if a call needs them. Without `approvers`, the approval rules must name some. */
 export type CallQuestion = Omit<ApprovalRequestInput, 'action' | 'approvers'> & {
   readonly approvers?: ApprovalRequestInput['approvers'];
+  /** Set if several lines name approvers. `approvers` are then the people of all sets. */
+  readonly sets?: ApproverSet[];
 };
 
 /**

@@ -1,21 +1,39 @@
+import { listOpenSets } from '../approval/sets.ts';
 import type { CallRequest } from './call-request.ts';
 import type { CallQuestion } from './call-state.ts';
 
-type Terms = Pick<CallQuestion, 'approvers' | 'rule' | 'editable'>;
+type Terms = Pick<CallQuestion, 'approvers' | 'rule' | 'sets' | 'editable'>;
 
 /** Returns whether the approval of a request, once it is given, is also one under the `needed` terms. */
 export function meetsTerms({ draft, question }: CallRequest, needed: Terms): boolean {
   const asked = draft.call.question;
   const isOpen = draft.status === 'pending';
   if (isOpen && !(asked.editable ?? []).every((name) => needed.editable?.includes(name))) return false;
-  if (isAtLeast(asked, needed)) return true;
+  if (asksEnough(asked, needed)) return true;
   const voters = isOpen ? [] : (question?.approval.approvals.map(({ by }) => ({ id: by })) ?? []);
+  if (needed.sets !== undefined)
+    return (
+      listOpenSets(
+        needed.sets,
+        voters.map(({ id }) => ({ id, groups: [] })),
+        [],
+      ).length === 0
+    );
   return voters.length > 0 && isAtLeast({ approvers: voters, rule: { quorum: voters.length } }, needed);
 }
 
+/** Returns whether every approval under the `asked` terms would also be one under the `needed` terms. */
+export function asksEnough(asked: Terms, needed: Terms): boolean {
+  return splitTerms(needed).every((set) => [asked, ...splitTerms(asked)].some((each) => isAtLeast(each, set)));
+}
+
+function splitTerms(terms: Terms): Terms[] {
+  return terms.sets?.map(({ approvers, quorum }) => ({ approvers, rule: { quorum } })) ?? [terms];
+}
+
 /** Returns a text that is equal for equal terms. */
-export function formatTerms({ approvers, rule, editable }: Terms): string {
-  return JSON.stringify([approvers, rule?.quorum, editable]);
+export function formatTerms({ approvers, rule, sets, editable }: Terms): string {
+  return JSON.stringify([approvers, rule?.quorum, editable, sets]);
 }
 
 function isAtLeast(asked: Terms, needed: Terms): boolean {

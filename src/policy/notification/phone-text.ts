@@ -55,7 +55,9 @@ export function phoneText(
         ]
       : [
           ...codingAgentCallLines(call, link, isWhole),
-          ...(call.isFromHook && request.needs['sets'] === undefined ? [] : [`Needed: ${truncate(missingVotesText(request), 120)}`]),
+          ...(call.isFromHook && request.needs['sets'] === undefined
+            ? []
+            : [`Needed: ${truncate(missingVotesText(request), 120)}`]),
         ];
   return [
     ...(hidden === undefined ? [] : [hiddenText(hidden, requestId, link)]),

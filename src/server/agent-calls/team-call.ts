@@ -1,13 +1,13 @@
 import type { HookDecision } from '../../calls/entrances/hook.ts';
-import { isWithin } from '../../calls/ruling.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
+import type { BudgetUse, BudgetUses } from '../../judge/budget.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
 import type { HookSession } from '../../judge/hook/message.ts';
-import { completeTerms, mergeTerms } from '../../judge/rule-line.ts';
 import type { LoadedRules, RuleSet } from '../../judge/rule-set.ts';
+import { combineTerms } from '../../judge/terms.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import { followRules, type JudgedCall } from './judge-call.ts';
 
@@ -34,12 +34,13 @@ export async function judgeTeamCall(call: TeamCall, loadRules: () => Promise<Loa
 }
 
 /**
- * Takes over the decision of a hook on another machine, which alone can see the files of the call. Who is asked comes
- * from the first that names approvers: a line of the server's rules, the hook's line, the server's file, the hook's file.
+ * Takes over the decision of a hook on another machine, which alone can see the files of the call. The lines of both
+ * sides count. If none names approvers, those of the server's file decide, or else those of the hook's file.
  */
 export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision {
   const { rules } = loaded;
-  if (!hasInput(call)) return call.decision;
+  const hook = readDecision(call);
+  if (!hasInput(call)) return hook;
   if (loaded.faults !== undefined) {
     const { rule, because } = judgeTool(call, loaded);
     return { verdict: 'deny', rule, because: `on your team's server, ${because}`, isFinal: true };
@@ -52,19 +53,28 @@ export function adoptDecision(call: TeamCall, loaded: LoadedRules): HookDecision
   const [own] = lines.length > 0 ? judgeExampleCalls([{ tool, input }], { ...rules, lines }) : [];
   if (own?.isFinal === true) return { ...own, source };
   return {
-    ...(own === undefined || own.verdict === 'allow' ? call.decision : pickStricter(call.decision, { ...own, source })),
-    terms: completeTerms(mergeTerms(own?.terms, call.decision.terms), rules.approvers ?? call.approvers),
+    ...(own === undefined || own.verdict === 'allow' ? hook : pickStricter(hook, { ...own, source })),
+    terms: combineTerms([own?.terms, hook.terms], rules.approvers ?? call.approvers),
+  };
+}
+
+function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): HookDecision {
+  return {
+    ...decision,
+    ...(terms && { terms: combineTerms([terms].flat()) }),
+    ...(budget && { budget: join(budget) }),
   };
 }
 
 /** Returns the decision that keeps both restrictions. A budget must not let a call pass the other side's line. */
-function pickStricter(hook: RuleDecision, own: HookDecision): HookDecision {
-  const isAsking = hook.verdict === 'ask' && hook.budget === undefined;
-  if (isAsking || isWithin(hook.budget, own.budget)) return hook;
+function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
+  if (hook.verdict === 'ask' && hook.budget === undefined) return hook;
   const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
-  if (budget === undefined) return asking;
-  if (hook.budget === undefined || isWithin(budget, hook.budget)) return { ...asking, budget };
-  return { ...asking, because: "your rules and those of your team's server have different budgets for this call" };
+  return budget === undefined ? asking : { ...asking, budget: join(hook.budget ?? [], budget) };
+}
+
+function join(...budgets: (BudgetUse | BudgetUses)[]): NonNullable<HookDecision['budget']> {
+  return budgets.flat() as never;
 }
 
 /**

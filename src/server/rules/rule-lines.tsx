@@ -1,13 +1,12 @@
-import { describeBudget, type Budget } from '../../judge/budget.ts';
+import { describeBudget } from '../../judge/budget.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
 import { RULES, type Permission, type RuleName } from '../../judge/rules.ts';
 import { approversText } from '../../policy/approval/approval-rules.ts';
 import { countText } from '../../policy/review/phrases.ts';
-import type { Spending } from '../../store/overview/rule-figures.ts';
 import { formatRoughDuration } from '../frame/clock.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import type { Html } from '../frame/icon.tsx';
-import type { LineRecord, RulesRecord } from './rule-record.ts';
+import type { BudgetRecord, LineRecord, RulesRecord } from './rule-record.ts';
 import type { ShownRules } from './rule-sets.ts';
 
 const BADGES = { allow: ['is-done', 'Allow'], ask: ['is-open', 'Ask'], deny: ['is-rejected', 'Deny'] } as const;
@@ -59,7 +58,7 @@ export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: 
   );
 }
 
-function LineRow({ line, count, spending = [] }: LineRecord): Html {
+function LineRow({ line, count, budgets }: LineRecord): Html {
   const { verdict, kind, text, when, budget } = line;
   const isCounted = count > 0 || verdict !== 'allow' || kind === 'tool' || budget !== undefined;
   return (
@@ -79,7 +78,9 @@ function LineRow({ line, count, spending = [] }: LineRecord): Html {
           )}
         </p>
         <small>{escapeMisleadingCharacters(listDetails(line).join(' · '))}</small>
-        {budget !== undefined && <BudgetLeft budget={budget} spending={spending} />}
+        {budgets.map((each) => (
+          <BudgetLeft {...each} />
+        ))}
       </div>
       {isCounted && <CallCount count={count} />}
     </li>
@@ -102,19 +103,19 @@ function listDetails({ verdict, kind, text, line, because, terms = {}, isIrrever
   ].filter((detail) => typeof detail === 'string');
 }
 
-/** Each agent has the whole budget for itself. */
-function BudgetLeft({ budget, spending }: { budget: Budget; spending: readonly Spending[] }): Html {
-  const users = spending.length === 0 ? [{ agent: '', spent: 0 }] : spending;
+/** The values of `by` are not stored, so each total is known by its calls. */
+function BudgetLeft({ budget, totals }: BudgetRecord): Html {
   return (
     <>
-      {users.map(({ agent, spent }) => {
+      {(totals.length === 0 ? [{ spent: 0, calls: 0 }] : totals).map(({ spent, calls, lastCall }) => {
         const left = Math.max(budget.max - spent / 1e6, 0);
+        const after = `, after ${countText(calls, 'call')}${lastCall === undefined ? '' : `, last: ${lastCall}`}`;
         return (
           <label class="rule-budget">
             <meter min={0} max={budget.max} low={budget.max / 5} optimum={budget.max} value={left} />
             <small>
-              <b>{AMOUNT.format(left)} left</b> {users.length > 1 && <>for {escapeMisleadingCharacters(agent)} </>}of{' '}
-              {escapeMisleadingCharacters(describeBudget(budget))}
+              <b>{AMOUNT.format(left)} left</b> of {escapeMisleadingCharacters(describeBudget(budget))}
+              {budget.by !== undefined && calls > 0 && escapeMisleadingCharacters(after)}
             </small>
           </label>
         );

@@ -1,21 +1,27 @@
 import { dirname, sep } from 'node:path';
 import { ALL_AGENTS } from '../../contract/rules.ts';
 import type { LedgerEntry } from '../../contract/ledger.ts';
-import { measureBudget } from '../../judge/budget.ts';
+import { findBudgetProject } from '../../judge/budget-project.ts';
+import { listBudgets, toLimit, type Budget } from '../../judge/budget.ts';
 import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
 import { DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { findRulesFile } from '../../rules/file.ts';
-import { listAgentsWithKeys } from '../../rules/view.ts';
+import type { Spending } from '../../store/call/budget-spending.ts';
 import type { Store } from '../../store/open.ts';
-import type { LineCount, Spending } from '../../store/overview/rule-figures.ts';
+import type { LineCount } from '../../store/overview/rule-figures.ts';
 import { loadVersion, type ShownRules } from './rule-sets.ts';
 
 /** A line with what it has done. */
 export interface LineRecord {
   readonly line: RuleLine;
   readonly count: number;
-  /** Set for a line with a budget. */
-  readonly spending?: readonly Spending[] | undefined;
+  readonly budgets: readonly BudgetRecord[];
+}
+
+/** A budget with the totals that are closest to its limit. */
+export interface BudgetRecord {
+  readonly budget: Budget;
+  readonly totals: readonly Spending[];
 }
 
 export interface RulesChange {
@@ -52,7 +58,7 @@ export async function readRulesRecord(shown: ShownRules, from: string, store: St
   const lines: LineRecord[] = [];
   for (const line of loaded.rules.lines.filter(({ kind }) => sort !== 'agent' || kind === 'tool')) {
     const key = identifyLine(line);
-    lines.push({ line, count: byLine.get(key) ?? 0, spending: await readSpending(line, shown, store) });
+    lines.push({ line, count: byLine.get(key) ?? 0, budgets: await readBudgets(line, shown, store) });
     // Of two equal lines, the first decides.
     byLine.delete(key);
   }
@@ -98,12 +104,14 @@ function identifyLine(line: RuleLine): string {
   return `${line.verdict} ${line.kind} ${describeLine(line)}`;
 }
 
-async function readSpending(line: RuleLine, { sort, id }: ShownRules, store: Store): Promise<Spending[] | undefined> {
-  const use = line.budget && measureBudget(line, line.budget, { tool: '', input: {} }, () => ({ ok: true, value: 0 }));
-  if (typeof use !== 'object') return undefined;
-  const all = await store.overview.listSpending(use, new Date().toISOString());
-  const withKeys = sort === 'agent' ? [] : await listAgentsWithKeys(store);
-  return all.filter(({ agent }) => (sort === 'agent' ? agent === id : !withKeys.includes(agent)));
+function readBudgets(line: RuleLine, { sort, id, loaded }: ShownRules, store: Store): Promise<BudgetRecord[]> {
+  return Promise.all(
+    listBudgets(line).map(async (budget) => {
+      const limit = toLimit(line, budget, loaded.rules.lines);
+      const placed = sort === 'project' ? { ...limit, project: findBudgetProject(dirname(id)) } : limit;
+      return { budget, totals: await store.budgets.listSpending(id, placed) };
+    }),
+  );
 }
 
 async function readChange(entry: LedgerEntry, store: Store): Promise<RulesChange> {

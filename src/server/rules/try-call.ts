@@ -3,6 +3,7 @@ import { MAX_CALL_BYTES } from '../../contract/call/call.ts';
 import { JsonObject } from '../../contract/json.ts';
 import type { ServerTool } from '../../contract/mcp.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
+import { describeUses } from '../../judge/budget.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { judgeCall } from '../../judge/rule-set.ts';
@@ -77,7 +78,7 @@ function parseField(text: string, name: string): JsonObject | string | undefined
 }
 
 function toVerdict({ verdict, rule, line, because, budget }: Omit<ToolJudgement, 'terms'>): TrialVerdict {
-  const decided = { rule, ...(line !== undefined && { line }), budget: budget?.text };
+  const decided = { rule, ...(line !== undefined && { line }), budget: budget && describeUses([budget].flat()) };
   if (budget !== undefined) return { ...decided, verdict: 'allow', because: '' };
   return { ...decided, verdict: verdict === 'unmatched' ? 'ask' : verdict, because };
 }

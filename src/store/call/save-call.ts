@@ -4,6 +4,7 @@ import {
   getTool,
   approvesToolForSession,
   toSessionToolKey,
+  type CallDraft,
   type CallRequest,
 } from '../../policy/call/call-request.ts';
 import type { CallRecord } from '../../policy/call/logged-call.ts';
@@ -44,7 +45,7 @@ export async function saveCall(
     .values({ id, identity, repetition, ...columns })
     .onConflict((conflict) => conflict.column('id').doUpdateSet(columns));
   await send(tx, upsert);
-  if (status === 'completed_with_error') await refundBudget(database, tx, id);
+  if (isRefunded(draft, before)) await refundBudget(database, tx, id);
   if (begunAtMs === undefined || before?.begunAtMs !== undefined) return undefined;
   return {
     id: `${id}/claimed`,
@@ -60,4 +61,13 @@ export async function saveCall(
     because,
     contextDigest,
   };
+}
+
+/**
+ * Returns whether a call is known to have had no effect. A reversible call counts as failed after any error, so that it
+ * may be repeated. But its tool has run, so only a claim that was given back or settled returns its amounts.
+ */
+function isRefunded({ status, call }: CallDraft, before: DraftState | undefined): boolean {
+  if (status !== 'completed_with_error') return false;
+  return call.isReversible !== true || call.isInterrupted === true || before?.status === 'needs_reconciliation';
 }

@@ -1,12 +1,10 @@
 import { sql, type Kysely } from 'kysely';
 import type { Json } from '../../contract/json.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { RequestChanges } from '../../policy/approval/request-state.ts';
 import type { CallRequest } from '../../policy/call/call-request.ts';
 import type { StoredRequest } from '../approval/requests.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
-import { fitsBudget } from './budgets.ts';
 import { CallWatch, readControls, type WaitingCall } from './call-watch.ts';
 
 export interface StoredCall extends StoredRequest {
@@ -101,9 +99,6 @@ export function createToolCalls(database: Database) {
       const claimed = new Set(rows.map(({ draftId }) => draftId));
       return ids.filter((id) => !claimed.has(id));
     },
-
-    fitsBudget: (agent: string, budget: BudgetUse): Promise<boolean> =>
-      database.read((db) => fitsBudget(db, { agent, time: new Date().toISOString() }, budget)),
 
     /** Stores a result that is too large for a receipt, as JSON. The first one stays. */
     async saveResult(id: string, result: string): Promise<void> {

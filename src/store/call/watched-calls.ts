@@ -1,11 +1,11 @@
 import { sql, type Kysely } from 'kysely';
 import type { Watching } from '../../contract/agent/roster.ts';
 import type { WatchAnswer, WatchedCall } from '../../contract/call/call.ts';
-import { toBudgetKey } from '../../judge/budget-name.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
 import type { LoggedCall } from '../../policy/call/logged-call.ts';
 import type { Database } from '../database/database.ts';
 import type { Tables } from '../database/tables.ts';
+import { toWatcher } from './budget-owner.ts';
+import { findExceededCharge, readTallies, useBudgets, type Charge } from './budgets.ts';
 import { saveCallRecord } from './call-log.ts';
 
 type Would = WatchAnswer['would'];
@@ -19,21 +19,29 @@ export interface WatchRecord {
   readonly callId: string;
   readonly would: Would;
   readonly outcome: WatchedCall['outcome'];
-  /** What the call would have taken from a budget. */
-  readonly budget?: BudgetUse | undefined;
+  /** What the call would have taken from budgets. */
+  readonly charges?: readonly Charge[] | undefined;
 }
 
 /** The calls that agents have executed without permission, and only reported. */
 export function createWatchedCalls(database: Database) {
   return {
     /** A repeated id is saved once. `call` is missing if the rules have not judged it. */
-    add: ({ budget, ...record }: WatchRecord, call: LoggedCall | undefined): Promise<void> =>
+    add: ({ charges = [], ...record }: WatchRecord, call: LoggedCall | undefined): Promise<void> =>
       database.write(async (tx) => {
-        await tx
+        if (charges.length > 0) await database.lockLedger(tx);
+        const added = await tx
           .insertInto('watched_calls')
-          .values({ ...record, budget: budget ? toBudgetKey(budget.name) : null, amount: budget?.amount ?? 0 })
+          .values(record)
           .onConflict((conflict) => conflict.doNothing())
+          .returning('id')
           .execute();
+        if (added.length > 0)
+          await useBudgets(
+            tx,
+            { draftId: record.id, time: record.time },
+            await readTallies(tx, toWatcher(record), charges),
+          );
         if (call !== undefined) await saveCallRecord(tx, { call });
       }),
 
@@ -52,15 +60,23 @@ export function createWatchedCalls(database: Database) {
           .executeTakeFirst(),
       ),
 
-    /** Returns what the other watched calls of an agent would have taken from a budget. */
-    async sumSpent({ id, agent, time }: Pick<WatchRecord, 'id' | 'agent' | 'time'>, use: BudgetUse): Promise<number> {
-      const start = new Date(Date.parse(time) - use.seconds * 1_000).toISOString();
-      const { rows } = await database.read((db) =>
-        sql<{ spent: number | string }>`select coalesce(sum(amount), 0) as spent from watched_calls
-          where agent = ${agent} and time > ${start} and budget = ${toBudgetKey(use.name)} and id <> ${id}`.execute(db),
-      );
-      return Number(rows[0]?.spent);
-    },
+    /** Returns the first budget that real and watched calls together have left too little of. */
+    findExceeded: (
+      place: Pick<WatchRecord, 'id' | 'agent' | 'time'>,
+      charges: readonly Charge[],
+    ): Promise<Charge | undefined> =>
+      database.read(async (db) => {
+        // A call that is reported again has fitted the first time.
+        if (await db.selectFrom('budget_uses').select('amount').where('draftId', '=', place.id).executeTakeFirst())
+          return undefined;
+        const [real, watched] = [
+          await readTallies(db, place, charges),
+          await readTallies(db, toWatcher(place), charges),
+        ];
+        return findExceededCharge(
+          real.map((each, index) => ({ ...each, spent: each.spent + (watched[index]?.spent ?? 0) })),
+        );
+      }),
   };
 }
 

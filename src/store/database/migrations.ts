@@ -30,6 +30,7 @@ import { ledgerContents } from './migrations/0036-ledger-contents.ts';
 import { budgetTotals } from './migrations/0037-budget-totals.ts';
 import { callContext } from './migrations/0038-call-context.ts';
 import { mcpCalls } from './migrations/0041-mcp-calls.ts';
+import { budgets } from './migrations/0042-budgets.ts';
 import { restrictions } from './migrations/0043-restrictions.ts';
 
 export interface SchemaChange extends Migration {
@@ -78,5 +79,6 @@ export const MIGRATIONS: Readonly<Record<string, SchemaChange>> = {
   '0037_budget_totals': budgetTotals,
   '0038_call_context': callContext,
   '0041_mcp_calls': mcpCalls,
+  '0042_budgets': budgets,
   '0043_restrictions': { ...restrictions, worksFrom: '0038_call_context' },
 };

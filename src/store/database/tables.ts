@@ -455,8 +455,6 @@ export const TABLES = {
     callId: text,
     would: textOf<WatchAnswer['would']>(),
     outcome: textOf<WatchedCall['outcome']>(),
-    budget: asNullable(text),
-    amount: whole,
   },
 
   /** Results of tool calls that are too large for a receipt, as JSON. */
@@ -465,11 +463,13 @@ export const TABLES = {
     result: text,
   },
 
-  /** What allowed calls took from budgets, in millionths. */
+  /** What allowed calls took from budgets, in millionths. `agent` can also be a project. */
   budget_uses: {
     draftId: asKey(text),
-    agent: text,
-    budget: text,
+    agent: asKey(text),
+    budget: asKey(text),
+    /** The keyed digest of the value of `by`. Empty for a budget without one. */
+    part: text,
     amount: whole,
     usedAt: text,
   },
@@ -478,8 +478,19 @@ export const TABLES = {
   budget_totals: {
     agent: asKey(text),
     budget: asKey(text),
+    part: asKey(text),
     since: text,
     spent: whole,
+  },
+
+  /** The budgets that have been used, by which an edited line finds the one that it replaces. */
+  budgets: {
+    agent: asKey(text),
+    budget: asKey(text),
+    usedAt: text,
+    /** Digests of other budgets, separated by spaces. */
+    peers: text,
+    heirs: text,
   },
 
   /** Sessions of coding agents with the number of their calls by result. */

@@ -3,8 +3,7 @@ import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts'
 import { isHookCall, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
 import type { RestoreObstacle } from '../../policy/dispatch/obstacle.ts';
-import type { BudgetUse } from '../../judge/rule-line.ts';
-import { sumSpent, useBudget } from '../call/budgets.ts';
+import { findExceededCharge, readTallies, useBudgets, type Charge, type Tally } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns, type Claim, type ClaimRequest, type Settlement } from './claim.ts';
 import type { Database } from '../database/database.ts';
@@ -29,8 +28,8 @@ export interface ClaimTerms extends LimitTerms {
   readonly attestations: readonly string[];
   /** The standing approval that covers the draft. The claim uses it once. */
   readonly mandate?: string | undefined;
-  /** What the claim takes from the budget of its agent. */
-  readonly budget?: BudgetUse | undefined;
+  /** What the claim takes from budgets. */
+  readonly charges?: readonly Charge[] | undefined;
 }
 
 export type ClaimResult =
@@ -44,8 +43,13 @@ export type ClaimResult =
     }
   /** The draft may have been executed before a restore. */
   | ({ readonly claimed: false } & RestoreObstacle)
-  /** Another draft has used the attestation, the standing approval has ended, or the budget is spent. */
-  | { readonly claimed: false; readonly why: 'attestation_used' | 'not_covered'; readonly reason?: undefined };
+  /** Another draft has used the attestation, the standing approval has ended, or the `exceeded` budget is spent. */
+  | {
+      readonly claimed: false;
+      readonly why: 'attestation_used' | 'not_covered';
+      readonly reason?: undefined;
+      readonly exceeded?: string;
+    };
 
 /** An unknown outcome only counts for the limits. The claim stays open. */
 export interface SettleClaim extends Omit<Settlement, 'outcome'> {
@@ -75,7 +79,7 @@ export class PreventedClaim extends Error {
 export interface ClaimEnd {
   /** Throws PreventedClaim for a stop or a spent budget. Every stop and every other claim needs the same lock. */
   readonly check: () => Promise<void>;
-  /** Saves the use of the budget. */
+  /** Saves the uses of the budgets. */
   readonly save: () => Promise<void>;
 }
 
@@ -87,7 +91,7 @@ export async function claimEffect(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
-  { limits, perAgent, attestations, mandate, budget }: ClaimTerms,
+  { limits, perAgent, attestations, mandate, charges = [] }: ClaimTerms,
 ): Promise<{ readonly result: ClaimResult; readonly end?: ClaimEnd }> {
   const { draftId, time } = request;
   const aimed = { ...request, target: request.signed.draft.target };
@@ -105,29 +109,29 @@ export async function claimEffect(
   if (!(await tryMarkingEachAttestationUsed(tx, attestations, draftId, time))) await prevent('attestation_used');
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
   if (mandate !== undefined && use === undefined) await prevent('not_covered');
-  return { result: { claimed: true, alerts, ...(use && { use }) }, end: createClaimEnd(database, tx, aimed, budget) };
+  return { result: { claimed: true, alerts, ...(use && { use }) }, end: createClaimEnd(database, tx, aimed, charges) };
 }
 
 function createClaimEnd(
   database: Database,
   tx: Transaction<Tables>,
   claim: ClaimRequest & Aimed,
-  budget: BudgetUse | undefined,
+  charges: readonly Charge[],
 ): ClaimEnd {
-  let spent = 0;
+  let tallies: Tally[] = [];
   return {
     async check() {
-      [, spent] = await Promise.all([
-        requireUnstopped(tx, claim),
-        budget === undefined ? 0 : sumSpent(tx, claim, budget),
-      ]);
-      if (budget !== undefined && spent + budget.amount > budget.max)
-        throw new PreventedClaim({ claimed: false, why: 'not_covered' });
+      [, tallies] = await Promise.all([requireUnstopped(tx, claim), readTallies(tx, claim, charges)]);
+      const exceeded = findExceededCharge(tallies)?.text;
+      if (exceeded !== undefined) throw new PreventedClaim({ claimed: false, why: 'not_covered', exceeded });
     },
     async save() {
-      if (budget === undefined) return;
-      await useBudget(tx, claim, budget, spent);
-      await appendFacts(database, tx, warnOfBudget(claim, budget, spent));
+      if (charges.length === 0) return;
+      await useBudgets(tx, claim, tallies);
+      // One customer near their limit is no news for operators.
+      const whole = tallies.filter(({ charge }) => charge.part === undefined);
+      const warnings = whole.flatMap(({ charge, spent }) => warnOfBudget(claim, charge, spent));
+      await appendFacts(database, tx, [...new Map(warnings.map((each) => [each.entryId, each])).values()]);
     },
   };
 }
@@ -157,7 +161,7 @@ export async function restoreClaim(
   database: Database,
   tx: Transaction<Tables>,
   request: ClaimRequest,
-  { limits, perAgent, attestations, mandate, budget }: ClaimTerms,
+  { limits, perAgent, attestations, mandate, charges = [] }: ClaimTerms,
 ): Promise<{ readonly use: StandingApprovalUse | undefined } | undefined> {
   const { draftId, time, signed } = request;
   if ((await selectClaims(tx).where('draftId', '=', draftId).executeTakeFirst()) !== undefined) return undefined;
@@ -169,9 +173,9 @@ export async function restoreClaim(
   await tx.insertInto('effect_claims').values(toClaimRow(request)).execute();
   await tryMarkingEachAttestationUsed(tx, attestations, draftId, time);
   const use = mandate === undefined ? undefined : await useStandingApproval(tx, mandate, draftId, time);
-  if (budget === undefined) return { use };
+  if (charges.length === 0) return { use };
   await database.lockLedger(tx);
-  await useBudget(tx, request, budget, await sumSpent(tx, request, budget));
+  await useBudgets(tx, request, await readTallies(tx, request, charges));
   return { use };
 }
 

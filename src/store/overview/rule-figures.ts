@@ -1,10 +1,7 @@
 import { sql } from 'kysely';
 import type { AgentTrust } from '../../contract/agent/trust.ts';
 import type { RuleSource } from '../../contract/rules.ts';
-import { toBudgetKey } from '../../judge/budget-name.ts';
-import type { BudgetUse } from '../../judge/budget.ts';
 import { toAgentTrust } from '../agent/trust.ts';
-import { sumSpent } from '../call/budgets.ts';
 import type { Database } from '../database/database.ts';
 import { CALL_RESULTS, sqlIsCall, sqlIsInSessionOf } from '../ledger-search.ts';
 import { splitLedger } from '../ledger-windows.ts';
@@ -16,12 +13,6 @@ export interface LineCount {
   readonly rulesVersion?: string | undefined;
   readonly folder?: string | undefined;
   count: number;
-}
-
-export interface Spending {
-  readonly agent: string;
-  /** In millionths. */
-  readonly spent: number;
 }
 
 /** Reads what the rules have done. */
@@ -47,16 +38,6 @@ export function createRuleFigures(database: Database) {
       }
       return [...counts.values()];
     },
-
-    /** Returns what each agent has used of a budget in the period that ends at a time. */
-    listSpending: (use: BudgetUse, time: string): Promise<Spending[]> =>
-      database.read(async (db) => {
-        const budget = toBudgetKey(use.name);
-        const users = await db.selectFrom('budget_totals').select('agent').where('budget', '=', budget).execute();
-        const all: Spending[] = [];
-        for (const { agent } of users) all.push({ agent, spent: await sumSpent(db, { agent, time }, use) });
-        return all;
-      }),
 
     /** Returns the agents and sessions that were revoked since a time and still are, the latest first. */
     async listRevoked(since: string): Promise<AgentTrust[]> {

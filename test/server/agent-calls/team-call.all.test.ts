@@ -1,5 +1,7 @@
 import { expect, it } from 'vitest';
+import { HookMessage } from '../../../src/contract/agent/team-hook.ts';
 import { parseCodingAgentRules } from '../../../src/rules/file.ts';
+import { describeUses } from '../../../src/judge/budget.ts';
 import { judgeExampleCalls } from '../../../src/judge/corpus.ts';
 import type { Judgement } from '../../../src/judge/rule-set.ts';
 import { adoptDecision } from '../../../src/server/agent-calls/team-call.ts';
@@ -8,7 +10,7 @@ const LAPTOP = { approvers: [{ id: 'bo' }, { id: 'cy' }], quorum: 2 };
 
 it.each([
   ['deadline: 1h', { ...LAPTOP, timeoutSeconds: 3_600 }],
-  ['approvers: [ana]', { approvers: [{ id: 'ana' }] }],
+  ['approvers: [ana]', { approvers: [{ id: 'ana' }], also: [LAPTOP] }],
 ])("merges the laptop's terms with a server's line that has %s", (field, terms) => {
   const rules = parseCodingAgentRules('rules.yaml', `ask:\n  - { run: cargo publish, ${field} }\n`);
   const decision = adoptDecision(
@@ -31,9 +33,9 @@ const allowWithin = (max: number, run = 'npm run deploy'): string =>
 
 it.each([
   ['approvers: [boss]\nask: [npm run deploy]', undefined],
-  [allowWithin(1), '1 call per 24h'],
-  [allowWithin(500), '100 calls per 24h'],
-  [allowWithin(500, 'npm run'), undefined],
+  [allowWithin(1), '100 calls per 24h and 1 call per 24h'],
+  [allowWithin(500), '100 calls per 24h and 500 calls per 24h'],
+  [allowWithin(500, 'npm run'), '100 calls per 24h and 500 calls per 24h'],
   ['ask: [make]', '100 calls per 24h'],
 ])("under the server's rules %j, the laptop's budget becomes %s", (text, budget) => {
   const call = {
@@ -44,7 +46,9 @@ it.each([
     waitSeconds: 0,
   };
   const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', allowWithin(100))) as [Judgement];
-  const adopted = adoptDecision({ ...call, decision }, { rules: parseCodingAgentRules('rules.yaml', text) });
+  const adopted = adoptDecision(HookMessage.shape.call.parse({ ...call, decision })!, {
+    rules: parseCodingAgentRules('rules.yaml', text),
+  });
 
-  expect([adopted.verdict, adopted.budget?.text]).toEqual(['ask', budget]);
+  expect([adopted.verdict, adopted.budget && describeUses([adopted.budget].flat())]).toEqual(['ask', budget]);
 });

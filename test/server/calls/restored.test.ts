@@ -90,7 +90,7 @@ describeOnSharedDatabases('tool calls after a restore', (useDatabase) => {
     expect(await world.call(done)).toMatchObject({ status: 'done', id: ids[0] });
     expect(await world.call(running)).toMatchObject({ status: 'unknown', id: ids[1] });
     const budget = { name: 'tool mail: calls', amount: 1e6, max: 1e6, seconds: 3_600, text: '' };
-    expect(await store.toolCalls.fitsBudget('support', budget)).toBe(false);
+    expect(await store.budgets.findExceeded('support', [budget])).toEqual(budget);
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
   });
 

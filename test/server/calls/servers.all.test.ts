@@ -14,7 +14,12 @@ import { CallWorld, createCallsOn } from '../../support/call-world.ts';
 import { describeOnSharedDatabases } from '../../support/databases.ts';
 import { until } from '../../support/until.ts';
 
-const RULES = 'allow: [{ tool: ping }, { tool: mail, budget: { max: 12, per: 1h } }]';
+const RULES = `
+allow:
+  - { tool: ping }
+  - { tool: mail, budget: { max: 12, per: 1h } }
+  - { tool: credit, budget: { sum: input.amount, max: 100, per: 30d, by: context.user.id } }
+`;
 
 const aCall = (tool: string, more: Partial<ToolCallInput> = {}): ToolCall =>
   ToolCall.parse({ session: 'chat', tool, input: {}, attempt: randomUUID(), ...more });
@@ -51,6 +56,19 @@ describeOnSharedDatabases('calls on several servers', (useDatabase) => {
     const ids = answers.flatMap(({ status, id }) => (status === 'run' ? [id] : []));
     expect([ids.length, new Set(ids).size]).toEqual([12, 12]);
     expect(await world.mandate.verifyLedger()).toMatchObject({ ok: true });
+  });
+
+  it("keep twelve parallel credits for one customer within that customer's budget", async () => {
+    const servers = [await startServer(), await startServer()];
+    const credit = async (id: string, index: number): Promise<string> => {
+      const call = aCall('credit', { input: { amount: 30, index }, context: { user: { id } } });
+      return (await servers[index % 2]!.calls.govern('creditor', call)).status;
+    };
+
+    const answers = await Promise.all(Array.from({ length: 12 }, (_, index) => credit('ana', index)));
+
+    expect(answers.toSorted()).toEqual([...Array(3).fill('run'), ...Array(9).fill('waiting')]);
+    expect(await credit('ben', 12)).toBe('run');
   });
 
   it('run each of several repeatable calls that arrive together', async () => {

@@ -58,7 +58,8 @@ describe('a database of version 0.1.0', () => {
   ])('has room for %d in the budget: %s', async (amount, fits) => {
     const { budget } = judgeTool({ tool: 'refund', input: { amount } }, await rules.load('support'));
 
-    expect(await store.toolCalls.fitsBudget('support', budget!)).toBe(fits);
+    const charges = await store.budgets.toCharges([budget!].flat());
+    expect((await store.budgets.findExceeded('support', charges)) === undefined).toBe(fits);
   });
 
   it.each([

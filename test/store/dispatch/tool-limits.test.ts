@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { Limits } from '../../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../../src/contract/json.ts';
-import type { BudgetUse } from '../../../src/judge/rule-line.ts';
+import type { BudgetUse, BudgetUses } from '../../../src/judge/budget.ts';
 import { judgeTool } from '../../../src/judge/tool-rules.ts';
 import type { ClaimRequest } from '../../../src/store/dispatch/claim.ts';
 import type { Store } from '../../../src/store/open.ts';
@@ -20,13 +20,14 @@ function createCaller(store: Store, limits?: Limits) {
   return async (
     target: JsonObject,
     outcome: 'completed' | 'completed_with_error' = 'completed',
-    budget?: BudgetUse,
+    budget: BudgetUse | BudgetUses = [],
   ): Promise<string> => {
     const draftId = `call-${(count += 1)}`;
     const names = { kind: 'tool_call', run: 'run-1', agent: 'support', digest: 'sha256:0' };
     const signed = { draft: { id: draftId, ...names, target, payload: {} }, signature: '' } as ClaimRequest['signed'];
     const claim = { draftId, ...names, worker: 'test', time, dueAt: time, signed };
-    const result = await claimDraft(store, claim, { ...terms, attestations: [], budget });
+    const charges = await store.budgets.toCharges([budget].flat());
+    const result = await claimDraft(store, claim, { ...terms, attestations: [], charges });
     if (result === 'changed') return result;
     if (!result.claimed) return result.why === 'limited' ? result.answer.kind : result.why;
     await settleDraft(store, { draftId, outcome, by: 'test', time }, terms);
@@ -117,7 +118,10 @@ describeOnEachDatabase('limits of tools', (fresh) => {
     const call = createCaller(store);
     await call({ tool: 'pay' }, 'completed', stored);
 
-    expect([await pay('(input.amount<=100.0)'), await pay('input.amount <= 50')]).toEqual(['not_covered', 'claimed']);
+    expect([await pay('(input.amount<=100.0)'), await pay('input.amount <= 50')]).toEqual([
+      'not_covered',
+      'not_covered',
+    ]);
   });
 
   it('reaches the calls of hooks only by the name of their tool', async () => {
