@@ -1,3 +1,4 @@
+version: 2
 extends: built-in
 deny:
   - { tool: bank/pay, when: input.amount > 800 }

@@ -1,4 +1,5 @@
-# One set of rules for tasks, coding agents, tools and MCP servers. The first matching line decides.
+# One set of rules for tasks, coding agents, tools and MCP servers. A deny line always wins.
+version: 2
 extends: built-in
 
 deny:

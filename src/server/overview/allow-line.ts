@@ -4,6 +4,7 @@ import type { RepeatedCall } from '../../policy/call/repeated-call.ts';
 
 // Other characters have a meaning in patterns, so the line would match further tools.
 const PLAIN_TOOL = /^[\w./:@-]+$/;
+const PLAIN_COMMAND = /^[\w./:@=+ -]+$/;
 // People must be able to check the line.
 const MAX_LENGTH = 500;
 
@@ -11,13 +12,19 @@ const MAX_LENGTH = 500;
  * Returns the entry of `allow` for exactly this call, in ASCII, or undefined if there is none. It uses a condition,
  * because the pattern `npm publish` would also allow further arguments.
  */
-export function createAllowLine({ tool, input, isFromHook }: RepeatedCall): string | undefined {
+export function createAllowLine({ tool, input, isFromHook }: RepeatedCall, subject?: string): string | undefined {
   // The record lacks the credential that the call had.
   if (!PLAIN_TOOL.test(tool) || JSON.stringify(input).includes('[removed]')) return undefined;
   const condition = isFromHook && isShellTool(tool) ? toShellCondition(input) : `input == ${toLiteral(input)}`;
   const name = /^(?!(?:true|false|null)$)[a-z][\w./-]*$/i.test(tool) ? tool : quoteForYaml(tool);
-  const line = `- { tool: ${name}, when: ${quoteForYaml(condition)} }`;
+  const line = `- { ${subject ?? `tool: ${name}`}, when: ${quoteForYaml(condition)} }`;
   return line.length > MAX_LENGTH ? undefined : line;
+}
+
+/** Returns the same entry with `run:`, because in version 2 only that is a special case of a line about the command. */
+export function createAllowLineForCommand(call: RepeatedCall): string | undefined {
+  const command = call.command?.replace(/\s+# ask:.*$/, '') ?? '';
+  return PLAIN_COMMAND.test(command) ? createAllowLine(call, `run: ${quoteForYaml(command)}`) : undefined;
 }
 
 /** Other arguments, such as `workdir`, would change what the command does. */

@@ -5,13 +5,13 @@ import { TOOL_CALL } from '../../contract/call/call.ts';
 import { withConditions } from '../../judge/conditions.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
 import type { RuleLine } from '../../judge/rule-line.ts';
-import { DEFAULT_RULES, judgeCall, type LoadedRules, type RuleSet } from '../../judge/rule-set.ts';
+import { DEFAULT_RULES, judgeCall, type RuleSet } from '../../judge/rule-set.ts';
 import { judgeTool, type ToolJudgement } from '../../judge/tool-rules.ts';
 import { minimumRuleForCall } from '../../policy/approval/approval-rules.ts';
 import { readRepeatedCall, type RepeatedCall } from '../../policy/call/repeated-call.ts';
 import type { Habit } from '../../store/overview/decisions.ts';
 import type { ServerOptions } from '../routes.ts';
-import { createAllowLine } from './allow-line.ts';
+import { createAllowLine, createAllowLineForCommand } from './allow-line.ts';
 
 export interface Suggestion extends Pick<Habit, 'approvers' | 'count'> {
   /** The command, or the title of the request. */
@@ -25,6 +25,8 @@ export interface Suggestion extends Pick<Habit, 'approvers' | 'count'> {
   readonly project: string | undefined;
   /** Whether the file is missing or empty, so that the line alone would turn the built-in rules off. */
   readonly isFirstLine: boolean;
+  /** Whether the place of the line matters, as in a file without `version`. */
+  readonly isOrdered: boolean;
 }
 
 type Sources = Pick<ServerOptions, 'approvalRules' | 'loadRules' | 'store'>;
@@ -36,8 +38,8 @@ const MAX_SHOWN = 5;
 // Habits and versions of the rules change slowly, so this is rarely reached.
 const MAX_REMEMBERED = 10 * MAX_JUDGED;
 
-/** Whether a line would lift a call, by its request and the version of the rules. */
-type Trials = Map<string, boolean>;
+/** The line that would lift a call, if any, by its request and the version of the rules. */
+type Trials = Map<string, string | undefined>;
 
 /**
  * Returns a function that lists lines for calls that people keep approving, the most frequent first. It remembers what it
@@ -80,13 +82,18 @@ async function suggestRule(
   if (!minimumRuleForCall(approvalRules, asToday).allowNone) return undefined;
   const agent = folder === '' ? draft?.request.agent : undefined;
   const loaded = folder === '' ? await loadRules?.(agent ?? '') : loadCodingAgentRules(findProjectFolder(folder));
-  const line = createAllowLine(call);
   // People approve a denied call only if its agent has asked with a reason.
   const mayBeDenied = isFromHook && question.subject.context['reason'] !== undefined;
-  if (line === undefined || loaded === undefined || loaded.faults !== undefined) return undefined;
+  if (loaded === undefined || loaded.faults !== undefined) return undefined;
   const trial = `${requestId} ${loaded.version}`;
-  if (!trials.has(trial)) trials.set(trial, isLiftedBy(line, call, loaded, mayBeDenied));
-  if (trials.get(trial) !== true) return undefined;
+  const isFirstLine = loaded.rules === DEFAULT_RULES;
+  const rules: RuleSet = isFirstLine ? { ...DEFAULT_RULES, version: 2 } : loaded.rules;
+  if (!trials.has(trial)) {
+    const lines = [createAllowLine(call), rules.version === 2 ? createAllowLineForCommand(call) : undefined];
+    trials.set(trial, lines.find((each) => each !== undefined && isLiftedBy(each, call, rules, mayBeDenied)));
+  }
+  const line = trials.get(trial);
+  if (line === undefined) return undefined;
   return {
     ...habit,
     title: call.command ?? question.subject.title,
@@ -94,12 +101,13 @@ async function suggestRule(
     line,
     agent,
     project: folder === '' ? undefined : nameProject(findProjectFolder(folder)),
-    isFirstLine: loaded.rules === DEFAULT_RULES,
+    isFirstLine,
+    isOrdered: rules.version === undefined,
   };
 }
 
 /** Returns whether a call needs people now, and would not with the line at the top of the file's list `allow`. */
-function isLiftedBy(text: string, call: RepeatedCall, { rules }: LoadedRules, mayBeDenied: boolean): boolean {
+function isLiftedBy(text: string, call: RepeatedCall, rules: RuleSet, mayBeDenied: boolean): boolean {
   if (rules.isShadow && call.isFromHook) return false;
   const before = judge(call, rules);
   if (before.some(({ verdict, budget }) => budget !== undefined || (verdict === 'deny' && !mayBeDenied))) return false;
@@ -127,7 +135,7 @@ function isAllowed({ verdict }: Verdict): boolean {
 /** Returns undefined if a rules file would refuse the line, for example because its data is nested too deeply. */
 function parseLine(text: string): RuleLine | undefined {
   try {
-    return parseCodingAgentRules(RULES_FILE, `allow:\n  ${text}\n`).lines[0];
+    return parseCodingAgentRules(RULES_FILE, `version: 2\nallow:\n  ${text}\n`).lines[0];
   } catch {
     return undefined;
   }

@@ -24,7 +24,7 @@ export function Suggestions({ suggestions }: { readonly suggestions: readonly Su
   );
 }
 
-function Item({ approvers, count, title, requestId, line, agent, project, isFirstLine }: Suggestion): Html {
+function Item({ approvers, count, title, requestId, line, agent, project, isFirstLine, isOrdered }: Suggestion): Html {
   const others = approvers.length - MAX_NAMES + 1;
   const names = others < 2 ? approvers : [...approvers.slice(0, MAX_NAMES - 1), `${others} others`];
   const file = (
@@ -45,14 +45,18 @@ function Item({ approvers, count, title, requestId, line, agent, project, isFirs
         {count.toLocaleString('en')} times and never rejected it.
       </p>
       <pre>
-        <code>{isFirstLine ? `extends: built-in\nallow:\n  ${line}` : line}</code>
+        <code>{isFirstLine ? `version: 2\nextends: built-in\nallow:\n  ${line}` : line}</code>
       </pre>
       <small>
         {isFirstLine ? (
           <>Save this as {file}.</>
-        ) : (
+        ) : isOrdered ? (
           <>
             Add it to {file}, at the top of <code>allow:</code>. If that list is new or empty, put it above the others.
+          </>
+        ) : (
+          <>
+            Add it to {file}, under <code>allow:</code>.
           </>
         )}
       </small>

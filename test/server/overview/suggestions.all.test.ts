@@ -64,6 +64,12 @@ describe('a suggested rule', () => {
     expect(await hooks.call('npm run release', { session: 'd' })).toBe(await hooks.call('ls'));
     expect(await hooks.call('npm run release -- --force')).toContain('Waiting for approval');
     expect(await readSuggestions(page)).toEqual([]);
+
+    hooks.writeRules(`version: 2\n${rules}`);
+    const [special] = await readSuggestions(page);
+    hooks.writeRules(`version: 2\n${rules.replace('allow:\n', `allow:\n  ${special?.text}\n`)}`);
+    expect(await hooks.call('npm run release', { session: 'e' })).toBe(await hooks.call('ls'));
+    expect(await hooks.call('npm run release -- --other')).toContain('Waiting for approval');
   });
 
   it('allows a governed tool with the approved arguments, unless an approval rule requires people', async () => {
@@ -86,7 +92,7 @@ describe('a suggested rule', () => {
     const [suggestion] = await read();
     writeFileSync(file, suggestion?.text ?? '');
 
-    expect(suggestion?.text).toMatch(/^extends: built-in\n/);
+    expect(suggestion?.text).toMatch(/^version: 2\nextends: built-in\n/);
     expect([(await restart(2)).status, (await restart(3)).status]).toEqual(['ready', 'waiting']);
     expect(await read()).toEqual([]);
   });
