@@ -82,6 +82,8 @@ export const PastToolCall = z.object({
   line: z.number().optional(),
   rulesVersion: z.string().optional(),
   isWatched: z.boolean(),
+  /** Set for a watched call that would not have run, because an equal one had. */
+  isRepeat: z.boolean().optional(),
 });
 export type PastToolCall = z.infer<typeof PastToolCall>;
 
@@ -98,6 +100,8 @@ export const PastCallsPage = z.object({
   next: z.string().exactOptional(),
   /** On the first page, the number of calls that retention has removed from the list. */
   pruned: z.number(),
+  /** On the first page, the number of watched calls that are missing because the look-up of their facts has failed. */
+  failedLookUps: z.number().exactOptional(),
   /** The text of each version that the rows name. */
   texts: z.record(z.string(), z.string()),
 });

@@ -31,8 +31,10 @@ export async function readPastCalls({ callLog, rules }: Store, query: PastCallsQ
   const after = time === '' ? undefined : { time, id: id.join(' ') };
   const rows = await callLog.list({ from, agent, after, limit });
   const last = rows.length === limit ? rows.at(-1) : undefined;
+  const repeats = await callLog.selectRepeats(rows.flatMap(({ id, isWatched }) => (isWatched ? [id] : [])));
   return {
-    rows,
+    rows: rows.map((row) => (repeats.includes(row.id) ? { ...row, isRepeat: true } : row)),
+    ...(after === undefined && { failedLookUps: await callLog.countFailedLookUps({ from, agent }) }),
     ...(last && { next: `${last.time} ${last.id}` }),
     pruned: after === undefined ? await callLog.countPruned({ from, agent }) : 0,
     texts: await rules.mapTexts(rows.flatMap(({ rulesVersion }) => rulesVersion ?? [])),

@@ -18,24 +18,34 @@ interface ReplayOptions {
   readonly choose: (call: PastToolCall) => Candidate | undefined;
 }
 
+/** A replay, and the watched calls that would not have run under any rules. */
+interface RecordedReport extends ReplayReport {
+  readonly repeats?: number;
+  readonly failedLookUps?: number;
+}
+
 export const MS_PER_DAY = 24 * 3600 * 1000;
 const PAGE = 200;
 
 /** Judges the recorded calls of governed tools and MCP servers again. Reads them over the API or from the database. */
-export async function replayPastCalls(config: Config, { days, agent, choose }: ReplayOptions): Promise<ReplayReport> {
+export async function replayPastCalls(config: Config, { days, agent, choose }: ReplayOptions): Promise<RecordedReport> {
   const replay = createReplay();
   const query = { since: new Date(Date.now() - days * MS_PER_DAY).toISOString(), limit: PAGE, ...(agent && { agent }) };
-  let pruned = 0;
+  let [pruned, repeats, failedLookUps] = [0, 0, 0];
   const readAll = async (read: (query: PastCallsQuery) => Promise<PastCallsPage>): Promise<void> => {
     let after: string | undefined;
     do {
       const { rows, texts, next, ...page } = await read({ ...query, ...(after && { after }) });
       pruned += page.pruned;
+      failedLookUps += page.failedLookUps ?? 0;
       for (const call of rows) {
         // No line can allow it.
         if (call.tool === APPROVAL_TOOL) continue;
         const [candidate, text] = [choose(call), texts[call.rulesVersion ?? '']];
-        if (candidate !== undefined)
+        if (candidate === undefined) continue;
+        // The gate answers a repeat before it asks the rules, so it takes nothing from a budget either.
+        if (call.isRepeat === true) repeats += 1;
+        else
           await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
       }
       after = next;
@@ -47,14 +57,15 @@ export async function replayPastCalls(config: Config, { days, agent, choose }: R
     const call = (await import('../../client/api-client.ts')).createApiCaller(api);
     await readAll((each) => call('pastCalls', {}, each));
   }
-  return replay.report(pruned);
+  return { ...replay.report(pruned), repeats, failedLookUps };
 }
 
 export function explainNoReplay(error: unknown): string {
   return `the recorded calls of tools were not judged: ${errorMessage(error)}`;
 }
 
-export function replayText({ calls, changes, watched, lacking, pruned }: ReplayReport, days: number): string {
+export function replayText(report: RecordedReport, days: number): string {
+  const { calls, changes, watched, lacking, pruned, repeats = 0, failedLookUps = 0 } = report;
   const changed = sumCounts(changes);
   const result = changed === 0 ? 'no verdict would change' : `${countText(changed, 'verdict')} would change`;
   const lines = [
@@ -66,18 +77,25 @@ export function replayText({ calls, changes, watched, lacking, pruned }: ReplayR
     ...lacking.flatMap(({ count, fact }) => formatGroup(count, `not judged: recorded without ${fact}`)),
     ...(pruned === 0 ? [] : formatGroup(pruned, 'more not judged: pruned')),
   ];
-  if (watched.length > 0) {
+  const stopped = repeats + failedLookUps;
+  if (watched.length > 0 || stopped > 0) {
     const [allowed, denied, asked] = ['allow', 'deny', 'ask'].map((each) =>
       sumCounts(watched.filter(({ verdict }) => verdict === each)),
     );
     lines.push(
       '',
-      `Of ${countText(sumCounts(watched), 'watched call')}, the rules would allow ${allowed}, deny ${denied}, and ask about ${asked}.`,
+      `Of ${countText(sumCounts(watched) + stopped, 'watched call')}, the rules would allow ${allowed}, deny ${denied}, and ask about ${asked}.`,
       ...watched.flatMap(({ count, verdict, rule, because, example }) =>
         verdict === 'allow' ? [] : formatGroup(count, `${verdict}: ${rule && `rule ${rule}: `}${because}`, example),
       ),
     );
   }
+  if (stopped > 0)
+    lines.push(
+      `Without "watch", ${stopped} of them would not run, whatever the rules allow:`,
+      ...(repeats > 0 ? formatGroup(repeats, 'repeated: an equal call has run; if that is intended, set "repeatable"') : []),
+      ...(failedLookUps > 0 ? formatGroup(failedLookUps, 'failed: the look-up of the context has failed') : []),
+    );
   return lines.map(escapeControls).join('\n');
 }
 

@@ -58,6 +58,30 @@ export function createCallLog(database: Database) {
       return Number(count);
     },
 
+    /** Returns those of the watched calls that the gate would have answered with the result of an equal call. */
+    async selectRepeats(ids: readonly string[]): Promise<string[]> {
+      if (ids.length === 0) return [];
+      const rows = await database.read((db) =>
+        db.selectFrom('watched_calls').select('id').where('id', 'in', ids).where('would', '=', 'repeat').execute(),
+      );
+      return rows.map(({ id }) => id);
+    },
+
+    /** Counts the watched calls that `list` lacks because the look-up of their facts has failed. */
+    async countFailedLookUps({ from, agent }: Pick<CallLogQuery, 'from' | 'agent'>): Promise<number> {
+      const { count } = await database.read((db) =>
+        db
+          .selectFrom('watched_calls')
+          .leftJoin('call_log', 'call_log.id', 'watched_calls.id')
+          .select((eb) => eb.fn.countAll().as('count'))
+          .where('watched_calls.time', '>=', from)
+          .where('call_log.id', 'is', null)
+          .$if(agent !== undefined, (query) => query.where('watched_calls.agent', '=', agent ?? ''))
+          .executeTakeFirstOrThrow(),
+      );
+      return Number(count);
+    },
+
     /** Returns the latest facts of an action. After its claim, they are those on which the claim rests. */
     async getFacts(requestId: string): Promise<Omit<ActionFacts, 'requestId'> | undefined> {
       const row = await database.read((db) =>

@@ -98,3 +98,23 @@ it('tries the edited file of a team whose earlier version is applied', async () 
 
   expect((await mandate(['judge', '--past', '1d'], team)).stdout).toContain('1 allow → deny');
 });
+
+it('says which watched calls would stop whatever the rules allow, and that a pause does not hold them', async () => {
+  write(rules(50));
+  const { key } = await json(['keys', 'create', 'billing']);
+  const call = { session: 's1', tool: 'refund', input: { amount: 5 }, outcome: 'happened' };
+  const facts = { context: { order: { status: 'new' } } };
+  for (const more of [facts, facts, { input: { amount: 6 }, contextFailed: true }]) {
+    await fetch(`${team['MANDATE_URL']}/api/calls/watched`, {
+      method: 'POST',
+      headers: { Authorization: `Bearer ${key}` },
+      body: JSON.stringify({ ...call, ...more, attempt: randomUUID() }),
+    });
+  }
+
+  expect((await mandate(['judge', '--past', '14d', '--agent', 'billing'])).stdout).toMatch(
+    /Of 3 watched calls, the rules would allow 1, .*2 of them would not run.* 1 repeated.* 1 failed/s,
+  );
+  expect((await mandate(['pause', '--agent', 'billing'])).stderr).toContain('the calls of billing still run');
+  expect((await mandate(['pause', '--agent', 'other'])).stderr).not.toContain('still run,');
+});
