@@ -25,7 +25,7 @@ const IN_COMMANDS: readonly Cause[] = [
   [/^[$%#]\s/, 'it begins with the prompt of a shell; remove that sign'],
   [/^[A-Za-z_]\w*=/, 'variables are judged apart from their command; name only the command, or "export NAME=value"'],
   [/(?:\s\|\s*|\|\s+)(?:sudo )?(?:ba|z)?sh\b/, PIPE_TO_SHELL],
-  [/\s\||\|\s|&&|\s&(?:\s|$)|[^\s\\][,;](?:\s|$)/, SEVERAL_COMMANDS],
+  [/\s\||\|\s|&&|&(?:\s|$)|[^\s\\][,;](?:\s|$)/, SEVERAL_COMMANDS],
   [/(?:^|\s)<[\w -]+>|\s(?:…|\.{3})$|\w…/, 'it contains a placeholder; write * for any text'],
   [/\S\s+\d?>|\s<(?:\s|$)/, 'a redirection is judged apart from its command; name the file with "write" or "read"'],
   [/\$\(|`/, 'a command inside another is judged alone; write one line for each command'],

@@ -6,7 +6,7 @@ import { restrictsCommand } from './restriction.ts';
 import type { Evaluate, RuleLine } from './rule-line.ts';
 import type { RuleMatch } from './rules.ts';
 import { formatPlaceholders } from './shell/marks.ts';
-import { isGuardrail, meetCondition, type LineMatch, type LineSet, type Matching } from './matching.ts';
+import { isGuardrail, meetConditionWithoutFacts, type LineMatch, type LineSet, type Matching } from './matching.ts';
 import type { ClientToolCall } from './tools.ts';
 
 /** What the parts of one call of a coding agent have in common. */
@@ -32,7 +32,7 @@ export function matchPart(part: Part, scene: Scene): Matching {
     matches: rules.lines
       .flatMap((line) => matchPattern(line, part, scene))
       .filter((match) => !isExcepted(match))
-      .flatMap((match) => meetCondition(match, call, evaluate))
+      .flatMap((match) => meetConditionWithoutFacts(match, call, evaluate))
       .map(keepGuardrail),
     isGuarded: part.findings.some(isGuardrail),
     isWhole: (match) => matchesWhole(match.line, select(match), call.tool),

@@ -46,12 +46,16 @@ export function isGuardrail(finding: RuleMatch | undefined): boolean {
   return finding?.rule === 'change-guardrails';
 }
 
+// Unlike an empty object, a number makes `has(context.order)` fail.
+const NO_FACTS = 0 as unknown as ClientToolCall['context'];
+
 /** Returns a function for one call, which evaluates each expression once, and all at the same time. */
 export function bindConditions({ evaluate = NOT_LOADED, now = Date.now() }: LineSet): Evaluate {
   const results = new Map<string, ReturnType<Evaluate>>();
   return (expression, input, context) => {
-    const result = results.get(expression) ?? evaluate(expression, input, context, now);
-    results.set(expression, result);
+    const key = `${context === NO_FACTS} ${expression}`;
+    const result = results.get(key) ?? evaluate(expression, input, context, now);
+    results.set(key, result);
     return result;
   };
 }
@@ -62,4 +66,17 @@ export function meetCondition(match: LineMatch, call: ClientToolCall, evaluate: 
   if (line?.when === undefined) return line === undefined ? [] : [match];
   const result = evaluate(line.when, call.input, call.context);
   return [{ ...match, line, ...(!result.ok && result.message.includes(UNORDERED) && { isLoose: true }) }];
+}
+
+/**
+ * Like {@link meetCondition}, for hooks and MCP servers, which never send facts. A restriction that names such a tool
+ * and depends on `has(context.order)` could never apply, so its condition counts as one that cannot be evaluated.
+ */
+export function meetConditionWithoutFacts(match: LineMatch, call: ClientToolCall, evaluate: Evaluate): LineMatch[] {
+  const { facts, verdict, text } = match.line;
+  const met = meetCondition(match, call, evaluate);
+  // A line for all tools uses `has` to spare those without facts.
+  if (met.length > 0 || facts === undefined || verdict === 'allow' || /^\*+$/.test(text)) return met;
+  const line = applyCondition(match.line, call, (expression, input) => evaluate(expression, input, NO_FACTS));
+  return line === undefined ? [] : [{ ...match, line, isLoose: true }];
 }

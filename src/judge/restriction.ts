@@ -39,13 +39,19 @@ export function restrictsCommand(text: string, words: readonly string[], home?: 
 }
 
 const parseRestriction = cacheByText((text): Restriction => {
-  const [program = '', ...words] = splitWords(toPlainPattern(text));
+  const plain = toPlainPattern(text);
+  const [program = '', ...words] = splitWords(plain);
   const written = unwrapPermission(text).replaceAll(/\$HOME\b|\$\{HOME\}/g, '~');
-  const isText = /\*/.test(written) && !written.includes('|');
+  const isPrefix = written === `${plain}:*`;
+  const isText = written.includes('*') && !written.includes('|');
+  // `mkfs:*` is meant for `mkfs.ext4` too.
+  const names = program.split('|').flatMap((name) => (isPrefix && words.length === 0 ? [name, `${name}.*`] : [name]));
   return {
-    program: createWordRegExp(program.split('|').map(getProgramName).join('|')),
+    program: createWordRegExp(names.map(getProgramName).join('|')),
     words: words.map((word) => ({ text: word, pattern: createWordRegExp(word, isOption(word) ? 's' : 'is') })),
-    pieces: isText ? joinWords(splitWords(written.replace(/^(\S+ .*\*.*):\*$/s, '$1*'))).split('*') : undefined,
+    pieces: isText
+      ? joinWords(splitWords(isPrefix && plain.includes('*') ? `${plain}*` : written)).split('*')
+      : undefined,
   };
 });
 

@@ -1,10 +1,11 @@
 import { omitUndefined } from '../contract/omit-undefined.ts';
+import { splitNames } from '../contract/tool-name.ts';
 import { measureBudgets, type BudgetUses } from './budget.ts';
 import { withConditions } from './conditions.ts';
 import { citeLine, explainLine, namesTool, type FactPath, type RuleLine } from './rule-line.ts';
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
-import { bindConditions, meetCondition, type LineMatch } from './matching.ts';
+import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
 import { combineTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
@@ -75,14 +76,27 @@ export function weighTool(
   rules: RuleSet,
   evaluate = bindConditions(withConditions(rules)),
 ): Weighing {
-  const matches = matchTool(call.tool, rules).flatMap((match) => meetCondition(match, call, evaluate));
+  // The tools of MCP servers are named `server/tool`.
+  const meet = call.context === undefined && call.tool.includes('/') ? meetConditionWithoutFacts : meetCondition;
+  const matches = matchTool(call.tool, rules).flatMap((match) => meet(match, call, evaluate));
   return weighMatches(matches, rules);
 }
 
 function matchTool(tool: string, { lines }: RuleSet): LineMatch[] {
   const isExcepted = ({ verdict, except = [] }: RuleLine): boolean =>
     except.some(({ kind, text }) => namesTool({ kind, text, verdict: verdict === 'allow' ? 'deny' : 'allow' }, tool));
-  return lines.flatMap((line) => (namesTool(line, tool) && !isExcepted(line) ? [{ line }] : []));
+  return lines.flatMap((line): LineMatch[] => {
+    if (namesTool(line, tool)) return isExcepted(line) ? [] : [{ line }];
+    return restrictsOwnTool(line, tool) && !isExcepted(line) ? [{ line, isLoose: true }] : [];
+  });
+}
+
+/** Claude's Agent SDK shows a program's own tool `refund` as `mcp__shop__refund`, and people copy that name. */
+function restrictsOwnTool(line: RuleLine, tool: string): boolean {
+  if (line.verdict === 'allow' || !line.text.includes('mcp__') || tool.includes('/')) return false;
+  // Without its server, `mcp__shop__*` would hold every tool.
+  const names = splitNames(line.text).flatMap((name) => /^mcp__.+?__(.*[^*].*)$/s.exec(name)?.[1] ?? []);
+  return names.length > 0 && namesTool({ ...line, text: names.join('|') }, tool);
 }
 
 function weighMatches(matches: readonly LineMatch[], rules: RuleSet): Weighing {
@@ -100,7 +114,9 @@ export function isToolDenied(tool: string, { rules, faults }: LoadedRules): bool
 
 /** Returns the facts that the lines for a tool read, each once and in the order of the file. */
 export function listFacts({ lines }: RuleSet, tool: string): FactPath[] {
-  const paths = lines.flatMap((line) => (line.facts !== undefined && namesTool(line, tool) ? line.facts : []));
+  const paths = lines.flatMap((line) =>
+    line.facts !== undefined && (namesTool(line, tool) || restrictsOwnTool(line, tool)) ? line.facts : [],
+  );
   return [...new Map(paths.map((path) => [JSON.stringify(path), path])).values()];
 }
 

@@ -97,6 +97,31 @@ it("judges Claude Code once with the team's hook, in a subfolder too", async (co
   expect(sessions).toMatchObject([{ denied: 1 }, { denied: 1 }]);
 });
 
+it.for([
+  ['claude', 'Read', { tool: 'Grep', input: { pattern: 'KEY', output_mode: 'content' } }],
+  ['gemini', 'read_file', { tool: 'grep_search', input: { pattern: 'KEY' } }],
+] as const)(
+  'keeps a file from %s by a line that is added during the session',
+  async ([name, tool, search], context) => {
+    const workplace = await open(context, HOOKED_AGENTS[name]);
+    const write = (file: string, text: string): void => writeFileSync(join(workplace.project, file), text);
+    const read = (file: string) => ({ tool, input: { file_path: join(workplace.project, file) } });
+    write('keys.txt', 'KEY=secret\n');
+    write('notes.txt', 'free\n');
+    write('todo.txt', 'open\n');
+    const addLine = async (): Promise<void> => write('mandate.rules.yaml', `${RULES}deny: [{ read: keys.txt }]\n`);
+
+    const steps = [read('notes.txt'), addLine, read('keys.txt'), search, 'cat keys.txt', read('todo.txt')];
+    expect(await workplace.session(steps)).toEqual([
+      expect.stringContaining('free'),
+      denied('keys.txt'),
+      denied('keys.txt'),
+      denied('keys.txt'),
+      expect.stringContaining('open'),
+    ]);
+  },
+);
+
 it("judges Copilot CLI once and under its name beside Claude Code's hook, and shows it the link", async (context) => {
   const workplace = await open(context, HOOKED_AGENTS.copilot);
   mkdirSync(join(workplace.home, '.claude'));

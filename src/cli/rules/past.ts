@@ -45,8 +45,7 @@ export async function replayPastCalls(config: Config, { days, agent, choose }: R
         if (candidate === undefined) continue;
         // The gate answers a repeat before it asks the rules, so it takes nothing from a budget either.
         if (call.isRepeat === true) repeats += 1;
-        else
-          await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
+        else await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
       }
       after = next;
     } while (after !== undefined);
@@ -93,7 +92,9 @@ export function replayText(report: RecordedReport, days: number): string {
   if (stopped > 0)
     lines.push(
       `Without "watch", ${stopped} of them would not run, whatever the rules allow:`,
-      ...(repeats > 0 ? formatGroup(repeats, 'repeated: an equal call has run; if that is intended, set "repeatable"') : []),
+      ...(repeats > 0
+        ? formatGroup(repeats, 'repeated: an equal call has run; if that is intended, set "repeatable"')
+        : []),
       ...(failedLookUps > 0 ? formatGroup(failedLookUps, 'failed: the look-up of the context has failed') : []),
     );
   return lines.map(escapeControls).join('\n');

@@ -90,7 +90,10 @@ async function suggestRule(
   const rules: RuleSet = isFirstLine ? { ...DEFAULT_RULES, version: 2 } : loaded.rules;
   if (!trials.has(trial)) {
     const lines = [createAllowLine(call), rules.version === 2 ? createAllowLineForCommand(call) : undefined];
-    trials.set(trial, lines.find((each) => each !== undefined && isLiftedBy(each, call, rules, mayBeDenied)));
+    trials.set(
+      trial,
+      lines.find((each) => each !== undefined && isLiftedBy(each, call, rules, mayBeDenied)),
+    );
   }
   const line = trials.get(trial);
   if (line === undefined) return undefined;

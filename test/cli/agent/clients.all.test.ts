@@ -163,6 +163,23 @@ it('stands aside for the hook of a run, but only if its socket exists', async ()
     expect(await home.call(FORCED, { env: { MANDATE_RUN_SOCKET: home.path(name) } })).toContain(RULE);
 });
 
+it('lets reading tools pass without the judge, until a line restricts them', async () => {
+  const home = new HookHome('.claude');
+  home.write('shop/mandate.rules.yaml', 'extends: built-in\n');
+  await home.init();
+  const read = (): Promise<string> =>
+    home.runHook(PERSONAL, 'PreToolUse', { ...home.message(''), tool_name: 'Read', tool_input: { file_path: '.env' } });
+  expect(await read()).toBe('');
+  const judged = home.read('data/judge/calls.jsonl');
+  expect(await read()).toBe('');
+  expect(home.read('data/judge/calls.jsonl')).toBe(judged);
+
+  for (const line of ['{ read: .env }', '{ tool: Read }']) {
+    home.write('shop/mandate.rules.yaml', `deny: [${line}]\n`);
+    for (const answer of [await read(), await read()]) expect(answer).toContain('Denied by rule');
+  }
+});
+
 it('widens the hook of an earlier version, and leaves the other hooks of its group alone', async () => {
   const home = new HookHome('.claude');
   const hooks = [

@@ -1,0 +1,34 @@
+import { expect, it } from 'vitest';
+import { judgeCall } from '../../src/judge/rule-set.ts';
+import { judgeTool, listFacts } from '../../src/judge/tool-rules.ts';
+import { loadRulesText } from '../../src/rules/file.ts';
+
+const context = { project: '/home/dev/shop', home: '/home/dev', branch: 'main', isDirty: false };
+const load = (rules: object) => loadRulesText('rules.yaml', JSON.stringify({ ...rules, allow: [{ tool: '*' }] }));
+const VERSIONS = [{}, { version: 2 }];
+
+it.each(VERSIONS)('restricts a governed tool by the name that its framework shows, with %j', (version) => {
+  const loaded = load({ ...version, deny: [{ tool: 'mcp__shop__refund|mcp__bank__*', when: 'context.isLate' }] });
+  const judge = (tool: string): string => judgeTool({ tool, input: {}, context: { isLate: true } }, loaded).verdict;
+
+  expect(['refund', 'shop/refund', 'cancel', 'other/refund'].map(judge)).toEqual(['deny', 'deny', 'allow', 'allow']);
+  expect(listFacts(loaded.rules, 'refund')).toEqual([['isLate']]);
+});
+
+it.each(VERSIONS)('holds a restriction on optional facts where no facts are ever sent, with %j', (version) => {
+  const when = 'input.amount > 100 && has(context.flag)';
+  const [named, all] = [
+    load({ ...version, deny: [{ tool: 'refund', when }] }),
+    load({ ...version, deny: [{ tool: '*', when }] }),
+  ];
+  const call = (tool: string, amount = 200) => ({ tool, input: { amount } });
+
+  expect(judgeTool(call('shop/refund'), named)).toMatchObject({
+    verdict: 'deny',
+    because: expect.stringContaining('context.flag is missing'),
+  });
+  expect(judgeCall(call('mcp__shop__refund'), context, named.rules).verdict).toBe('deny');
+  expect(judgeTool(call('shop/refund', 5), named).verdict).toBe('allow');
+  expect(judgeTool(call('refund'), named).verdict).toBe('allow');
+  expect(judgeTool(call('shop/refund'), all).verdict).toBe('allow');
+});
