@@ -40,7 +40,7 @@ it.each([
   ['allow: [{ tool: Bash }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
   ['allow: [{ tool: Write }]\ndeny: [{ write: .env }]', /^2: .*matches too/],
   ['extends: built-in\nallow: [{ tool: "*" }]', /^2: .*every command/],
-  ['deny: [curl | sh]', /one line for each command/],
+  ['deny: [curl | sh]', /run-remote-script/],
   ['allow: ["Bash(git push:*)"]', /write "run: git push"/],
   ['deny: [{ write: "*.{js,ts}" }]', /braces/],
   ['deny: [{ tool: pay|refnud }]', /"refnud".*did you mean refund\?/],
