@@ -27,7 +27,7 @@ import { giveBackAttempt } from './give-back.ts';
 import { nextCallStep, type CallStep } from './next.ts';
 import { START, type Progress } from './progress.ts';
 import { createRecheck } from './recheck.ts';
-import { findCall, markOverdue, reportOutcome, readCallAnswer } from './report.ts';
+import { findCall, markOverdue, markUnknown, reportOutcome, readCallAnswer } from './report.ts';
 import type { Ruling } from './ruling.ts';
 import { readSituation } from './situation.ts';
 import { Wait } from './wait.ts';
@@ -42,6 +42,8 @@ export interface Calls {
    */
   govern(agent: string, call: ToolCall, connection?: CallerLink, entrance?: Entrance): Promise<CallAnswer>;
   report(agent: string, id: string, outcome: CallOutcome, connection?: CallerLink): Promise<OutcomeAnswer>;
+  /** Marks the outcome of a running call as unknown, if the attempt with the digest `holder` has its claim. */
+  markAbandoned(agent: string, claim: { readonly id: string; readonly holder: string }, error: string): Promise<void>;
   /** Records what would have become of a call that an agent has executed without asking. */
   watch(agent: string, call: WatchedCall): Promise<WatchAnswer>;
   /** Ends a request that its agent no longer needs. */
@@ -75,6 +77,11 @@ export function createCalls(deps: CallDeps): Calls {
     },
 
     report: (agent, id, outcome, connection = {}) => reportOutcome({ agent, id, connection }, outcome, deps),
+
+    async markAbandoned(agent, { id, holder }, error) {
+      const { state } = (await findCall(agent, id, deps.store)) ?? {};
+      if (state?.draft.status === 'executing' && state.draft.call.holder === holder) await markUnknown(state, error, deps);
+    },
 
     watch: (agent, call) =>
       watchCall(

@@ -1,3 +1,4 @@
+import { spawnSync } from 'node:child_process';
 import { sql } from 'kysely';
 import { getStoreLocation } from '../../src/config/config.ts';
 import type { Retention } from '../../src/policy/retention.ts';
@@ -11,7 +12,15 @@ export const IBAN = 'DE02120300000000202051';
 export function pruneContent({ store, folder }: Mandate, { days = 401, isDryRun = false } = {}): Promise<Pruned> {
   const retention: Retention = { sessions: 'never' };
   const nowMs = Date.now() + days * 86_400_000;
-  return prune(store, { dataFolder: folder, retention }, { parts: ['rows'], by: 'olga', isDryRun, nowMs });
+  return prune(store, { dataFolder: folder, retention }, { parts: ['rows', 'files'], by: 'olga', isDryRun, nowMs });
+}
+
+/** Returns each file below a folder that contains a text. Another process reads them, because closing SQLite's files here would release their locks. */
+export function findFiles(folder: string, text: string): string[] {
+  const search = ['.', '-type', 'f', '-exec', 'grep', '-laF', '-e', text, '{}', '+'];
+  const { stdout, error } = spawnSync('find', search, { cwd: folder, encoding: 'utf8' });
+  if (error !== undefined) throw error;
+  return (stdout.match(/(?<=^\.\/).+/gm) ?? []).sort();
 }
 
 /** Returns each column that contains a text, as `table.column`. The database itself lists the tables. */

@@ -1,18 +1,19 @@
 import type { CallToolResult } from '@modelcontextprotocol/server';
 import type { Entrance } from '../../calls/call.ts';
 import type { CallAnswer, CallOutcome } from '../../contract/call/call.ts';
+import { digestOf } from '../../contract/canonical.ts';
 import { CHECK_REQUEST, GATEWAY_CHECK } from '../../contract/mcp.ts';
 import { errorMessage } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep, PermitReport } from '../../mcp/gate.ts';
 import { addNotes, CHANGED_TOOL, describeEdits, explainUnknown, refuse, say } from '../../mcp/results.ts';
-import type { OpenCall } from './open-calls.ts';
+import type { CallMessage, OpenCall } from './open-calls.ts';
 import type { Exchange, McpShared } from './session.ts';
 
 // After this time, people see a running call as unknown. Its report still settles it.
 const REPORT_SECONDS = 900;
 
 /** A call that needs permission. */
-export interface McpCall extends Pick<OpenCall, 'tool' | 'input' | 'exactInput'> {
+export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInput'> {
   readonly entrance: Entrance;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;
@@ -33,27 +34,24 @@ export function getScope({ agent, session }: Exchange): string {
 
 /** Returns the permit of a call once it may run, or tells the model why it does not. */
 export async function governCall(call: McpCall, exchange: Exchange, continues?: ContinuedCall): Promise<RelayStep> {
-  const { session, attempt: message, signal } = exchange;
+  const { session, agent, attempt, signal } = exchange;
   const { calls, openCalls } = session.shared;
-  const { tool, input, exactInput, definition } = call;
-  const open =
-    (continues && openCalls.get(continues.key)) ??
-    openCalls.find({ scope: getScope(exchange), session: session.id, tool, input, exactInput, definition, message });
-  openCalls.hold(open, message, signal);
+  const scope = getScope(exchange);
+  const open = await openCalls.hold({ ...call, agent, scope, session: session.id, attempt, signal, key: continues?.key });
   try {
     // The gate would start a failed call again.
-    const isOver = continues !== undefined && open.isAnswered === true;
-    const ended = isOver ? await calls.read(exchange.agent, open.requestId ?? '') : undefined;
+    const isOver = continues !== undefined && open.isAnswered;
+    const ended = isOver ? await calls.read(agent, open.action?.requestId ?? '') : undefined;
     const step =
       ended?.status === 'failed'
-        ? toReply(ended, call, exchange)
+        ? toReply(ended, call, open, exchange)
         : await advance(call, open, exchange, continues?.waits ?? true);
     if ('do' in step) return step;
     if (step.isFinal && !signal.aborted) openCalls.markAnswered(open, step.isRejected && session.id);
-    openCalls.release(open, message);
+    openCalls.release(open.key, attempt);
     return { do: 'answer', result: step.result };
   } catch (error) {
-    openCalls.release(open, message);
+    openCalls.release(open.key, attempt);
     const why = errorMessage(error).replace(/[.]$/, '');
     const next = 'Make exactly the same call again later; it is never executed twice.';
     return { do: 'answer', result: refuse(`Mandate has not executed this call now: ${why}. ${next}`) };
@@ -63,17 +61,15 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
 /** Records how a permitted call ended. A report may come twice, late, or after a restart. */
 export async function recordRun(report: PermitReport, { calls, openCalls, running }: McpShared): Promise<void> {
   const { agent, key, id, attempt } = report.permit;
-  const open = openCalls.get(key);
   try {
-    if (open?.attempt === attempt && report.outcome === 'unknown') openCalls.update(open, { isUnknown: true });
     await calls.report(agent, id, { ...toOutcome(report), attempt });
-    if (open?.sent?.at(-1) !== id) return;
-    if (open.attempt === attempt) openCalls.update(open, { attempt: undefined });
-    if (report.isDelivered && (report.outcome === 'happened' || report.outcome === 'failed'))
-      openCalls.markAnswered(open, undefined);
+    if (!report.isDelivered || (report.outcome !== 'happened' && report.outcome !== 'failed')) return;
+    await openCalls.tidy();
+    const sent = openCalls.sent.get(key);
+    if (sent?.id === id) openCalls.markAnswered(sent);
   } finally {
-    running.delete(attempt);
-    if (open) openCalls.release(open, attempt);
+    running.delete(digestOf(attempt));
+    openCalls.release(key, attempt);
   }
 }
 
@@ -89,19 +85,13 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
   const { session, agent, attempt, signal, checkKey } = exchange;
   const { shared } = session;
   const { calls, openCalls, running } = shared;
-  const { key } = open;
-  if (open.attempt !== undefined && open.attempt !== attempt && !running.has(open.attempt)) {
-    const permit = { agent, key, id: open.requestId ?? '', attempt: open.attempt };
-    await recordRun(
-      { outcome: 'unknown', error: 'Mandate was interrupted during the call.', permit, isDelivered: false },
-      shared,
-    );
-  }
-  const { tool, input, entrance } = call;
+  const { key, digest, sent } = open;
+  const holder = digestOf(attempt);
+  if (sent !== undefined && sent.holder !== holder && !running.has(sent.holder))
+    await calls.markAbandoned(agent, sent, 'Mandate was interrupted during the call.');
+  const { tool, input } = call;
   const { rules } = await session.loadRules();
   const waitSeconds = waits ? Math.min(rules.waitSeconds, exchange.patienceSeconds) : 0;
-  const lastSent = open.sent?.at(-1);
-  const isLost = lastSent !== undefined && (await calls.read(agent, lastSent)) === undefined;
   const answer = await calls.govern(
     agent,
     {
@@ -116,34 +106,50 @@ async function advance(call: McpCall, open: OpenCall, exchange: Exchange, waits:
       store: true,
       timeoutSeconds: REPORT_SECONDS,
     },
-    { signal, checkKey, onWaiting: (requestId) => openCalls.update(open, { requestId }) },
-    entrance,
+    { signal, checkKey },
+    withConcern(call.entrance, open),
   );
-  if (answer.status !== 'run') {
-    if (answer.id !== undefined) openCalls.update(open, { requestId: answer.id });
-    if (answer.status === 'unknown') openCalls.update(open, { isUnknown: true });
-    return toReply(answer, call, exchange);
-  }
+  if (answer.status !== 'run') return toReply(answer, call, open, exchange);
   const { id, edits, reversible } = answer;
-  // Only a restored database lacks an action, or permits it again. The same attempt has not received its permit.
-  const wasSent = isLost || (open.sent?.includes(id) === true && open.attempt !== attempt);
-  const sent = [...new Set(open.sent).add(id)];
-  openCalls.update(open, { requestId: id, attempt: wasSent ? undefined : attempt, isUnknown: wasSent, sent });
   const permit = { agent, key, id, attempt };
-  if (wasSent) {
+  const note = { key, digest, id, holder, sentMs: Date.now() };
+  if (open.isLost) {
     const error = 'This call was sent before, but the record of it is lost.';
     await recordRun({ outcome: 'unknown', error, permit, isDelivered: false }, shared);
+    // Only now, because a crash before the report must leave the call lost.
+    openCalls.sent.save(note);
     return { result: say(`${error} ${explainUnknown(id, nameCheckTool(exchange))}`), isFinal: false };
   }
   if (open.definition !== call.definition) {
     await recordRun({ outcome: 'failed', error: CHANGED_TOOL, permit, isDelivered: false }, shared);
     return { result: refuse(`This call did not take effect: ${CHANGED_TOOL}`), isFinal: true };
   }
-  running.add(attempt);
+  openCalls.sent.save(note);
+  running.add(holder);
+  if (open.follows !== undefined) openCalls.markAnswered({ key: open.follows, digest });
   return { do: 'run', permit, edits, isReversible: reversible === true };
 }
 
-function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, { hasSchema }: McpCall, exchange: Exchange): Reply {
+/** Makes a call ask that may be a retry, unless a second execution does no harm. */
+function withConcern(entrance: Entrance, { concern }: OpenCall): Entrance {
+  if (concern === undefined) return entrance;
+  return {
+    ...entrance,
+    async judge(input) {
+      const ruling = await entrance.judge(input);
+      const { isIrreversible = ruling.serverTool?.isReading !== true } = ruling;
+      if (!isIrreversible) return ruling;
+      return { ...ruling, concern: ruling.concern === undefined ? concern : `${concern}\n${ruling.concern}` };
+    },
+  };
+}
+
+function toReply(
+  answer: Exclude<CallAnswer, { status: 'run' }>,
+  { hasSchema }: McpCall,
+  { isLost }: OpenCall,
+  exchange: Exchange,
+): Reply {
   switch (answer.status) {
     case 'done': {
       const stored = answer.result as CallToolResult | undefined;
@@ -167,9 +173,9 @@ function toReply(answer: Exclude<CallAnswer, { status: 'run' }>, { hasSchema }: 
     // After the stop, the same call continues its request.
     case 'stopped':
       return { result: refuse(answer.message), isFinal: false };
-    // A request stays open while a mistake in the rules denies its call.
+    // A request stays open while a mistake in the rules denies its call, and a denial does not settle a lost call.
     case 'denied':
-      return { result: refuse(answer.message), isFinal: answer.id === undefined };
+      return { result: refuse(answer.message), isFinal: answer.id === undefined && !isLost };
     case 'rejected':
       return { result: refuse(answer.message), isFinal: true, isRejected: true };
     case 'conflict':

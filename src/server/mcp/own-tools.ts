@@ -6,6 +6,8 @@ import { Text, toValidTitle } from '../../contract/text.ts';
 import type { ContinuedCall, RelayStep } from '../../mcp/gate.ts';
 import { refuse, say } from '../../mcp/results.ts';
 import { toApprovalResult } from '../../policy/approval/inbox-item.ts';
+import { describeCall } from '../../policy/call/answer.ts';
+import { getArguments, getTool, type CallRequest } from '../../policy/call/call-request.ts';
 import { getScope, governCall, recordRun } from './governed.ts';
 import type { Exchange } from './session.ts';
 
@@ -48,25 +50,31 @@ export async function checkRequest(input: JsonObject, exchange: Exchange): Promi
   if (data === undefined)
     return { do: 'answer', result: refuse(`Nothing was asked or done. ${summarizeIssues(error, input)}`) };
   const { shared, target } = exchange.session;
-  const all = shared.openCalls.list(getScope(exchange));
+  const { mcpCalls } = shared.store;
+  const scope = getScope(exchange);
+  await shared.openCalls.tidy();
+  await shared.openCalls.flush();
   if (!data.request_id) {
-    const lines = all
-      .filter(({ isAnswered }) => isAnswered !== true)
-      .map(async ({ requestId = '', tool, input: given }) => {
-        const answer = await shared.calls.read(exchange.agent, requestId);
-        return `request_id "${requestId}": ${answer?.status ?? 'waiting'}: ${tool} ${JSON.stringify(given).slice(0, 200)}`;
-      });
-    return { do: 'answer', result: say((await Promise.all(lines)).join('\n') || 'No request is open.') };
+    const lines = (await mcpCalls.listUnanswered(scope)).flatMap(({ action }) =>
+      action === undefined ? [] : describeOpenRequest(action),
+    );
+    return { do: 'answer', result: say(lines.join('\n') || 'No request is open.') };
   }
-  const open = all.find(
-    ({ requestId, sent }) => requestId === data.request_id || sent?.includes(data.request_id ?? ''),
-  );
-  if (open === undefined) {
+  const open = await mcpCalls.findByAction(scope, data.request_id);
+  if (open?.action === undefined) {
     const next = 'Call this tool without request_id to list the open requests.';
     return { do: 'answer', result: refuse(`No open request has the id ${JSON.stringify(data.request_id)}. ${next}`) };
   }
+  const { draft } = open.action;
+  const { payload } = draft.request.action;
   const continues = { key: open.key, waits: data.wait };
-  if (target === undefined) return requestApproval(open.input, exchange, continues);
-  const name = open.tool.slice(target.name.length + 1);
-  return { do: 'continue', name, exactInput: open.exactInput ?? JSON.stringify(open.input), continues };
+  if (target === undefined) return requestApproval(payload, exchange, continues);
+  const name = getTool(draft).slice(target.name.length + 1);
+  return { do: 'continue', name, exactInput: open.exactInput ?? JSON.stringify(payload), continues };
+}
+
+function describeOpenRequest(request: CallRequest): string {
+  const { requestId, draft } = request;
+  const input = JSON.stringify(getArguments(draft)).slice(0, 200);
+  return `request_id "${requestId}": ${describeCall(request, '').status}: ${getTool(draft)} ${input}`;
 }

@@ -20,7 +20,7 @@ export interface McpSessions extends Pick<HttpSessions, 'answer'> {
 export function createMcpSessions(options: McpOptions): McpSessions {
   const shared: McpShared = {
     ...options,
-    openCalls: new OpenCalls(options.dataFolder),
+    openCalls: new OpenCalls(options),
     running: new Set(),
     breakers: new Map(),
     allowedCalls: createAllowedCallCounter(options.store),
@@ -51,6 +51,7 @@ export function createMcpSessions(options: McpOptions): McpSessions {
       isEnding = true;
       for (const socket of pipes.keys()) socket.end().setTimeout(1_000, () => socket.destroy());
       await Promise.all([...pipes.values(), http.close()]);
+      await shared.openCalls.flush();
       await shared.allowedCalls.save();
     },
   };

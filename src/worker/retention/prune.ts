@@ -5,6 +5,7 @@ import type { Config } from '../../config/config.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { newId } from '../../lib/new-id.ts';
 import { findDuePeriod, type RetentionPeriod } from '../../policy/retention.ts';
+import { takeOverEarlierCalls } from '../../server/mcp/earlier-calls.ts';
 import type { Store } from '../../store/open.ts';
 import type { PruneOptions, Pruning } from '../../store/operations/retention.ts';
 import { listDueWorkspaces, measureFolder, removeFolder } from './workspaces.ts';
@@ -42,7 +43,7 @@ type Settings = Pick<Config, 'retention' | 'dataFolder'>;
 
 /** Removes what is past its retention, and records the counts in the ledger. */
 export async function prune(
-  store: Pick<Store, 'pruning' | 'ledger'>,
+  store: Pick<Store, 'pruning' | 'ledger' | 'mcpCalls'>,
   settings: Settings,
   request: PruneRequest,
 ): Promise<Pruned> {
@@ -54,6 +55,8 @@ export async function prune(
   );
   const pruner = new FilePruner(pruning, settings.dataFolder, request);
   const { counts } = pruner.result;
+  // Their files have arguments, and stay if no MCP client connects after an upgrade.
+  if (parts.includes('files') && !isDryRun) await takeOverEarlierCalls(settings.dataFolder, store);
   if (parts.includes('files') && workspaces) await pruner.removeWorkspaces(workspaces);
   if (parts.includes('rows') && sessions) Object.assign(counts, await pruning.pruneSessions(sessions, request));
   const periods = [sessions, content].filter((period) => period !== undefined);

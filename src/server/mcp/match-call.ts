@@ -1,0 +1,65 @@
+import { getCallStatus, type CallStatus } from '../../policy/call/call-status.ts';
+import { isFinalStatus } from '../../policy/dispatch/draft-state.ts';
+import type { McpCallRow, StoredMcpCall } from '../../store/call/mcp-calls.ts';
+
+/** For this long, a result that a client has missed has a bearing on equal calls. */
+export const MISSED_MS = 7 * 86_400_000;
+
+// A client that has crashed comes back within this time, in a new session.
+const RETRY_MS = 3_600_000;
+
+/** An earlier call with the same tool and arguments. */
+export interface EqualCall extends StoredMcpCall {
+  /** Whether a client of this process waits for it now. */
+  readonly isAwaited: boolean;
+  /** Whether the data folder has the note that it was sent. */
+  readonly isSent: boolean;
+  /** Whether the database lacks the claim of which that note speaks. */
+  readonly isLost: boolean;
+}
+
+export type Match = { readonly continues: EqualCall } | Pick<McpCallRow, 'concern' | 'follows'>;
+
+/**
+ * Tells a retry from a new call, which MCP cannot. A message continues an equal call whose client has not received the
+ * final answer. If it could be either, it is a new call with a concern, about which a person decides.
+ */
+export function matchCall(
+  { message, session }: Pick<McpCallRow, 'message' | 'session'>,
+  equal: readonly EqualCall[],
+  nowMs: number,
+): Match {
+  const unanswered = equal.filter(({ isAnswered }) => !isAnswered);
+  const left = unanswered.filter(({ isAwaited }) => !isAwaited);
+  const continues =
+    equal.find((call) => call.message === message) ??
+    equal.find(({ rejectedIn, changedMs }) => rejectedIn === session && nowMs - changedMs < MISSED_MS) ??
+    unanswered.find((call) => call.isLost || hasStatus(call, 'unknown')) ??
+    left.find((call) => isContinued(call, session, nowMs));
+  if (continues !== undefined) return { continues };
+
+  const missed = left.findLast((call) => hasStatus(call, 'done') && nowMs - getEndMs(call) < MISSED_MS);
+  if (missed !== undefined) {
+    const what = `An equal call took effect as action ${missed.action?.requestId}, and its client may not know that.`;
+    return { concern: `${what} An approval executes it again.`, follows: missed.key };
+  }
+  if (left.length === unanswered.length) return {};
+  return { concern: 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.' };
+}
+
+/** Returns whether a message is surely the retry of a call whose client has left. */
+function isContinued(call: EqualCall, session: string, nowMs: number): boolean {
+  if (call.action !== undefined && !isFinalStatus(call.action.draft.status)) return true;
+  const ageMs = nowMs - call.changedMs;
+  if (!hasStatus(call, 'done')) return ageMs < MISSED_MS;
+  // Without the note, the client has had the result, and a restored database has forgotten that.
+  return call.isSent && ageMs < (call.lastSession === session ? MISSED_MS : RETRY_MS);
+}
+
+function hasStatus({ action }: EqualCall, status: CallStatus): boolean {
+  return action !== undefined && getCallStatus(action) === status;
+}
+
+function getEndMs({ changedMs, settledMs = 0 }: EqualCall): number {
+  return Math.max(changedMs, settledMs);
+}

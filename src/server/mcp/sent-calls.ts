@@ -1,0 +1,56 @@
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { getMcpPath, readJson, saveJson } from '../../config/mcp/files.ts';
+import { sha256Hex } from '../../contract/canonical.ts';
+
+/** The note that a call was sent, and that no client has its final answer. It has only digests and a time. */
+export interface SentCall {
+  readonly key: string;
+  /** Equal calls share it. */
+  readonly digest: string;
+  /** The action that was permitted. */
+  readonly id: string;
+  /** The digest of the attempt that has received the permit. */
+  readonly holder: string;
+  readonly sentMs: number;
+}
+
+/** The notes are files, because a database that is restored forgets what was sent after its backup. */
+export class SentCalls {
+  private readonly folder: string;
+
+  constructor(dataFolder: string) {
+    this.folder = getMcpPath(dataFolder, 'sent');
+  }
+
+  /** Returns the notes of equal calls, or all. */
+  list(digest?: string): SentCall[] {
+    return this.read((name) => digest === undefined || name.startsWith(toPrefix(digest)));
+  }
+
+  get(key: string): SentCall | undefined {
+    return this.read((name) => name.endsWith(`-${key}.json`))[0];
+  }
+
+  save(sent: SentCall): void {
+    saveJson(this.getFile(sent), sent);
+  }
+
+  remove(call: Pick<SentCall, 'key' | 'digest'>): void {
+    rmSync(this.getFile(call), { force: true });
+  }
+
+  private read(isWanted: (name: string) => boolean): SentCall[] {
+    return (existsSync(this.folder) ? readdirSync(this.folder) : [])
+      .filter((name) => name.endsWith('.json') && isWanted(name))
+      .flatMap((name) => (readJson(join(this.folder, name)) as SentCall | undefined) ?? []);
+  }
+
+  private getFile({ key, digest }: Pick<SentCall, 'key' | 'digest'>): string {
+    return join(this.folder, `${toPrefix(digest)}-${key}.json`);
+  }
+}
+
+function toPrefix(digest: string): string {
+  return sha256Hex(digest).slice(0, 32);
+}

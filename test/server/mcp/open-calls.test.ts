@@ -1,0 +1,118 @@
+import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { sql } from 'kysely';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { getStoreLocation } from '../../../src/config/config.ts';
+import { getMcpPath, saveJson } from '../../../src/config/mcp/files.ts';
+import { digestOf } from '../../../src/contract/canonical.ts';
+import type { JsonObject } from '../../../src/contract/json.ts';
+import type { RelayStep, RunOutcome } from '../../../src/mcp/gate.ts';
+import { openDatabase } from '../../../src/store/open.ts';
+import { CallWorld } from '../../support/call-world.ts';
+import { describeOnSharedDatabases } from '../../support/databases.ts';
+import { findFiles } from '../../support/erasure.ts';
+import { McpCalls } from '../../support/mcp-calls.ts';
+
+const RULES = 'approvers: [ana]\nallow: [{ tool: bank/pay }, { tool: bank/note, irreversible: false }]';
+const HAPPENED: RunOutcome = { outcome: 'happened', result: { content: [] } };
+const TIMED_OUT = { outcome: 'unknown', error: 'timed out' } as const;
+
+const read = (step: RelayStep): string => (step.do === 'answer' ? JSON.stringify(step.result.content) : step.do);
+
+describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
+  let world: CallWorld;
+  beforeAll(async () => void (world = await CallWorld.start({ env: await useDatabase() })));
+  afterAll(() => world.stop());
+
+  const start = (): McpCalls => new McpCalls(world, RULES);
+  const anInput = (): JsonObject => ({ to: randomUUID() });
+
+  async function backdate(id: string, days: number): Promise<void> {
+    const time = new Date(Date.now() - days * 86_400_000).toISOString();
+    const database = await openDatabase(getStoreLocation(world.mandate.config));
+    await database.write(async (tx) => {
+      const identity = sql`(select identity from tool_calls where id = ${id})`;
+      await sql`update mcp_calls set changed_at = ${time} where identity = ${identity}`.execute(tx);
+      await sql`update effect_claims set settled_at = ${time} where draft_id = ${id}`.execute(tx);
+    });
+    await database.close();
+  }
+
+  /** Writes the file of a call as 0.2.0 did. */
+  function saveEarlierCall(key: string, input: JsonObject, more: object): void {
+    const [scope, tool] = ['["mcp","bank"]', 'bank/pay'];
+    const call = { key, scope, digest: digestOf([scope, tool, input]), session: 'old', tool, input, definition: '' };
+    const file = getMcpPath(world.mandate.folder, 'calls', `${key}.json`);
+    saveJson(file, { ...call, message: randomUUID(), changedMs: Date.now(), ...more });
+  }
+
+  it('sends a payment that equals one which a person settled a month ago', async () => {
+    const [mcp, input] = [start(), anInput()];
+    const id = await mcp.end(await mcp.ask('pay', input), TIMED_OUT);
+    expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('It is not known');
+    await world.client.reconcile(id, { by: 'ana', outcome: 'happened', reason: 'checked' });
+    await backdate(id, 30);
+
+    expect(await mcp.ask('pay', input, { id: 'three' })).toMatchObject({ do: 'run' });
+  });
+
+  it('asks once about a call that equals one whose result another session missed yesterday', async () => {
+    const [mcp, input] = [start(), anInput()];
+    const id = await mcp.end(await mcp.ask('pay', input), HAPPENED, false);
+    await backdate(id, 1);
+
+    expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('Waiting');
+    const [{ requestId = '' } = {}] = (await world.client.inbox()).filter(({ warning }) => warning?.includes(id));
+    await world.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    await mcp.end(await mcp.ask('pay', input, { id: 'two' }), HAPPENED);
+    expect(await mcp.ask('pay', input, { id: 'two' })).toMatchObject({ do: 'run' });
+  });
+
+  it('asks about a change that overlaps an equal one, and does not give it the result of the other', async () => {
+    const [mcp, input] = [start(), anInput()];
+    const steps = await Promise.all([mcp.ask('pay', input), mcp.ask('pay', input)]);
+
+    expect(steps.map(read)).toEqual(['run', expect.stringContaining('Waiting')]);
+    await mcp.end(steps[0], HAPPENED);
+    expect(read(await mcp.ask('pay', input))).toContain('Waiting');
+  });
+
+  it('runs equal calls that follow each other, and reversible ones that overlap', async () => {
+    const [mcp, input] = [start(), anInput()];
+    for (const _ of [1, 2]) await mcp.end(await mcp.ask('pay', input), HAPPENED);
+
+    expect((await Promise.all([mcp.ask('note', input), mcp.ask('note', input)])).map(read)).toEqual(['run', 'run']);
+  });
+
+  it('does not send a call again that was running when Mandate died, and keeps no arguments in files', async () => {
+    const input = anInput();
+    await start().ask('pay', input);
+
+    expect(read(await start().ask('pay', input, { id: 'two' }))).toContain('It is not known');
+    expect(findFiles(getMcpPath(world.mandate.folder), input['to'] as string)).toEqual([]);
+  });
+
+  it('does not send a call again of which only the data folder knows', async () => {
+    const [mcp, input] = [start(), anInput()];
+    const digest = digestOf(['["mcp","bank"]', 'bank/pay', input]);
+    mcp.shared.openCalls.sent.save({ key: randomUUID(), digest, id: 'lost', holder: '', sentMs: 0 });
+
+    expect(read(await mcp.ask('pay', input))).toContain('the record of it is lost');
+    expect(read(await start().ask('pay', input))).toContain('It is not known');
+  });
+
+  it('takes over the open calls of 0.2.0, and deletes their files', async () => {
+    const [unknown, lost, key, attempt] = [anInput(), anInput(), randomUUID(), randomUUID()];
+    const call = { session: 'old', tool: 'bank/pay', input: unknown, key, callId: key, attempt };
+    const given = { ...call, waitSeconds: 0, repeatable: false, store: true, timeoutSeconds: 900 };
+    world.writeRules(RULES);
+    const { id = '' } = await world.calls.govern('mcp', given);
+    saveEarlierCall(key, unknown, { requestId: id, sent: [id], attempt });
+    saveEarlierCall(randomUUID(), lost, { requestId: 'lost', sent: ['lost'], isUnknown: true });
+    const mcp = start();
+
+    expect(read(await mcp.ask('pay', unknown))).toMatch(new RegExp(`It is not known.*${id}`));
+    expect(read(await mcp.ask('pay', lost))).toContain('the record of it is lost');
+    expect(existsSync(getMcpPath(world.mandate.folder, 'calls'))).toBe(false);
+  });
+});
