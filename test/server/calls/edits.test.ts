@@ -13,7 +13,10 @@ import { findColumns, pruneContent } from '../../support/erasure.ts';
 
 const RULES = `
 approvers: [ana, ben]
+deny:
+  - { tool: return, when: input.amount > context.order.total, because: it exceeds the order }
 ask:
+  - { tool: return, when: context.order.total > 0, editable: [amount, order] }
   - { tool: refund, title: 'Refund \${{ input.amount }}', editable: [amount, order] }
   - { tool: credit, title: 'Credit for {{ input.order }}', editable: [amount], quorum: 2 }
   - { tool: pay, editable: [amount] }
@@ -67,6 +70,23 @@ it('makes the title of a line without one again', async () => {
   await world.client.decide(id, { by: 'ana', verdict: 'approve', edits: { amount: 60 } });
 
   expect((await world.client.request(id)).title).toMatch(/^pay\(.*amount: 60.*\) \(edited\)$/);
+});
+
+it('refuses an edit at once by the stored facts, unless the edit may change them', async () => {
+  const { id = '' } = await world.call(aCall('return', { context: { order: { total: 100 } } }));
+  const edit = (edits: Record<string, string | number>): Promise<object> =>
+    world.client.decide(id, { by: 'ana', verdict: 'approve', edits });
+
+  expect(await edit({ amount: 9_000 })).toMatchObject({ message: expect.stringContaining('it exceeds the order') });
+  expect(await edit({ order: 'B', amount: 9_000 })).toMatchObject({ outcome: 'accepted' });
+});
+
+it('keeps a condition that reads facts out of the ledger and notifications', async () => {
+  await world.call(aCall('return', { context: { order: { total: 100 } } }));
+  const columns = await findColumns(world.mandate, 'context.order.total > 0');
+
+  expect(columns).toContain('rule_versions.text');
+  expect(columns.filter((column) => /^(?:ledger|notices)/.test(column))).toEqual([]);
 });
 
 it('keeps the facts that an approver saw beside those of the claim, until retention removes both', async () => {
