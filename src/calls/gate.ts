@@ -80,7 +80,8 @@ export function createCalls(deps: CallDeps): Calls {
 
     async markAbandoned(agent, { id, holder }, error) {
       const { state } = (await findCall(agent, id, deps.store)) ?? {};
-      if (state?.draft.status === 'executing' && state.draft.call.holder === holder) await markUnknown(state, error, deps);
+      if (state?.draft.status === 'executing' && state.draft.call.holder === holder)
+        await markUnknown(state, error, deps);
     },
 
     watch: (agent, call) =>

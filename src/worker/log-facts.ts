@@ -1,5 +1,6 @@
 import { asyncLocalStorage } from '@temporalio/activity';
 import type { Logger } from '@temporalio/common';
+import { TOOL_CALL } from '../contract/call/call.ts';
 import type { LedgerEntry } from '../contract/ledger.ts';
 import { omitUndefined } from '../contract/omit-undefined.ts';
 import type { Ledger } from '../store/ledger.ts';
@@ -49,6 +50,7 @@ function getLogDetails({ entryId, run, agent, body }: LedgerEntry): Record<strin
     by: source === 'attempt' ? undefined : by,
     outcome,
     status,
-    error,
+    // The error of a tool may quote its arguments, and retention does not reach a log.
+    error: kind === TOOL_CALL ? undefined : error,
   });
 }

@@ -19,6 +19,7 @@ const FACTS = [
   fact('action/d1/2/1', 'approval.ended', { requestId: 'd1', status: 'approved' }),
   fact('action/d1/3/0', 'effect.settled', { draftId: 'd1', kind: 'webhook', status: 'completed', receipt: {} }),
   fact('action/d2/3/0', 'effect.unknown', { draftId: 'd2', kind: 'webhook', error: 'the connection was closed' }),
+  fact('action/d3/3/0', 'effect.settled', { draftId: 'd3', kind: 'tool_call', status: 'failed', error: 'private' }),
   fact('approval/a1/4/0', 'approval.ended', { requestId: 'a1', status: 'expired', default: 'reject' }),
 ];
 
@@ -43,6 +44,14 @@ describeOnEachDatabase('the log of a worker', (fresh) => {
         request: 'd2',
         kind: 'webhook',
         error: 'the connection was closed',
+      },
+      {
+        message: 'effect failed',
+        workflowId: 'action/d3',
+        run: 'r1',
+        request: 'd3',
+        kind: 'tool_call',
+        status: 'failed',
       },
       {
         message: 'request ended without a decision',

@@ -26,7 +26,10 @@ export function isAllowedByLine({ question, draft }: CallRequest): boolean {
 }
 
 /** Returns the digest that equal calls share. */
-export function identifyCall(agent: string, { session, tool, input, key }: Pick<ToolCall, 'session' | 'tool' | 'input' | 'key'>): string {
+export function identifyCall(
+  agent: string,
+  { session, tool, input, key }: Pick<ToolCall, 'session' | 'tool' | 'input' | 'key'>,
+): string {
   return digestOf({ agent, tool, subject: key ?? [session, input] });
 }
 

@@ -37,7 +37,15 @@ export async function governCall(call: McpCall, exchange: Exchange, continues?: 
   const { session, agent, attempt, signal } = exchange;
   const { calls, openCalls } = session.shared;
   const scope = getScope(exchange);
-  const open = await openCalls.hold({ ...call, agent, scope, session: session.id, attempt, signal, key: continues?.key });
+  const open = await openCalls.hold({
+    ...call,
+    agent,
+    scope,
+    session: session.id,
+    attempt,
+    signal,
+    key: continues?.key,
+  });
   try {
     // The gate would start a failed call again.
     const isOver = continues !== undefined && open.isAnswered;

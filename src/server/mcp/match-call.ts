@@ -44,7 +44,9 @@ export function matchCall(
     return { concern: `${what} An approval executes it again.`, follows: missed.key };
   }
   if (left.length === unanswered.length) return {};
-  return { concern: 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.' };
+  return {
+    concern: 'An equal call had no answer yet, so this one may be its retry. An approval can execute it twice.',
+  };
 }
 
 /** Returns whether a message is surely the retry of a call whose client has left. */

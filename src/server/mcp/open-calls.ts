@@ -55,7 +55,9 @@ export class OpenCalls {
     return this.inTurn(digest, async () => {
       const created = createRow(given, digest);
       const stored = named && (await mcpCalls.get(named.key));
-      const match = stored ? { continues: stored } : matchCall(created, await this.listEqual(given, created), Date.now());
+      const match = stored
+        ? { continues: stored }
+        : matchCall(created, await this.listEqual(given, created), Date.now());
       const found: StoredMcpCall = 'continues' in match ? match.continues : { ...created, ...match };
       const { message, lastSession, changedMs } = created;
       // People may have lifted a rejection.

@@ -133,6 +133,12 @@ export function createPruning(database: Database) {
       await changeRows(sql`update call_log set content = ''`, 'call_log', 'id', isLogged, options);
       const isOver = sql`changed_at >= ${period.from} and changed_at < ${period.before} and ${HAS_NO_ACTION}`;
       await deleteRows('mcp_calls', 'id', isOver, options);
+      // Notifications of denials quote them, and belong to no request. Delivered ones are pruned like all others.
+      const isUnsent = sql`id like '%-calls_denied' and told_at is null
+        and created_at >= ${period.from} and created_at < ${period.before}`;
+      const isIncluded = sql`told_with in (select id from notices where ${isUnsent})`;
+      await changeRows(sql`update notices set told_with = null`, 'notices', 'id', isIncluded, options);
+      await deleteRows('notices', 'id', isUnsent, options);
       // A denied call counts by its entry in the ledger.
       let count = await deleteRows('watched_calls', 'id', due, options);
       for await (const page of readPages<ContentPlace>((last) =>
