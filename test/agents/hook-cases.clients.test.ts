@@ -98,7 +98,7 @@ it("judges Claude Code once with the team's hook, in a subfolder too", async (co
 });
 
 it.for([
-  ['claude', 'Read', { tool: 'Grep', input: { pattern: 'KEY', output_mode: 'content' } }],
+  ['claude', 'Read', 'grep -r KEY .'],
   ['gemini', 'read_file', { tool: 'grep_search', input: { pattern: 'KEY' } }],
 ] as const)(
   'keeps a file from %s by a line that is added during the session',

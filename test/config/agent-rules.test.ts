@@ -54,7 +54,7 @@ it('names the built-in rules that are off', () => {
 it('starts a new file from the built-in rules, and puts its lines before them', () => {
   const rules = 'extends: built-in\nallow: [skip-checks]\nask: [drop-data]\n';
 
-  expect(parseCodingAgentRules('r.yaml', createDefaultRulesText(false))).toEqual(DEFAULT_RULES);
+  expect(parseCodingAgentRules('r.yaml', createDefaultRulesText(false))).toEqual({ ...DEFAULT_RULES, version: 2 });
   expect(['git commit -n', 'dropdb shop', 'rm -rf ~'].map((command) => judge(rules, command).verdict)).toEqual([
     'allow',
     'ask',
