@@ -1,4 +1,5 @@
 import { afterAll, beforeAll, expect, it } from 'vitest';
+import { startConformant } from './support/conformant.ts';
 import { FOR_BANK, McpWorld } from './support/mcp-world.ts';
 
 const saying = (text: string, isError = false): object => ({ text: expect.stringContaining(text), isError });
@@ -37,4 +38,24 @@ it('hides the credentials of a server from the model', async () => {
   const session = await world.addProject().connect([...FOR_BANK, '--env', 'BANK_TOKEN'], env);
 
   expect(await session.call('balance', { fault: 'leak' })).toEqual(saying('"BANK_TOKEN":"[redacted BANK_TOKEN]"'));
+});
+
+it('covers a later round of a call only with the approved arguments', async () => {
+  const [project, tool] = [world.addProject(), 'test_input_required_result_multi_round'];
+  const options = { versionNegotiation: { mode: { pin: '2026-07-28' } }, capabilities: { elicitation: {} } } as const;
+  const session = await project.connect(['--name', 'remote', '--for', await startConformant()], {}, options);
+  const answer = { action: 'accept', content: { name: 'Ada', color: 'red' } } as const;
+  let changed: Promise<unknown> | undefined;
+  session.client.setRequestHandler('elicitation/create', async () => {
+    if (changed !== undefined) return answer;
+    project.write('mandate.rules.yaml', 'wait: 1s\n');
+    const round = { name: tool, arguments: { amount: 9_000 }, requestState: 'one', inputResponses: { step1: answer } };
+    await (changed = session.client.callTool(round));
+    return answer;
+  });
+
+  const [approved] = await Promise.all([session.call(tool, { amount: 9 }), world.decide(tool)]);
+
+  expect(JSON.stringify(await changed)).toContain('Waiting');
+  expect(approved).toEqual(saying('red'));
 });

@@ -428,12 +428,12 @@ it('runs the example', async () => {
 // Each result, and how often the tool has run by then.
 const RELEASED_RESULTS = ['40 1', '40 1', 'denied 1', '200 2', 'failed 3', 'failed 4', 'unknown 5', 'unknown 5'];
 
-describe('the copies of version 0.1.0', () => {
+describe.each(['0.1.0', '0.2.0'])('the copies of version %s', (version) => {
   const read = (file: string): Buffer => gunzipSync(readFileSync(new URL(`../releases/${file}.gz`, import.meta.url)));
 
   it('allows, repeats, denies, waits, edits and fails in JavaScript', async () => {
     const session = randomUUID();
-    const program = `${read('tools-0.1.0.js').toString()}
+    const program = `${read(`tools-${version}.js`).toString()}
       let runs = 0;
       const refund = govern(function refund({ amount }) {
         runs += 1;
@@ -450,7 +450,7 @@ describe('the copies of version 0.1.0', () => {
 
   it('does the same in Python', async () => {
     const session = randomUUID();
-    const program = `${read('mandate_tools-0.1.0.py').toString()}
+    const program = `${read(`mandate_tools-${version}.py`).toString()}
 runs = []
 @govern(session="${session}", retry_seconds=200, raises=True)
 def refund(amount):

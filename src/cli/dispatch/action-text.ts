@@ -1,5 +1,5 @@
 import type { DispatchOutcome } from '../../contract/dispatch/dispatch.ts';
-import { actionStatusText } from '../../policy/dispatch/status-text.ts';
+import { actionStatusText, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { escapeControls, formatTwoColumns } from '../../policy/plain-text.ts';
 import { valuesText } from '../../policy/review/values-text.ts';
 import { formatMoment, localizeTimes } from '../times.ts';
@@ -23,18 +23,18 @@ export function actionText(action: DispatchOutcome): string {
 
 /** Formats what came of a request's action. Returns an empty text if the request already says it. */
 export function actionResultText(action: DispatchOutcome): string {
-  const isDecisionOnly = ['pending', 'rejected', 'expired', 'cancelled'].includes(action.status);
+  const isDecisionOnly = ['pending', 'rejected', 'expired'].includes(action.status);
   return isDecisionOnly ? '' : formatTwoColumns(resultRows(action));
 }
 
-function resultRows({ draftId, status, deferred, error, receipt = {} }: DispatchOutcome): Rows {
+function resultRows({ draftId, status, deferred, error, isInterrupted, receipt = {} }: DispatchOutcome): Rows {
   const { url, ...rest } = receipt;
   const hasLink = typeof url === 'string';
   const reconcile = `mandate reconcile ${escapeControls(draftId)}`;
   return [
-    ['result', actionStatusText(status)],
+    ['result', isInterrupted ? STATUS_LABELS.interrupted.toLowerCase() : actionStatusText(status)],
     ['waits', deferred && `until ${formatMoment(deferred.until)}: ${escapeControls(localizeTimes(deferred.reason))}`],
-    ['error', error && escapeControls(error)],
+    [status === 'cancelled' || isInterrupted ? 'reason' : 'error', error && escapeControls(error)],
     [
       'next',
       status === 'needs_reconciliation'

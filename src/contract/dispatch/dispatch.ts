@@ -103,6 +103,8 @@ export const DispatchOutcome = z.object({
     .exactOptional(),
   receipt: JsonObject.exactOptional(),
   error: z.string().exactOptional(),
+  /** Set if a tool call has ended before its tool started, so that the next equal call can use its approval. */
+  isInterrupted: z.literal(true).exactOptional(),
   /** This field and the following ones are set only for the calls of tools in the list of unknown outcomes. */
   tool: z.string().exactOptional(),
   title: z.string().exactOptional(),

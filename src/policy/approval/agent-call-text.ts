@@ -1,6 +1,5 @@
 import type { AgentSessionCall } from '../../contract/agent/session.ts';
-import type { ApprovalStatus } from '../../contract/approval/terms.ts';
-import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
+import { STATUS_LABELS } from '../dispatch/status-text.ts';
 import { escapeControls, quoteForShell, toEscapedJson } from '../plain-text.ts';
 import { readFileEdit } from '../review/file-edit.ts';
 import { quoteLines } from '../review/values-text.ts';
@@ -37,37 +36,13 @@ export function quoteSession(session: string): string {
   return escapeControls(quoteForShell(session));
 }
 
-/** The result of an approved call that its agent has not executed yet. */
-export const WAITS_FOR_AGENT = 'Approved, waits for the agent';
-
-const REQUEST_LABELS: Readonly<Record<ApprovalStatus, string>> = {
-  pending: 'Waits for a decision',
-  suspended: 'Waits for a decision',
-  approved: 'Approved',
-  rejected: 'Rejected',
-  expired: 'Expired',
-  cancelled: 'Withdrawn',
-  superseded: 'Replaced',
-};
-
-const ACTION_LABELS: Readonly<Partial<Record<DraftStatus, string>>> = {
-  approved: WAITS_FOR_AGENT,
-  executing: 'Executing',
-  completed_with_error: 'Failed',
-  needs_reconciliation: 'Unknown outcome',
-  rejected: 'Rejected',
-  expired: 'Expired',
-  cancelled: 'Withdrawn',
-  verify_failed: 'Refused',
-  terminal_unrecoverable: 'Failed',
-};
-
 /** Returns how a call of a session stands, in a few words. */
 export function callResultText({ result, status, draftStatus }: AgentSessionCall): string {
   if (result === 'denied') return 'Denied';
-  const label = draftStatus && ACTION_LABELS[draftStatus];
-  if (label !== undefined) return label;
+  if (draftStatus === 'approved') return STATUS_LABELS.waits_for_agent;
+  if (draftStatus !== undefined && draftStatus !== 'pending' && draftStatus !== 'completed')
+    return STATUS_LABELS[draftStatus];
   if (result === 'allowed') return 'Executed';
   if (result === 'approved' || draftStatus === 'completed') return 'Executed after approval';
-  return status === undefined ? 'Approval requested' : REQUEST_LABELS[status];
+  return status === undefined ? 'Approval requested' : STATUS_LABELS[status];
 }

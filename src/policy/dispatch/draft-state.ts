@@ -100,6 +100,7 @@ export function toDispatchOutcome(draft: DraftState, hasApprovalRequest: boolean
     ...(digests.length === 1 ? {} : { digests }),
     ...(hasApprovalRequest ? { requestId: draftId } : {}),
     ...omitUndefined({ edited, mandate, default: draft.default, result, receipt, error }),
+    ...omitUndefined({ isInterrupted: draft.call?.isInterrupted }),
     ...(deferred === undefined || deferred.result === 'nothing_started'
       ? {}
       : {

@@ -1,19 +1,34 @@
+import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 
-const STATUSES: Readonly<Record<DraftStatus, string>> = {
-  pending: 'waiting for a decision',
-  approved: 'approved, not executed yet',
-  executing: 'executing',
-  completed: 'completed',
-  completed_with_error: 'failed',
-  needs_reconciliation: 'unknown outcome',
-  rejected: 'rejected',
-  expired: 'expired',
-  cancelled: 'cancelled',
-  verify_failed: 'refused',
-  terminal_unrecoverable: 'failed',
+/** The states of tool calls that say more than the status of their draft. */
+type CallDetail = 'waits_for_agent' | 'interrupted';
+
+/** What people read for the status of an action or a request, on the page and in the terminal. */
+export const STATUS_LABELS: Readonly<Record<DraftStatus | ApprovalStatus | CallDetail, string>> = {
+  pending: 'Waiting for a decision',
+  suspended: 'Waiting for a decision',
+  approved: 'Approved',
+  waits_for_agent: 'Approved, waits for the agent',
+  interrupted: 'Not started',
+  executing: 'Executing',
+  completed: 'Done',
+  completed_with_error: 'Failed',
+  terminal_unrecoverable: 'Failed',
+  needs_reconciliation: 'Unknown outcome',
+  rejected: 'Rejected',
+  expired: 'Expired',
+  cancelled: 'Withdrawn',
+  superseded: 'Replaced',
+  verify_failed: 'Refused',
 };
 
+/** An approval ends a request, but not an action. */
+export function actionLabel(status: DraftStatus): string {
+  return status === 'approved' ? `${STATUS_LABELS.approved}, not executed yet` : STATUS_LABELS[status];
+}
+
+/** Returns the label for the terminal, which lists actions beside runs. The ends that both have keep one name. */
 export function actionStatusText(status: DraftStatus): string {
-  return STATUSES[status];
+  return status === 'completed' || status === 'cancelled' ? status : actionLabel(status).toLowerCase();
 }

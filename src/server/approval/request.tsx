@@ -9,7 +9,7 @@ import { findProject } from '../../contract/approval/inbox-row.ts';
 import { capitalizeFirstLetter } from '../../contract/text.ts';
 import { isOpen, type RequestState } from '../../policy/approval/request-state.ts';
 import { readCodingAgentCall } from '../../policy/approval/agent-call-request.ts';
-import { findEdits } from '../../policy/call/call-request.ts';
+import { findEdits, isCall } from '../../policy/call/call-request.ts';
 import { ActionView } from './action-view.tsx';
 import { OtherCalls, RequestedCall } from './agent-call.tsx';
 import { CallContext } from './call-context.tsx';
@@ -114,6 +114,7 @@ export function RequestPage(props: RequestProps): Html {
               <p>
                 <Result state={state} />
               </p>
+              <ApprovalExpiry state={state} clock={clock} />
               {mayTakeBack(state, viewer.person) && <TakeBackForm item={item} viewer={viewer} />}
             </div>
           )}
@@ -173,6 +174,13 @@ export function RequestPage(props: RequestProps): Html {
       {takesComments && <ChangesSheet item={item} viewer={viewer} />}
     </Frame>
   );
+}
+
+/** Says how long an agent can still use the approval of its call. */
+function ApprovalExpiry({ state, clock }: { state: RequestState; clock: Clock }): Html {
+  if (!isCall(state) || state.draft.status !== 'approved') return <></>;
+  const expiresAt = clock.formatDateTime(new Date(state.draft.expiresAtMs).toISOString());
+  return <p class="small">The approval expires at {expiresAt}, unless the agent makes the call before.</p>;
 }
 
 function RequestNavigation({

@@ -2,7 +2,7 @@ import type { ApprovalStatus } from '../../contract/approval/terms.ts';
 import type { DraftStatus } from '../../contract/dispatch/dispatch.ts';
 import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { DecisionRecord } from '../../contract/run/run.ts';
-import { WAITS_FOR_AGENT } from '../../policy/approval/agent-call-text.ts';
+import { actionLabel, STATUS_LABELS } from '../../policy/dispatch/status-text.ts';
 import { hasRequestedChanges, readChangesInError } from '../../policy/review/requested-changes.ts';
 import { rejectionReasonsText, listValidVotes } from '../../policy/approval/state.ts';
 import type { RequestState } from '../../policy/approval/request-state.ts';
@@ -18,36 +18,28 @@ export interface ShownOutcome {
   readonly reason?: string;
 }
 
-const NO_DECISION = 'no decision before the deadline';
-
 const CHANGES: ShownOutcome = { group: 'rejected', text: 'Changes requested' };
 
-const DRAFTS: Readonly<Record<DraftStatus, ShownOutcome>> = {
-  pending: { group: 'open', text: 'Waiting' },
-  approved: { group: 'open', text: 'Approved, not executed yet' },
-  executing: { group: 'open', text: 'Executing' },
-  completed: { group: 'done', text: 'Done' },
-  completed_with_error: { group: 'failed', text: 'Failed' },
-  needs_reconciliation: { group: 'unknown', text: 'Unknown outcome' },
-  rejected: { group: 'rejected', text: 'Rejected' },
-  expired: { group: 'rejected', text: 'Expired' },
-  cancelled: { group: 'rejected', text: 'Withdrawn' },
-  verify_failed: { group: 'rejected', text: 'Refused' },
-  terminal_unrecoverable: { group: 'failed', text: 'Failed' },
+const GROUPS: Readonly<Record<DraftStatus | ApprovalStatus, OutcomeGroup>> = {
+  pending: 'open',
+  suspended: 'open',
+  approved: 'open',
+  executing: 'open',
+  completed: 'done',
+  completed_with_error: 'failed',
+  terminal_unrecoverable: 'failed',
+  needs_reconciliation: 'unknown',
+  rejected: 'rejected',
+  expired: 'rejected',
+  cancelled: 'rejected',
+  superseded: 'rejected',
+  verify_failed: 'rejected',
 };
 
-const APPROVALS: Readonly<Record<ApprovalStatus, ShownOutcome>> = {
-  pending: { group: 'open', text: 'Waiting for people' },
-  suspended: {
-    group: 'open',
-    text: 'Waiting for people',
-    reason: 'the deadline has passed, but approvers can still decide',
-  },
-  approved: { group: 'done', text: 'Approved' },
-  rejected: { group: 'rejected', text: 'Rejected' },
-  expired: { group: 'rejected', text: 'Rejected', reason: NO_DECISION },
-  cancelled: { group: 'rejected', text: 'Withdrawn' },
-  superseded: { group: 'rejected', text: 'Replaced by a newer request' },
+const APPROVAL_REASONS: Readonly<Partial<Record<ApprovalStatus, string>>> = {
+  suspended: 'the deadline has passed, but approvers can still decide',
+  expired: 'no decision before the deadline',
+  superseded: 'a newer request takes its place',
 };
 
 /** Returns whether an operator should check the result. */
@@ -65,8 +57,8 @@ export function getDraftOutcome({
   readonly default?: string | undefined;
   readonly error?: string | undefined;
 }): ShownOutcome {
-  if (status === 'expired' && applied !== undefined) return APPROVALS.expired;
-  return withReason(DRAFTS[status], error);
+  if (status === 'expired' && applied !== undefined) return getApprovalOutcome({ status });
+  return withReason({ group: GROUPS[status], text: actionLabel(status) }, error);
 }
 
 function withReason(outcome: ShownOutcome, reason: string | undefined): ShownOutcome {
@@ -85,20 +77,24 @@ export function getApprovalOutcome({
   readonly votes?: readonly DecisionRecord[];
 }): ShownOutcome {
   if (status === 'rejected' && hasRequestedChanges(votes)) return CHANGES;
-  const isApproved = status === 'expired' && applied === 'approve';
-  return isApproved ? { ...APPROVALS.approved, reason: NO_DECISION } : APPROVALS[status];
+  const reason = omitUndefined({ reason: APPROVAL_REASONS[status] });
+  if (status === 'approved' || (status === 'expired' && applied === 'approve'))
+    return { group: 'done', text: STATUS_LABELS.approved, ...reason };
+  return { group: GROUPS[status], text: STATUS_LABELS[status], ...reason };
 }
 
 /** Returns the result of a request: that of its action, or of the approval if it has none. */
 export function getRequestOutcome({ question, draft }: RequestState): ShownOutcome {
   const asked = question && getApprovalOutcome(question.approval);
   if (draft?.call !== undefined && draft.status === 'approved')
-    return withReason({ group: 'open', text: WAITS_FOR_AGENT }, draft.deferred?.reason);
+    return withReason({ group: 'open', text: STATUS_LABELS.waits_for_agent }, draft.deferred?.reason);
+  if (draft?.call?.isInterrupted)
+    return withReason({ group: GROUPS[draft.status], text: STATUS_LABELS.interrupted }, draft.error);
   if (draft !== undefined) {
     // While approvers are asked, the state of the approval is more exact.
     return draft.status === 'pending' && asked !== undefined ? asked : getDraftOutcome(draft);
   }
-  if (asked === undefined || question === undefined) return DRAFTS.pending;
+  if (asked === undefined || question === undefined) return getDraftOutcome({ status: 'pending' });
   const reason = rejectionReasonsText(question.approval);
   return reason === '' || asked.group !== 'rejected' ? asked : withReason(asked, reason);
 }
@@ -111,7 +107,7 @@ export function decisionSourceText({ question, draft }: RequestState): string {
   return draft?.approvedBy === 'policy' ? 'no approval needed' : '';
 }
 
-/** Returns an outcome as one text, for example `Rejected: no decision before the deadline`. */
+/** Returns an outcome as one text, for example `Expired: no decision before the deadline`. */
 export function outcomeText({ text, reason }: ShownOutcome): string {
   if (reason === undefined || reason === '') return text;
   // Some reasons repeat the text: `Rejected by ana: …`.

@@ -1,8 +1,10 @@
+import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:fs';
 import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
+import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { startProgram } from '../../../src/activities/agent/command/process.ts';
@@ -43,6 +45,21 @@ it("refuses Mandate's own ports under each name, and a port on which nothing lis
   expect(await findPortFault([`localhost:${other.port}`], addresses)).toBeUndefined();
   await once(other.server.close(), 'close');
   expect(await findPortFault([`localhost:${other.port}`], addresses)).toContain('Nothing listens');
+});
+
+it.runIf(process.platform === 'linux')("refuses the other ports of Mandate's Temporal server", async () => {
+  // The server is recognized by the name of its program.
+  const [folder, ports] = [createFolder(), [] as number[]];
+  copyFileSync(process.execPath, path.join(folder, 'temporal'));
+  const listenTwice = `for (const server of [net.createServer(), net.createServer()])
+    server.listen(0, '127.0.0.1', () => console.log(String(server.address().port)));`;
+  const server = spawn(path.join(folder, 'temporal'), ['-e', listenTwice], { stdio: ['ignore', 'pipe', 'inherit'] });
+  onTestFinished(() => void server.kill());
+  for await (const line of createInterface(server.stdout)) if (ports.push(Number(line)) === 2) break;
+  const [known, other] = ports.map((port) => `localhost:${port}`) as [string, string];
+
+  expect(await findPortFault([other], { dataFolder: folder, ownHosts: [known] })).toContain('belongs to Mandate');
+  expect(await findPortFault([other], { dataFolder: folder })).toBeUndefined();
 });
 
 describe.runIf((await findSandboxFault(process.env)) === undefined)('a program in the sandbox', () => {

@@ -1,12 +1,16 @@
 import { randomUUID } from 'node:crypto';
-import { expect, it, onTestFinished } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallWorld } from '../../support/call-world.ts';
 import { closeGap, openGap } from '../../support/gap.ts';
 import { until } from '../../support/until.ts';
 
+let world: CallWorld;
+beforeAll(async () => {
+  world = await CallWorld.start({ rules: 'allow: [{ tool: pay }]' });
+});
+afterAll(() => world.stop());
+
 it('runs an allowed call during a gap only after a person was told that it may have happened', async () => {
-  const world = await CallWorld.start({ rules: 'allow: [{ tool: pay }]' });
-  onTestFinished(() => world.stop());
   const { store } = world.mandate;
   const call = { session: randomUUID(), tool: 'pay', input: { amount: 900 } };
   const gap = await openGap(store);
@@ -24,4 +28,15 @@ it('runs an allowed call during a gap only after a person was told that it may h
 
   await closeGap(store);
   expect(await world.call({ ...call, session: randomUUID() })).toMatchObject({ status: 'run' });
+});
+
+it('holds a call that was approved before a gap', async () => {
+  const call = { session: randomUUID(), tool: 'refund', input: { amount: 90 } };
+  await world.client.decide((await world.call(call)).id ?? '', { by: 'ana', verdict: 'approve' });
+  await openGap(world.mandate.store);
+
+  expect(await world.call(call)).toMatchObject({
+    status: 'waiting',
+    message: expect.stringContaining('may have happened'),
+  });
 });

@@ -1,6 +1,15 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { WithdrawalAnswer, type ToolCallInput, type Withdrawal } from '../../../src/contract/call/call.ts';
+import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
+import { ALLOWED_FOR } from '../../../src/contract/agent/agent-call.ts';
+import {
+  ToolCall,
+  WithdrawalAnswer,
+  type CallAnswer,
+  type ToolCallInput,
+  type Withdrawal,
+} from '../../../src/contract/call/call.ts';
+import { loadRulesText } from '../../../src/rules/file.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { CallWorld } from '../../support/call-world.ts';
 
@@ -94,16 +103,54 @@ describe('taking an approval back', () => {
   });
 });
 
-it('asks again if the approver was disabled before the call ran', async () => {
+async function disable(id: string): Promise<void> {
   const { principals } = world.mandate.store;
   const changer = { by: 'root', time: new Date().toISOString() };
+  await principals.add({ id, kind: 'person', groups: [], email: null }, changer);
+  await principals.update(id, { active: false }, changer);
+}
+
+it('asks again if the approver was disabled before the call ran', async () => {
   const asked = await approve('cy');
-  await principals.add({ id: 'cy', kind: 'person', groups: [], email: null }, changer);
-  await principals.update('cy', { active: false }, changer);
+  await disable('cy');
 
   await expectNewRequest(asked);
   expect(await world.client.draft(asked.id)).toMatchObject({
     status: 'cancelled',
     error: expect.stringContaining('cy was disabled'),
+  });
+});
+
+describe('approving an MCP tool for a session', () => {
+  const rules = loadRulesText('rules.yaml', 'approvers: [ana, dee]\nask: [{ tool: bank/close, irreversible: true }]');
+
+  function callServer(session: string, name: string): Promise<CallAnswer> {
+    const [{ folder }, input] = [world.mandate, { account: randomUUID() }];
+    const tool = { server: 'bank', name, isReading: false, folder };
+    const entrance = createServerToolEntrance({ folder, loadRules: async () => rules }, tool, input);
+    const given = ToolCall.parse({ session, tool: `bank/${name}`, input, attempt: randomUUID() });
+    return world.calls.govern('support', given, {}, entrance);
+  }
+
+  async function approveForSession(session: string, name: string, by: string): Promise<string> {
+    const { id = '' } = await callServer(session, name);
+    const edits = { [ALLOWED_FOR]: `support/${session}` };
+    return (await world.client.decide(id, { by, verdict: 'approve', edits })).outcome;
+  }
+
+  it('is refused if the tool is irreversible', async () => {
+    const session = randomUUID();
+
+    expect(await approveForSession(session, 'close', 'ana')).not.toBe('accepted');
+    expect(await callServer(session, 'close')).toMatchObject({ status: 'waiting' });
+  });
+
+  it('lasts until the approver is disabled', async () => {
+    const session = randomUUID();
+    expect(await approveForSession(session, 'lend', 'dee')).toBe('accepted');
+    expect(await callServer(session, 'lend')).toMatchObject({ status: 'run' });
+
+    await disable('dee');
+    expect(await callServer(session, 'lend')).toMatchObject({ status: 'waiting' });
   });
 });

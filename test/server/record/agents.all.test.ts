@@ -193,7 +193,7 @@ describeOnEachDatabase('agents on the page', (fresh) => {
     expect(listRows(page, 'event').sort()).toEqual([
       expect.stringMatching(/^Edit src\/cart.js Allowed/),
       expect.stringMatching(/^git push origin main Denied Mandate pushes after the review/),
-      expect.stringMatching(/^npm publish Waits for a decision/),
+      expect.stringMatching(/^npm publish Waiting for a decision/),
       expect.stringMatching(/^npm test Allowed/),
     ]);
     expect(textOf(page)).toContain('2 allowed 1 asked 1 denied');
