@@ -39,9 +39,11 @@ export interface ShownStatus extends Activity {
     readonly isKept?: true;
     /** Names the built-in rules that the file leaves out, if a hook follows it. */
     readonly off?: string;
+    /** The lines that do not do what they seem to do. */
+    readonly problems?: readonly string[];
   };
   /** The agents with a key, and where their rules come from. */
-  readonly agents: readonly { readonly agent: string; readonly rules: string }[];
+  readonly agents: readonly { readonly agent: string; readonly rules: string; readonly problems?: readonly string[] }[];
   readonly clients: readonly { readonly client: string; readonly hasHook: boolean; readonly problem?: string }[];
 }
 
@@ -67,6 +69,11 @@ export function statusText(status: ShownStatus): string {
         `${displayNameOfCodingAgent(client)}: ${problem}`,
       ]);
   const agents = status.agents.map(({ agent, rules }) => `${agent}: ${rules}`);
+  const own = status.rules.problems ?? [];
+  const ofAgents = status.agents.flatMap(({ agent, problems = [] }) =>
+    problems.filter((text) => !own.includes(text)).map((text) => `rules of ${agent}, ${text}`),
+  );
+  const problems = [...own, ...ofAgents];
   const local: readonly Row[] = [
     ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
     ['page', page],
@@ -80,6 +87,7 @@ export function statusText(status: ShownStatus): string {
     ...outages.map(({ detail, todo }): Row => ['problem', `${detail.replace(/\.$/, '')}; ${todo}`]),
     ['rules', describeRules(status.rules)],
     ['', status.rules.off],
+    ...(problems.length === 0 ? [] : listRows('problem', problems, 'mandate rules')),
     ...(agents.length === 0 ? [] : listRows('agents', agents, 'mandate keys')),
     [
       'under rules',

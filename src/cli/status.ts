@@ -12,7 +12,9 @@ import { findDevServer } from '../dev/environment.ts';
 import { readSharingState } from '../dev/sharing.ts';
 import { getHomeFolder } from '../files/home.ts';
 import { findProjectFolder } from '../judge/local-context.ts';
-import { describeRulesOff } from '../judge/rule-set.ts';
+import { explainDeadLine } from '../judge/dead-line.ts';
+import { listBypasses } from '../judge/line-conflicts.ts';
+import { describeRulesOff, type RuleSet } from '../judge/rule-set.ts';
 import { describeSource } from '../policy/rule-source.ts';
 import { withReader } from './access/reader.ts';
 import { findMissingStorePath } from './access/store.ts';
@@ -53,7 +55,11 @@ export function addStatusCommand(program: Command): void {
         outages: [...(await listOutages(config, { page: running?.page, globalStop, gap })), ...listLostRules(agents)],
         ...activity,
         ...readRules(config),
-        agents: agents.map(({ agent, source }) => ({ agent, rules: describeSource(source) })),
+        agents: agents.map(({ agent, source }) => ({
+          agent,
+          rules: describeSource(source),
+          ...omitUndefined({ problems: source && listRuleProblems(source.loaded.rules) }),
+        })),
         ...omitUndefined({ team }),
       };
       printAnswer(json, status, () => statusText(status));
@@ -124,6 +130,15 @@ function listLostRules(agents: RulesInForce['agents']): Outage[] {
     }));
 }
 
+/** Names the lines of a file without version that never match, or that an earlier line lets calls pass. */
+function listRuleProblems(rules: RuleSet): string[] | undefined {
+  const dead = rules.lines.map((each) => ({ line: each.line, message: explainDeadLine(each) }));
+  const all = [...dead, ...listBypasses(rules)].flatMap(({ line, message }) =>
+    message ? `line ${line}: ${message}` : [],
+  );
+  return all.length === 0 ? undefined : all;
+}
+
 function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients'> {
   const [folder, home] = [process.cwd(), getHomeFolder()];
   const project = findProjectFolder(folder);
@@ -136,5 +151,11 @@ function readRules({ dataFolder }: Config): Pick<ShownStatus, 'rules' | 'clients
     ...(fault !== undefined && !isUnused && { problem: `${fault.detail}; ${fault.todo}` }),
   }));
   const off = hooks.some(({ place }) => place !== undefined) ? describeRulesOff(rules) : undefined;
-  return { rules: { isShadow: rules.isShadow, ...omitUndefined({ file, faults, isKept, off }) }, clients };
+  return {
+    rules: {
+      isShadow: rules.isShadow,
+      ...omitUndefined({ file, faults, isKept, off, problems: listRuleProblems(rules) }),
+    },
+    clients,
+  };
 }

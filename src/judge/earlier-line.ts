@@ -7,7 +7,7 @@ const ALL_RULES = '*';
 
 /**
  * Returns the matches that give way in a file without version, where an earlier line is an exception to later ones.
- * Only the first `allow` line and the first restriction can be one, so each match is compared with at most three.
+ * Only the first `allow` line and the first restriction can be one, so each match is compared with at most two.
  */
 export function yieldByOrder(matching: Matching, rules: LineSet): Yields {
   const { matches, isGuarded } = matching;
@@ -31,7 +31,7 @@ export function yieldByOrder(matching: Matching, rules: LineSet): Yields {
   for (const match of matches) {
     const { line, finding, caller, isLoose } = match;
     const lifter = finding && !isGuardrail(finding) ? (lifters.get(finding.rule) ?? lifters.get(ALL_RULES)) : undefined;
-    const exception = [lifter, allowing, restricting].find((each) => each && !countsAnyway(match, each));
+    const exception = (lifter ? [lifter] : [allowing, restricting]).find((each) => each && !countsAnyway(match, each));
     if (exception !== undefined) yields.set(match, exception);
     else if (line.verdict !== 'allow') restricting ??= isLoose === true || lifter !== undefined ? undefined : match;
     else if (finding === undefined && caller === undefined && !isGuarded) allowing = match;

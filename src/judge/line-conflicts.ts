@@ -95,3 +95,10 @@ export function quoteLine({ verdict, text }: RuleLine): string {
 function cite(line: RuleLine): string {
   return `${quoteLine(line)} in line ${line.line}`;
 }
+
+/** Returns in a sentence how the lines of a file combine. */
+export function describeMeaning({ version }: RuleSet): string {
+  return version === 2
+    ? 'A denial always wins, and every matching line counts.'
+    : 'Without "version: 2", an earlier line is an exception to later ones.';
+}

@@ -46,7 +46,7 @@ export function weighLines(matching: Matching, rules: LineSet): Weighing {
 
 function gatherAll({ matches }: Matching, counting: readonly LineMatch[]): Request {
   const asking = listLines([...matches.filter(({ caller }) => caller === undefined), ...counting], 'ask');
-  const budgeted = listBudgeted(counting);
+  const budgeted = listBudgeted(sortByText(counting));
   return { asking, budgeted, terms: joinTerms([...asking, ...budgeted.filter(({ terms }) => terms !== undefined)]) };
 }
 

@@ -6,7 +6,7 @@ import { omitUndefined } from '../../contract/omit-undefined.ts';
 import type { Context } from '../../judge/context.ts';
 import { createLocalContext, findProjectFolder } from '../../judge/local-context.ts';
 import { isPlainMcpCall } from '../../judge/mcp.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import { readsTime, type LoadedRules } from '../../judge/rule-set.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool } from '../../judge/tool-rules.ts';
 import type { Entrance } from '../call.ts';
@@ -95,7 +95,7 @@ function createJudge(
   };
   return (input, loaded) => {
     const isSame = last?.loaded.rules === loaded.rules && last.loaded.faults === loaded.faults;
-    if (last === undefined || !isSame || !isDeepStrictEqual(last.input, input)) {
+    if (last === undefined || !isSame || readsTime(loaded.rules) || !isDeepStrictEqual(last.input, input)) {
       const judgement = judgeServerCall(serverTool, { given, input }, loaded, getContext);
       last = { loaded, input, ruling: toRuling(judgement, { loaded, folder }, serverTool) };
     }

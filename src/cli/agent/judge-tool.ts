@@ -5,8 +5,9 @@ import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { describeUses } from '../../judge/budget.ts';
 import { listApproverSets } from '../../judge/terms.ts';
+import { explainTool, formatLineNotes } from '../../judge/explain.ts';
 import { findProjectFolder } from '../../judge/project.ts';
-import { DEFAULT_RULES } from '../../judge/rule-set.ts';
+import { atTime, DEFAULT_RULES } from '../../judge/rule-set.ts';
 import { citeWithNumber } from '../../judge/rule-line.ts';
 import { judgeServerCall } from '../../judge/server-call.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
@@ -29,6 +30,8 @@ interface ToolOptions {
   readonly context: string | undefined;
   /** A file to try instead of the agent's rules. */
   readonly tried: LoadedSource | undefined;
+  /** The time of the call, in milliseconds. Default: now. */
+  readonly now: number | undefined;
   readonly json: boolean;
 }
 
@@ -39,7 +42,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const config = readConfig(process.env);
   const inForce = tried === undefined ? await readRulesInForce(config) : { sources: [], agents: [] };
   const source = tried ?? (agent === undefined ? findSourceOfNewKey(inForce) : requireAgent(inForce, agent));
-  const loaded = source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true };
+  const loaded = atTime(source?.loaded ?? { rules: DEFAULT_RULES, isMissing: true }, options.now);
   if (loaded.faults !== undefined) throw invalidInput(loaded.faults, { field: RULES_FILE });
   const { input } = call;
   const project = findProjectFolder(process.cwd());
@@ -49,6 +52,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
       : undefined;
   const judgement = wrapped ? judgeServerCall(wrapped, { given: input, input }, loaded) : judgeTool(call, loaded);
   const { verdict, rule, because, fault, title, isIrreversible, budget, terms } = judgement;
+  const matching = explainTool(call, loaded.rules);
   const unset = context === undefined ? listFacts(loaded.rules, tool) : [];
   const others = inForce.agents.filter((each) => agent === undefined && each.source?.loaded.version !== loaded.version);
   const names = abbreviateNameList(others.map((each) => each.agent));
@@ -59,6 +63,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
   const rows: [string, string | undefined][] = [
     ['result', `${RESULTS[verdict]}: ${because}`],
     ['rule', rule === '' ? undefined : citeWithNumber(judgement)],
+    ...formatLineNotes(matching).map((note, index): [string, string] => [index === 0 ? 'matching' : '', note]),
     ['error', fault],
     [
       'facts',
@@ -78,7 +83,7 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
     ['file', describeSource(source)],
     ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
   ];
-  printAnswer(json, { ...judgement, source: describeSource(source) }, () =>
+  printAnswer(json, { ...judgement, matching, source: describeSource(source) }, () =>
     formatTwoColumns(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;

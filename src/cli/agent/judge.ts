@@ -8,9 +8,10 @@ import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
+import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
-import { DEFAULT_RULES, describeRulesOff, judgeCall, type Judgement } from '../../judge/rule-set.ts';
+import { atTime, DEFAULT_RULES, describeRulesOff, judgeCall, type Judgement } from '../../judge/rule-set.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { EXIT, invalidInput, usageError } from '../errors.ts';
 import { printAnswer } from '../output.ts';
@@ -18,6 +19,7 @@ import { loadFile, type LoadedSource } from '../rules/agent-rules.ts';
 import { printToolJudgement } from './judge-tool.ts';
 
 interface JudgeOptions {
+  readonly at?: string;
   readonly corpus?: string;
   readonly past?: string;
   readonly tool?: string;
@@ -36,6 +38,7 @@ export function addJudgeCommand(program: Command): void {
     .option('--context <json>', 'with --tool, give the facts that lines read as context (default: none)')
     .option('--agent <name>', "use this agent's rules and recorded calls (default: those of a key created here)")
     .option('--rules <file>', 'try this file instead of the rules that apply (default: none)')
+    .option('--at <time>', 'judge the call at this time, such as 2030-12-24T18:00+01:00 (default: now)')
     .option('--corpus <file>', 'test the built-in rules with a JSON file: [{tool, input, verdict}] (default: none)')
     .option('--past <time>', 'test the rules with the recorded calls of the last days, such as 14d (default: none)')
     .option('--json', 'print JSON: {verdict, rule, because}')
@@ -71,6 +74,8 @@ async function printJudgements(command: string | undefined, options: JudgeOption
     throw usageError('--agent needs --tool or --past.', {
       hint: `For example: mandate judge --agent ${agent} --tool refund '{}'`,
     });
+  if (options.at !== undefined && (corpus ?? past) !== undefined) throw usageError('--at needs a command or --tool.');
+  const now = options.at === undefined ? undefined : parseTime(options.at);
   if (corpus !== undefined) {
     if (file !== undefined) throw usageError('--corpus tests the built-in rules, and takes no --rules.');
     scoreCorpus(corpus, json);
@@ -78,12 +83,12 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   }
   const tried = file === undefined ? undefined : loadTriedFile(file);
   if (tool !== undefined) {
-    await printToolJudgement(command ?? '{}', { tool, agent, context: options.context, tried, json });
+    await printToolJudgement(command ?? '{}', { tool, agent, context: options.context, tried, now, json });
     return;
   }
   const context = addMoves(createLocalContext(process.cwd()), process.env);
   const loaded = tried?.loaded ?? loadCodingAgentRules(context.project);
-  const { rules, faults } = loaded;
+  const { rules, faults } = atTime(loaded, now);
   if (faults !== undefined) throw invalidInput(faults, { field: RULES_FILE });
   if (past !== undefined) {
     // Slow to load.
@@ -95,10 +100,20 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   const withNote = (text: string): string => (off === undefined ? text : `${text}\n\n${off}`);
   const call = { tool: 'Bash', input: { command: command ?? '' } };
   const judgement = judgeCall(call, context, rules);
-  printAnswer(json, { ...judgement, ...(off !== undefined && { note: off }) }, () =>
-    withNote(judgementText(judgement)),
+  const matching = explainCall(call, context, rules);
+  const notes = formatLineNotes(matching).map((note) => `  ${escapeControls(note)}`);
+  printAnswer(json, { ...judgement, matching, ...(off !== undefined && { note: off }) }, () =>
+    withNote([judgementText(judgement), ...notes].join('\n')),
   );
   process.exitCode = judgement.verdict === 'allow' ? EXIT.ok : EXIT.denied;
+}
+
+function parseTime(text: string): number {
+  const day = /^(\d{4}-\d\d-\d\d)[T ]\d\d:\d\d/.exec(text)?.[1];
+  const time = Date.parse(text);
+  // JavaScript reads February 30 as a day in March.
+  if (day !== undefined && !Number.isNaN(time) && new Date(day).toJSON()?.startsWith(day)) return time;
+  throw usageError('--at needs a date with a time, such as 2030-12-24T18:00+01:00.', { field: '--at', given: text });
 }
 
 function loadTriedFile(file: string): LoadedSource {

@@ -3,6 +3,7 @@ import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
 import type { Config } from '../../config/config.ts';
 import { loadHookRules } from '../../rules/hook-rules.ts';
 import type { HookRules } from '../../judge/hook/faults.ts';
+import { describeMeaning } from '../../judge/line-conflicts.ts';
 import { findProjectFolder } from '../../judge/project.ts';
 import { describeBudget, listBudgets } from '../../judge/budget.ts';
 import { describeLine, type RuleLine } from '../../judge/rule-line.ts';
@@ -32,6 +33,7 @@ interface FileRules {
   readonly waitSeconds: number;
   readonly approvers: readonly string[];
   readonly mistakes: readonly string[];
+  readonly meaning: string;
   readonly note: string | undefined;
   readonly lines: readonly (RuleLine & { readonly builtIn: boolean })[];
 }
@@ -95,6 +97,7 @@ function toCallRules(
     waitSeconds: rules.waitSeconds,
     approvers: rules.approvers ?? [],
     mistakes: faults?.split('\n') ?? [],
+    meaning: describeMeaning(rules),
     note: isProject ? describeRulesOff(rules) : undefined,
     lines: rules.lines
       .filter((line) => (isProject ? !isOverridden(line, rules.lines) : line.kind === 'tool'))
@@ -109,7 +112,7 @@ function isOverridden(line: RuleLine, lines: readonly RuleLine[]): boolean {
   return DEFAULT_RULES.lines.includes(line) && first !== line && !isKept;
 }
 
-/** Formats the rules in the order in which they decide. Without `isDetailed`, built-in rules are only named. */
+/** Formats the rules in the order of the file. Without `isDetailed`, built-in rules are only named. */
 export function formatCallRules(files: readonly CallRules[], isDetailed: boolean): string {
   const hint = `Test a call with: mandate judge 'COMMAND'${isDetailed ? '' : '\nExplain the built-in rules with: mandate rules --calls'}`;
   return [...files.map((each) => formatFile(each, isDetailed)), hint].join('\n\n');
@@ -141,7 +144,7 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
     UNMATCHED[scope].map(([verdict, text]) => formatLabel(verdict) + text),
   );
   const notes = [
-    mistakes.length === 0 ? 'The first matching line decides.' : describeMistakes(rules),
+    mistakes.length === 0 ? rules.meaning : describeMistakes(rules),
     agents.length > 0 && `Agents with these rules: ${abbreviateNameList(agents)}.`,
     mode === 'shadow' && 'The mode is shadow: the calls of coding agents are recorded, and none is stopped.',
     approvers.length > 0 && `Unless a line names others, the approvers are ${approversText(toApprovers(approvers))}.`,
@@ -163,6 +166,7 @@ function formatFile(rules: CallRules, isDetailed: boolean): string {
 function formatLine(line: RuleLine): string[] {
   const { verdict, kind, text, because, terms = {} } = line;
   const details = [
+    line.except && `except: ${line.except.map((each) => each.text).join(', ')}`,
     ...listBudgets(line).map((budget) => `budget: ${describeBudget(budget)}`),
     (terms.approvers ?? terms.quorum) &&
       `approvers: ${terms.quorum ?? 1} of ${terms.approvers ? approversText(terms.approvers) : 'the default'}`,

@@ -4,9 +4,9 @@ import { placeBudgets, toRuling, type Ruling } from '../../calls/ruling.ts';
 import type { PastToolCall } from '../../contract/rules.ts';
 import { toBudgetKey } from '../../judge/budget-name.ts';
 import { evaluateCondition } from '../../judge/conditions.ts';
-import { listBudgetExpressions, measureBudgets, type BudgetUses } from '../../judge/budget.ts';
+import { listBudgetExpressions, type BudgetUses } from '../../judge/budget.ts';
 import { citeLine, citeWithNumber, findMissingFact, namesTool } from '../../judge/rule-line.ts';
-import type { LoadedRules } from '../../judge/rule-set.ts';
+import { atTime, type LoadedRules } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { judgeTool, listFacts } from '../../judge/tool-rules.ts';
 
@@ -83,8 +83,10 @@ export function createReplay(): Replay {
 async function judgeBoth(
   call: PastToolCall,
   recorded: LoadedRules | undefined,
-  { loaded, applied }: Candidate,
+  candidate: Candidate,
 ): Promise<[Verdict, Verdict]> {
+  const now = Date.parse(call.time);
+  const [loaded, applied] = [atTime(candidate.loaded, now), candidate.applied && atTime(candidate.applied, now)];
   const { verdict, rule, line, serverTool, input } = call;
   const was = { verdict, rule, line, because: '', budget: findRecordedBudget(call, recorded) };
   if (serverTool === undefined) {
@@ -99,9 +101,10 @@ async function judgeBoth(
 
 function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUses | undefined {
   const line = recorded?.rules.lines.find((each) => each.line === call.line && citeLine(each).rule === call.rule);
-  const use = line && measureBudgets([line], call, evaluateCondition);
+  // Other lines may have counted beside it.
+  const use = line && recorded && judgeTool(call, atTime(recorded, Date.parse(call.time))).budget;
   const folder = call.serverTool === undefined ? '' : call.folder;
-  return recorded && typeof use !== 'string' ? placeBudgets(use, { loaded: recorded, folder }) : undefined;
+  return recorded && placeBudgets(use, { loaded: recorded, folder });
 }
 
 /** Returns a fact that the call lacks, that its verdict depends on, and that its program had no reason to send. */
@@ -116,7 +119,8 @@ function findNewFact(
   const fails = (expression: string | undefined): boolean =>
     expression !== undefined && !evaluateCondition(expression, call.input, call.context).ok;
   for (const line of rules.lines) {
-    if (line.facts === undefined || (line.line ?? 0) > (decided.line ?? Infinity)) continue;
+    const isBelow = rules.version === undefined && (line.line ?? 0) > (decided.line ?? Infinity);
+    if (line.facts === undefined || isBelow) continue;
     const fact = namesTool(line, call.tool) ? findMissingFact(line, call) : undefined;
     if (fact === undefined || known.some((each) => each.startsWith(`${fact}.`))) continue;
     if (fails(line.when) || (line.line === decided.line && listBudgetExpressions(line).some(fails))) return fact;

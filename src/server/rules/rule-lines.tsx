@@ -17,7 +17,7 @@ export function VerdictBadge({ verdict }: { verdict: Permission }): Html {
   return <span class={`badge ${tone}`}>{label}</span>;
 }
 
-/** Shows the lines in the order in which they decide. Below a file, its built-in rules are folded. */
+/** Shows the lines in the order of the file. Below a file, its built-in rules are folded. */
 export function RuleLines({ sort, record }: { sort: ShownRules['sort']; record: RulesRecord }): Html {
   const isFolded = ({ line }: LineRecord): boolean => sort === 'project' && line.line === undefined;
   const folded = record.lines.filter(isFolded);
@@ -70,6 +70,7 @@ function LineRow({ line, count, budgets }: LineRecord): Html {
           <code>
             <b>{escapeMisleadingCharacters(text)}</b>
           </code>
+          {line.except && escapeMisleadingCharacters(` except ${line.except.map((each) => each.text).join(', ')}`)}
           {when !== undefined && (
             <>
               {' '}

@@ -1,3 +1,4 @@
+import { describeMeaning, listBypasses } from '../../judge/line-conflicts.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { escapeMisleadingCharacters } from '../frame/escape-text.tsx';
 import { BackLink, Frame, type Viewer } from '../frame/frame.tsx';
@@ -77,10 +78,13 @@ export function RuleSetPage({ viewer, shown, period, record, tried }: RuleSetPro
         </Notice>
       )}
       {isShadow && sort !== 'agent' && <Notice>The mode is shadow: no call of a coding agent is stopped.</Notice>}
+      {listBypasses(loaded.rules).map(({ line, message }) => (
+        <Notice>{escapeMisleadingCharacters(`Line ${line}: ${message}.`)}</Notice>
+      ))}
       <PeriodTabs action={`/rules/${sort}`} shown={period} others={{ id }} />
       <RuleLines sort={sort} record={record} />
       <p class="small hint">
-        The first matching line decides.{' '}
+        {describeMeaning(loaded.rules)}{' '}
         {approvers && <>Approvers, unless a line names others: {escapeMisleadingCharacters(approvers.join(', '))}. </>}
         {sort !== 'agent' && 'Calls that a hook allows are not counted by line.'}
       </p>

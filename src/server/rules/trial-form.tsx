@@ -63,12 +63,15 @@ function Result({ result }: { result: TrialResult }): Html {
       </p>
     );
   }
-  const { verdict, rule, line, because, budget, isAmbiguous } = result;
+  const { verdict, rule, line, because, budget, notes = [], isAmbiguous } = result;
   const why = budget === undefined ? because : `within its budget of ${budget}; beyond that, people are asked`;
   return (
     <p class="rule-result" role="status">
       <VerdictBadge verdict={verdict} /> {rule !== '' && <b>{line === undefined ? `Rule ${rule}` : `Line ${line}`}.</b>}{' '}
       {escapeMisleadingCharacters(ensureEndPunctuation(capitalizeFirstLetter(why)))}
+      {notes.map((note) => (
+        <small>{escapeMisleadingCharacters(capitalizeFirstLetter(note))}</small>
+      ))}
       {isAmbiguous && (
         <small>
           {' '}

@@ -5,6 +5,7 @@ import type { ServerTool } from '../../contract/mcp.ts';
 import { InvalidJson, parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { describeUses } from '../../judge/budget.ts';
 import type { Context } from '../../judge/context.ts';
+import { explainCall, explainTool, formatLineNotes } from '../../judge/explain.ts';
 import { createLocalContext } from '../../judge/local-context.ts';
 import { judgeCall } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
@@ -20,6 +21,8 @@ export interface TrialVerdict extends Pick<ToolJudgement, 'rule' | 'line' | 'bec
   readonly verdict: Permission;
   /** Set if the call runs unasked while this budget lasts. */
   readonly budget: string | undefined;
+  /** What became of each matching line, if there are several. */
+  readonly notes?: readonly string[];
   /** Set if the text was judged as a shell command, although it looks like a tool. */
   readonly isAmbiguous?: boolean;
 }
@@ -43,23 +46,31 @@ export function tryCall(shown: ShownRules, trial: TrialCall, { mayReadFiles, mac
   if (typeof input === 'string') return { problem: input };
   if (typeof context === 'string') return { problem: context };
   const { sort, id, source, loaded } = shown;
-  if (sort === 'agent')
-    return toVerdict(
-      judgeTool({ tool, input: input ?? {}, context }, { ...loaded, faults: source?.faults ?? undefined }),
-    );
+  if (sort === 'agent') {
+    const [call, faults] = [{ tool, input: input ?? {}, context }, source?.faults ?? undefined];
+    const notes = faults === undefined ? formatLineNotes(explainTool(call, loaded.rules)) : [];
+    return { ...toVerdict(judgeTool(call, { ...loaded, faults })), notes };
+  }
   const folder = sort === 'project' ? dirname(id) : '/project';
   const local = createLocalContext(folder, true);
   const place: Context = mayReadFiles ? local : { ...local, readFile: () => undefined };
-  const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict =>
-    toVerdict(judgeServerCall(serverTool, { given, input: given }, loaded, () => place));
+  const judgeOfServer = (serverTool: ServerTool, given: JsonObject): TrialVerdict => {
+    const call = { tool: `mcp__${serverTool.server}__${serverTool.name}`, input: given };
+    const judged = judgeServerCall(serverTool, { given, input: given }, loaded, () => place);
+    return { ...toVerdict(judged), notes: formatLineNotes(explainCall(call, place, loaded.rules)) };
+  };
+  const judgeOfClient = (call: { tool: string; input: JsonObject }): TrialVerdict => ({
+    ...toVerdict(judgeCall(call, place, loaded.rules)),
+    notes: formatLineNotes(explainCall(call, place, loaded.rules)),
+  });
   const wrapped = machine && findWrappedTool(tool, folder, machine);
   if (wrapped !== undefined) return judgeOfServer(wrapped, input ?? {});
   if (input === undefined) {
-    const judged = judgeCall({ tool: 'Bash', input: { command: tool } }, place, loaded.rules);
-    return { ...toVerdict(judged), isAmbiguous: SERVER_TOOL.test(tool) };
+    const judged = judgeOfClient({ tool: 'Bash', input: { command: tool } });
+    return { ...judged, isAmbiguous: SERVER_TOOL.test(tool) };
   }
   const [, server, name] = SERVER_TOOL.exec(tool) ?? [];
-  if (server === undefined || name === undefined) return toVerdict(judgeCall({ tool, input }, place, loaded.rules));
+  if (server === undefined || name === undefined) return judgeOfClient({ tool, input });
   return judgeOfServer({ server, name, isReading: false, folder }, input);
 }
 

@@ -1,0 +1,147 @@
+import { readFileSync } from 'node:fs';
+import { gunzipSync } from 'node:zlib';
+import * as fc from 'fast-check';
+import { expect, it } from 'vitest';
+import { describeUses } from '../../src/judge/budget.ts';
+import { judgeCall, type RuleSet } from '../../src/judge/rule-set.ts';
+import { listApproverSets } from '../../src/judge/terms.ts';
+import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
+import {
+  generateLines,
+  isWithin,
+  judgeByModel,
+  matches,
+  matchesPattern,
+  SAMPLES,
+  spellsOut,
+  TOPICS,
+  VERDICTS,
+  writeFile,
+  type File,
+  type Outcome,
+  type Sample,
+} from './rules-model.ts';
+
+const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip', isDirty: false };
+const RUNS = 100;
+
+const load = (file: File): RuleSet => parseCodingAgentRules('rules.yaml', writeFile(file));
+
+function judge(rules: RuleSet, { sort, text, amount }: Sample): Partial<ToolJudgement> {
+  if (sort === 'tool') return judgeTool({ tool: text, input: { amount } }, { rules });
+  const input = sort === 'run' ? { command: text } : { file_path: `${CONTEXT.project}/${text}` };
+  return judgeCall({ tool: sort === 'run' ? 'Bash' : 'Write', input }, CONTEXT, rules);
+}
+
+function toOutcome({ verdict: given = 'ask', budget, terms = {} }: Partial<ToolJudgement>): Outcome {
+  const verdict = budget !== undefined ? 'allow' : given === 'unmatched' ? 'ask' : given;
+  const people = listApproverSets(terms).flatMap(({ approvers = [] }) => approvers.flatMap(Object.values<string>));
+  const maxima = [...(budget ? describeUses(budget) : '').matchAll(/(\d+) calls/g)].map(([, max]) => Number(max));
+  return {
+    verdict,
+    approvers: verdict === 'ask' || budget !== undefined ? people.toSorted() : [],
+    budgets: [...new Set(maxima)].toSorted((a, b) => a - b),
+  };
+}
+
+/** A budget is stricter than a plain `allow`, and milder than a question. */
+function rate({ verdict, budgets }: Outcome): number {
+  return budgets.length > 0 ? 0.5 : VERDICTS.indexOf(verdict);
+}
+
+/** Leaves out the calls about which no line says anything, to save time. */
+function selectSamples({ lines }: Pick<File, 'lines'>): Sample[] {
+  return SAMPLES.filter((sample) => lines.some((line) => matchesPattern(line, sample, true)));
+}
+
+const files = TOPICS.chain((topic) =>
+  fc.record({
+    version: fc.constant(2 as const),
+    isExtending: fc.boolean(),
+    lines: fc.array(generateLines(topic, true), { minLength: 2, maxLength: 5 }),
+  }),
+);
+
+it('gives the same judgement for any order of the lines in version 2', () => {
+  const pairs = files.chain((file) =>
+    fc.tuple(fc.constant(file), fc.shuffledSubarray([...file.lines], { minLength: file.lines.length })),
+  );
+  const property = fc.property(pairs, ([file, lines]) => {
+    const [before, after] = [load(file), load({ ...file, lines })];
+    for (const sample of selectSamples(file)) {
+      const describe = (rules: RuleSet): object => {
+        const { rule, isIrreversible, ...judgement } = judge(rules, sample);
+        return { ...toOutcome(judgement), sample, rule, isIrreversible };
+      };
+      expect(describe(after)).toEqual(describe(before));
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: RUNS });
+});
+
+it('never gives a milder verdict or drops an approver because a restriction is added in version 2', () => {
+  const property = fc.property(files, (file) => {
+    const [added, ...lines] = file.lines;
+    fc.pre(added !== undefined && added.verdict !== 'allow');
+    const [rulesBefore, rulesAfter] = [load({ ...file, lines }), load(file)];
+    for (const sample of selectSamples({ lines: [added] })) {
+      const [before, after] = [toOutcome(judge(rulesBefore, sample)), toOutcome(judge(rulesAfter, sample))];
+      const isLifted = before.verdict === 'deny' && added.verdict === 'ask' && sample.rule && spellsOut(added, sample);
+      expect(rate(after), sample.text).toBeGreaterThanOrEqual(isLifted ? 1 : rate(before));
+      expect(before.approvers.filter((name) => after.verdict !== 'deny' && !after.approvers.includes(name))).toEqual(
+        [],
+      );
+    }
+  });
+  fc.assert(property, { seed: 2, numRuns: RUNS });
+});
+
+it('agrees with a separate model of version 2', () => {
+  const property = fc.property(files, (file) => {
+    const rules = load(file);
+    for (const sample of selectSamples(file))
+      expect({ sample, ...toOutcome(judge(rules, sample)) }).toEqual({ sample, ...judgeByModel(file, sample) });
+  });
+  fc.assert(property, { seed: 3, numRuns: 2 * RUNS });
+});
+
+/**
+ * Generated files without version, each with what release 0.2.0 has said about the samples, in their order: 0 allow,
+ * 0.5 allow with a budget, 1 ask, 2 deny. Like the other files in that folder, it is never edited.
+ */
+const RELEASED = JSON.parse(
+  gunzipSync(readFileSync(new URL('../releases/verdicts-0.2.0.json.gz', import.meta.url))).toString(),
+) as readonly (readonly [File, readonly number[]])[];
+
+/** Returns why a file without version may be stricter about a call than it was. */
+function nameCorrection(
+  file: File,
+  sample: Sample,
+  before: number,
+  { rule }: Partial<ToolJudgement>,
+): string | undefined {
+  const met = file.lines.filter((line) => matches(line, sample));
+  const citing = met.filter(({ text, when }) => rule === (when === undefined ? text : `${text} when ${when}`));
+  const restricting = citing.filter(({ verdict }) => verdict !== 'allow');
+  if (before === 1 && rule === sample.rule && !met.some((line) => line.verdict === 'ask' && spellsOut(line, sample)))
+    return 'a question does not lift a built-in denial';
+  if (restricting.some((line) => !matchesPattern(line, sample, false))) return 'a new spelling';
+  const isBelow = restricting.some((line) => met.slice(0, met.indexOf(line)).some((each) => isWithin(line, each)));
+  return isBelow ? 'a special case of an earlier line' : undefined;
+}
+
+it('judges a file without version as release 0.2.0 did, or more strictly by a named correction', () => {
+  const corrections = new Set<string>();
+  for (const [file, verdicts] of RELEASED) {
+    const rules = load(file);
+    for (const sample of selectSamples(file)) {
+      const [before = Number.NaN, judgement] = [verdicts[SAMPLES.indexOf(sample)], judge(rules, sample)];
+      const after = rate(toOutcome(judgement));
+      const correction = after > before ? nameCorrection(file, sample, before, judgement) : undefined;
+      if (correction === undefined) expect(after, `${JSON.stringify(sample)}\n${writeFile(file)}`).toBe(before);
+      else corrections.add(correction);
+    }
+  }
+  expect(corrections.size).toBe(3);
+});

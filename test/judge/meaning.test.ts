@@ -1,0 +1,81 @@
+import { expect, it } from 'vitest';
+import { explainCall, explainTool, formatLineNotes } from '../../src/judge/explain.ts';
+import { judgeCall, type RuleSet } from '../../src/judge/rule-set.ts';
+import { listApproverSets } from '../../src/judge/terms.ts';
+import { judgeTool, type ToolJudgement } from '../../src/judge/tool-rules.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
+
+const CONTEXT = { project: '/home/dev/shop', home: '/home/dev', branch: 'wip', isDirty: false };
+const VERSIONS = ['', '\nversion: 2'];
+const load = (text: string): RuleSet => parseCodingAgentRules('r.yaml', text);
+const bash = (command: string): { tool: string; input: { command: string } } => ({ tool: 'Bash', input: { command } });
+const pay = (rules: RuleSet, input: Record<string, unknown>): ToolJudgement =>
+  judgeTool({ tool: 'pay', input }, { rules });
+
+it.each(VERSIONS)('needs both tiers of approvers, and asks below a budget, with %j', (version) => {
+  const tiers = `ask:
+- { tool: pay, when: input.amount > 100, approvers: [lea] }
+- { tool: pay, when: input.amount > 5000, approvers: [fay, fin], quorum: 2 }`;
+  const { terms, line, lines } = pay(load(tiers + version), { amount: 50_000 });
+  expect([listApproverSets(terms).length, line, lines]).toEqual([2, 3, [2, 3]]);
+  const rules = load(`allow: [{ tool: pay, budget: { sum: input.amount, max: 5000, per: 1d } }]\n${tiers}${version}`);
+  expect([40, 4_000].map((amount) => pay(rules, { amount }).verdict)).toEqual(['allow', 'ask']);
+});
+
+it.each(VERSIONS)('lifts only the built-in denials that a question spells out, with %j', (version) => {
+  const rules = load(`extends: built-in\nask: [git push, rm, rm -rf /home/dev/old, terraform destroy]${version}`);
+  const judge = (command: string): string => judgeCall(bash(command), CONTEXT, rules).verdict;
+  expect(['git push --force origin main', 'rm -rf ~', 'rm -rf ~/old ~'].map(judge)).toEqual(['deny', 'deny', 'deny']);
+  expect(['git push', 'rm -rf ~/old', 'terraform destroy -auto-approve'].map(judge)).toEqual(['ask', 'ask', 'ask']);
+});
+
+it('keeps a denial of a rule that an allow line above names too', () => {
+  const rules = load('allow: [skip-checks, git commit -n]\ndeny: [skip-checks]');
+  expect(judgeCall(bash('git commit -n'), CONTEXT, rules).verdict).toBe('deny');
+});
+
+it('orders dates in texts, but neither numbers in texts nor NaN', () => {
+  const judge = (when: string, a: string, b: string): string =>
+    pay(load(`deny: [{ tool: pay, when: ${when} }]\nallow: [{ tool: pay }]`), { a, b }).verdict;
+  expect(judge('input.a > input.b', '1200.00', '500.00')).toBe('deny');
+  expect(judge('double(input.a) > 100', 'NaN', '')).toBe('deny');
+  expect(judge('input.a > input.b', '2020-01-05', '2020-02-01')).toBe('allow');
+});
+
+it('reads the time in a zone', () => {
+  const rules = load(`version: 2\ndeny:\n- tool: pay\n  when: now.getDayOfWeek('Europe/Berlin') == 5`);
+  const judge = (time: string): string => pay({ ...rules, now: Date.parse(time) }, {}).verdict;
+  expect(['2020-01-02T22:59Z', '2020-01-02T23:00Z'].map(judge)).toEqual(['unmatched', 'deny']);
+});
+
+it.each([
+  ['version: 3', /^r.yaml:1:.*version 3 is unknown/],
+  ['deny:\n- { run: git push, except: [npm test] }', /^r.yaml:2:.*"npm test" never matches/],
+  ['deny:\n- { tool: pay, except: [] }', /^r.yaml:2:.*must be a list of patterns/],
+  [`deny:\n- tool: pay\n  when: now.getHours('Mars/Base') > 5`, /^r.yaml:3:.*time zone "Mars\/Base" is unknown/],
+])('refuses %j', (text, message) => {
+  expect(() => load(text)).toThrow(message);
+});
+
+it('asks instead of comparing hundreds of matching lines with each other', () => {
+  const list = (when: string): string =>
+    Array.from({ length: 150 }, (_, index) => `- { tool: pay, when: ${when} ${index + 10} }`).join('\n');
+  const rules = load(`version: 2\nask:\n${list('input.a < 1000 +')}\nallow:\n${list('input.a <')}`);
+  const plain = {
+    ...rules,
+    lines: rules.lines.map(({ when, ...line }) => (line.verdict === 'allow' && when ? { ...line, when } : line)),
+  };
+  expect(pay({ ...plain, lines: plain.lines.slice(149) }, { a: 1 }).verdict).toBe('allow');
+  expect(pay(plain, { a: 1 }).verdict).toBe('ask');
+});
+
+it('says why each matching line counts or gives way', () => {
+  const rules = load(
+    'version: 2\nask: [{ tool: pay }, git push]\nallow: [{ tool: pay, when: input.a < 5 }, git push origin wip]',
+  );
+  expect(formatLineNotes(explainTool({ tool: 'pay', input: { a: 1 } }, rules))).toEqual([
+    'line 2, ask pay: gives way to line 3, which is a special case of it',
+    'line 3, allow pay when input.a < 5: counts',
+  ]);
+  expect(explainCall(bash('git push origin wip main'), CONTEXT, rules)[1]?.why).toContain('further words');
+});
