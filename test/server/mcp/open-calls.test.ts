@@ -62,8 +62,8 @@ describeOnSharedDatabases('the calls of MCP clients', (useDatabase) => {
     await backdate(id, 1);
 
     expect(read(await mcp.ask('pay', input, { id: 'two' }))).toContain('Waiting');
-    const [{ requestId = '' } = {}] = (await world.client.inbox()).filter(({ warning }) => warning?.includes(id));
-    await world.client.decide(requestId, { by: 'ana', verdict: 'approve' });
+    const asked = (await world.client.inbox()).find(({ warning }) => warning?.includes(id));
+    await world.client.decide(asked?.requestId ?? '', { by: 'ana', verdict: 'approve' });
     await mcp.end(await mcp.ask('pay', input, { id: 'two' }), HAPPENED);
     expect(await mcp.ask('pay', input, { id: 'two' })).toMatchObject({ do: 'run' });
   });
