@@ -93,7 +93,7 @@ describeOnPostgresql('pods with a read-only root, an arbitrary user and no home'
     const answer = await fetch(`${url}/api/calls`, {
       method: 'POST',
       headers: { Authorization: `Bearer ${/AGENT_KEY=(\S+)/.exec(created)?.[1]}`, 'Content-Type': 'application/json' },
-      body: JSON.stringify({ session: 'one', tool: 'refund', input: { amount: 5 } }),
+      body: JSON.stringify({ session: 'one', attempt: 'the-first-attempt', tool: 'refund', input: { amount: 5 } }),
     });
     expect(await answer.json()).toMatchObject({ status: 'run' });
     const run = ['run', join(pipeline, 'pipeline.yaml'), '-i', `source=${pipeline}`, '--as', 'ana'];
