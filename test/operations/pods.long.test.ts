@@ -53,7 +53,7 @@ describeOnPostgresql('pods with a read-only root, an arbitrary user and no home'
       ends.push(() => (child.kill(), child));
       return {
         async output() {
-          expect((await child).exitCode, said).toBe(0);
+          if ((await child).exitCode !== 0) throw new Error(`${args.join(' ')} has failed:\n${said}`);
           return said;
         },
         async sees(pattern: RegExp) {

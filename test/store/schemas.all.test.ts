@@ -21,7 +21,11 @@ describeOnPostgresql('a user who does not own the database', (fresh) => {
       url.username = role;
       url.searchParams.set('options', `-csearch_path=${schema}`);
       const store = await openStore({ url: url.href });
-      return work(store).finally(() => store.close());
+      try {
+        return await work(store);
+      } finally {
+        await store.close();
+      }
     };
   }
 

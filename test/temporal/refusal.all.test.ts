@@ -51,7 +51,7 @@ describe.each([
     quietRuntime();
     const error = await NativeConnection.connect(readTemporalSettings(env).connectionOptions).catch((e: unknown) => e);
 
-    expect(explainRefusal(error), String(error)).toContain(words);
+    expect(explainRefusal(error) ?? String(error)).toContain(words);
     expect([...keys]).toEqual(['Bearer expired-key']);
   });
 });

@@ -46,6 +46,6 @@ it.runIf((await findSandboxFault(process.env)) === undefined)(
 
     const { stdout, stderr } = await cli.run(['run', write('probe.json', JSON.stringify({ name: 'probe', stages }))]);
 
-    expect(new Set(`${stdout}\n${stderr}`.match(/(?<=read )\/[\w./-]*\w/g)), stdout + stderr).toEqual(new Set([open]));
+    expect(new Set(`${stdout}\n${stderr}`.match(/(?<=read )\/[\w./-]*\w/g))).toEqual(new Set([open]));
   },
 );
