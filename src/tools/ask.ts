@@ -1,3 +1,4 @@
+import { requireOpenActivity, withActivitySignal } from './activity.ts';
 import { copyArguments } from './arguments.ts';
 import { describe, type Call } from './call.ts';
 import { post, readAccess, RETRY_MS, type Answer } from './connection.ts';
@@ -63,8 +64,9 @@ export async function waitForClaim(options: GovernOptions, call: Call, asking: A
       const totalWaitSeconds = Math.max(0, Math.min(Number.MAX_SAFE_INTEGER, (until - Date.now()) / 1_000));
       const seconds = Math.min(POLL_SECONDS, totalWaitSeconds);
       const poll = { ...described, ...found.fields, waitSeconds: seconds, totalWaitSeconds };
-      answer = await post(options, '', poll, { until, signal, seconds });
+      answer = await post(options, '', poll, { until, signal: withActivitySignal(signal), seconds });
       if (answer.id !== undefined) onAction(answer.id);
+      await requireOpenActivity(answer.id);
     }
     // LangGraph's interrupt throws, except that it first returns the values of earlier resumes.
     if (answer.status === 'waiting' && typeof pause === 'function') await pause({ mandate: answer.id ?? '' });
@@ -83,12 +85,19 @@ function announce(options: GovernOptions, { tool }: Call, { id = '', message = '
   return true;
 }
 
-/** Starts or finds the request of a call, and claims nothing. Refusals are reported when the tool is executed. */
-export async function mustWait(options: GovernOptions, given: Call): Promise<boolean> {
+/** Starts or finds the request of a call, and claims nothing. Mandate may take `seconds` longer to answer. */
+export async function askOnce(options: GovernOptions, given: Call, seconds = 0): Promise<Answer> {
   const call = { ...given, input: copyArguments(given.input) };
+  const described = await describe(options, call);
+  const found = await findContext(options, call);
+  const answer = await post(options, '', { ...described, ...found.fields }, { seconds });
+  return { ...answer, cause: found.cause };
+}
+
+/** Returns whether a call waits for people or a limit. Refusals are reported when the tool is executed. */
+export async function isWaiting(options: GovernOptions, call: Call): Promise<boolean> {
   try {
-    const body = { ...(await describe(options, call)), ...(await findContext(options, call)).fields };
-    const { status, isRunning } = await post(options, '', body);
+    const { status, isRunning } = await askOnce(options, call);
     return status === 'waiting' && isRunning !== true;
   } catch (error) {
     if (error instanceof CallError) return false;

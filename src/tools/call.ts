@@ -6,6 +6,8 @@ import { evaluate, field, isObject, typeOf, type Fields } from './values.ts';
 
 export interface Call {
   readonly tool: string;
+  /** The name that the model used, if it is another one. Its restrictions apply too. */
+  readonly alias?: unknown;
   readonly input: unknown;
   readonly callId?: unknown;
   /** The framework's id of the conversation, or a promise of it. */
@@ -13,7 +15,7 @@ export interface Call {
   readonly signal?: unknown;
   readonly runtime?: unknown;
   readonly schema?: unknown;
-  /** For tools that return their errors. */
+  /** Finds an error that a tool returns. It is recorded like a thrown one, and the caller gets it as it is. */
   readonly findError?: (result: unknown) => Error | undefined;
   readonly onNote?: (note: string | undefined) => void;
 }
@@ -25,10 +27,13 @@ export function isAborted({ signal }: Call): boolean {
 }
 
 /** Copies the arguments before it waits for anything, because a watched tool may change them. */
-export async function describe(options: GovernOptions, { tool, input, callId, thread }: Call): Promise<Fields> {
+export async function describe(options: GovernOptions, call: Call): Promise<Fields> {
+  const { tool, alias, input, callId, thread, runtime } = call;
   const { repeatable, store, timeoutSeconds } = options;
   const body = {
     tool,
+    // A tool that the application has named has no other name in the rules.
+    alias: typeof alias === 'string' && alias !== tool && options.name === undefined ? alias : undefined,
     input: toArguments(input),
     // Some providers put a long signature after the id.
     callId: typeof callId === 'string' && callId !== '' ? callId.slice(0, 200) : undefined,
@@ -37,7 +42,7 @@ export async function describe(options: GovernOptions, { tool, input, callId, th
     ...(options.watch !== true && { store, timeoutSeconds }),
   };
   const copy = JSON.parse(toJson(body, MAX_CALL_BYTES)) as Fields;
-  const session = evaluate(options.session) ?? (await thread);
+  const session = evaluate(options.session, runtime) ?? (await thread);
   if (typeof session !== 'string' && typeof session !== 'number') {
     throw invalid(`${tool} has no session. Tell the user to pass the id of the conversation to govern as session.`);
   }

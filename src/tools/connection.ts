@@ -1,4 +1,4 @@
-import { CallError, invalid, type CallStatus } from './errors.ts';
+import { AccessError, CallError, invalid, type CallStatus } from './errors.ts';
 import { toJson } from './json.ts';
 import type { GovernOptions } from './options.ts';
 import { field, isObject, sleep, unref, type Fields } from './values.ts';
@@ -7,6 +7,8 @@ export interface Answer {
   readonly status: CallStatus | 'run' | 'ready' | 'recorded' | 'withdrawn' | 'refused';
   readonly id?: string;
   readonly message?: string;
+  /** The error of an earlier execution, which `message` quotes. */
+  readonly error?: string;
   readonly edits?: Fields;
   readonly result?: unknown;
   readonly isReplay?: boolean;
@@ -117,8 +119,9 @@ function readAnswer(code: number, text: string, path: string): Answer {
   const reason = field(field(body, 'error'), 'message');
   const option = typeof reason === 'string' ? findNewOption(code, reason, path) : undefined;
   if (option !== undefined) throw invalid(`this Mandate is too old for ${option}. Tell the user to upgrade it.`);
-  if (typeof reason === 'string' && code !== 404) throw invalid(reason);
-  throw invalid(`the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`);
+  if (typeof reason !== 'string' || code === 404)
+    throw new AccessError(`the answer (HTTP ${code}) is not Mandate's. Tell the user to check MANDATE_URL.`);
+  throw code === 401 || code === 403 ? new AccessError(reason) : invalid(reason);
 }
 
 /** Returns the option that a server has refused because it does not know it. */
@@ -126,6 +129,7 @@ function findNewOption(code: number, reason: string, path: string): string | und
   if (path === '/watched' && code === 404) return 'the option watch';
   if (path.endsWith('/withdraw') && code === 404) return 'withdrawals';
   if (code !== 400) return undefined;
+  if (/\balias: unknown field/.test(reason)) return 'a tool that the model knows by another name';
   if (/\bcontext(?:Failed)?: unknown field/.test(reason)) return 'the option context';
   return reason.includes('repeatable: must be true or false, given "ask"') ? "repeatable: 'ask'" : undefined;
 }

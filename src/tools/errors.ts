@@ -20,11 +20,14 @@ export class CallError extends Error {
   readonly status: CallStatus;
   /** The id of the action and of its request. */
   readonly actionId: string | undefined;
+  /** Set if the message quotes an error of the tool, from this call or an equal one. An application may hide those. */
+  readonly isToolError: boolean;
 
-  constructor(status: CallStatus, message: string, actionId?: string, cause?: unknown) {
+  constructor(status: CallStatus, message: string, actionId?: string, cause?: unknown, isToolError = false) {
     super(message, cause === undefined ? {} : { cause });
     this.status = status;
     this.actionId = actionId;
+    this.isToolError = isToolError;
   }
 }
 
@@ -39,5 +42,14 @@ export function invalid(reason: string): CallError {
 
 export function hadNoEffect({ nothingHappened }: GovernOptions, error: unknown): boolean {
   // Only `true` counts: a promise, or the error that a class returns when it is called, would permit a repetition.
-  return error instanceof NothingHappened || tryTo(() => evaluate(nothingHappened, error)) === true;
+  if (tryTo(() => evaluate(nothingHappened, error)) === true) return true;
+  // The class may be that of another copy of this code.
+  return error instanceof NothingHappened || (error instanceof Error && error.name === 'NothingHappened');
+}
+
+/** The address or the agent key is wrong. Unlike wrong arguments, this can be corrected for the same call. */
+export class AccessError extends CallError {
+  constructor(reason: string) {
+    super('invalid', invalid(reason).message);
+  }
 }

@@ -35,8 +35,12 @@ export async function runOnce(options: GovernOptions, call: Call, execute: Execu
   } catch (error) {
     return claim.fail(error);
   }
+  return conclude(claim, call, result);
+}
+
+async function conclude(claim: Claim, call: Call, result: unknown): Promise<Finished> {
   const error = call.findError?.(result);
-  return error === undefined ? claim.finish(result) : claim.fail(error);
+  return error === undefined ? claim.finish(result) : claim.fail(error).catch(() => ({ result, note: undefined }));
 }
 
 /** Passes on the parts of a streaming tool. The last part is its result. */
@@ -55,8 +59,9 @@ export async function* streamOnce(options: GovernOptions, call: Call, execute: E
     if (parts !== undefined) last = undefined;
     for await (last of parts ?? []) yield last;
     isAbandoned = false;
-    await claim.finish(last);
-    if (parts !== undefined) return;
+    const { result } = await conclude(claim, call, last);
+    if (parts !== undefined && result === last) return;
+    last = result;
   } catch (error) {
     isAbandoned = false;
     last = (await claim.fail(error)).result;
@@ -94,7 +99,7 @@ async function begin(options: GovernOptions, given: Call): Promise<Claim | Finis
     const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), actionId))().catch(
       () => undefined,
     );
-    if (found === undefined || found === null) throw new CallError('unknown', message, actionId, cause);
+    if (found === undefined || found === null) throw new CallError('unknown', message, actionId, cause, true);
     return finish(found);
   };
   const fail = async (cause: unknown, isSilent = false): Promise<Finished> => {
@@ -102,8 +107,8 @@ async function begin(options: GovernOptions, given: Call): Promise<Claim | Finis
     const isCertain = !isSilent && hadNoEffect(options, cause);
     const isHarmless = !isSilent && !isAborted(call) && answer.reversible === true;
     await report({ outcome: isCertain || isHarmless ? 'failed' : 'unknown', error });
-    if (isCertain) throw new CallError('failed', `Not executed: ${error}`, actionId, cause);
-    if (isHarmless) throw new CallError('failed', `The tool failed: ${error}`, actionId, cause);
+    if (isCertain) throw new CallError('failed', `Not executed: ${error}`, actionId, cause, true);
+    if (isHarmless) throw new CallError('failed', `The tool failed: ${error}`, actionId, cause, true);
     const advice =
       'If the error plainly refuses the call, correct the arguments or tell the user. Otherwise do not try to do the same in another way.';
     return lookUp(`It is not known whether this call took effect: ${error} (action ${actionId}). ${advice}`, cause);
@@ -117,7 +122,13 @@ async function begin(options: GovernOptions, given: Call): Promise<Claim | Finis
   }
   if (status === 'waiting') await withdrawIfAborted();
   if (status !== 'run')
-    throw new CallError(status as CallStatus, answer.message ?? 'Not executed.', answer.id, answer.cause);
+    throw new CallError(
+      status as CallStatus,
+      answer.message ?? 'Not executed.',
+      answer.id,
+      answer.cause,
+      'error' in answer,
+    );
   const badEdit = (await checkEdits(call, edits)) ?? checkEditedKey(options, call, edits);
   const obstacle = findObstacle(call, answer, described);
   if (obstacle !== undefined) {
@@ -125,7 +136,10 @@ async function begin(options: GovernOptions, given: Call): Promise<Claim | Finis
     await withdrawIfAborted();
     throw new CallError('failed', `Not executed: ${obstacle}`, actionId, new NothingHappened(obstacle));
   }
-  if (badEdit !== undefined) return fail(new NothingHappened(badEdit));
+  if (badEdit !== undefined) {
+    await report({ outcome: 'failed', error: badEdit });
+    throw new CallError('failed', `Not executed: ${badEdit}`, actionId, new NothingHappened(badEdit));
+  }
   return { actionId, input: applyEdits(call.input, edits), note, finish, fail };
 }
 

@@ -1,3 +1,4 @@
+import { isInWorkflow } from './activity.ts';
 import { adaptAiSdk } from './hosts/ai-sdk.ts';
 import { adaptClaude } from './hosts/claude.ts';
 import { adaptFunction } from './hosts/function.ts';
@@ -77,6 +78,10 @@ function adapt(given: unknown, options: GovernOptions, key?: string): unknown {
 }
 
 function adaptTool(given: unknown, options: GovernOptions, key?: string): unknown {
+  if (isInWorkflow()) {
+    const advice = 'Make the tool an activity, and name it in the MandatePlugin of mandate-tools/temporal.';
+    throw new TypeError(`govern cannot run in a Temporal workflow, which has no network. ${advice}`);
+  }
   const adapter = findAdapter(given);
   if (adapter === undefined) {
     throw new TypeError(`govern: ${key ?? 'this value'} is neither a function nor a tool that this process executes.`);

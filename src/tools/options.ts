@@ -2,7 +2,7 @@ import { warnOnce } from './warnings.ts';
 
 export interface GovernOptions<Input = unknown, Result = unknown> {
   /** The conversation or job. Equal calls of one session are one action. Default in LangGraph and Mastra: the thread. */
-  readonly session?: string | (() => string) | undefined;
+  readonly session?: string | FromRuntime | undefined;
   /** The name in rules and requests, for a single tool. Default: its own name, or its key in the record. */
   readonly name?: string | undefined;
   /** Facts for rules and approvers, which the model neither sets nor reads. At most 32 KB, within 10 seconds. */
@@ -54,6 +54,9 @@ const OPTION_NAMES: Readonly<Record<keyof GovernOptions, true>> = {
   url: true,
   agentKey: true,
 };
+
+// As a method, its parameter can have the type of any framework's context.
+type FromRuntime = { find(runtime: unknown): string }['find'];
 
 // Any object but a function. Only the second type accepts interfaces.
 type Facts = Readonly<Record<string, unknown>> | (object & { readonly [Symbol.hasInstance]?: never });

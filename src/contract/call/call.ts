@@ -35,6 +35,8 @@ export const ToolCall = z.strictObject({
   /** The conversation or job. Equal calls of one session are one action. */
   session: Line.min(1).max(200),
   tool: Line.min(1).max(200),
+  /** The name that the model used, if it differs. Lines that restrict it apply too. It is no part of the identity. */
+  alias: Line.min(1).max(200).optional(),
   /** The model's arguments, always without edits. */
   input: JsonObject,
   /** Facts from the program, for rules and approvers. They are no part of the identity, and no model reads them. */
@@ -112,6 +114,8 @@ export const CallAnswer = z.discriminatedUnion('status', [
     status: z.enum(['denied', 'rejected', 'failed', 'stopped', 'conflict']),
     id: ACTION.id.exactOptional(),
     message: z.string(),
+    /** With `failed`: the error of an execution that had no effect, so that the call can be made again. */
+    error: z.string().exactOptional(),
   }),
 ]);
 export type CallAnswer = z.infer<typeof CallAnswer>;
@@ -155,7 +159,7 @@ export type WithdrawalAnswer = z.infer<typeof WithdrawalAnswer>;
  * done. It opens no request, claims nothing and uses no budget.
  */
 export const WatchedCall = z.strictObject({
-  ...ToolCall.pick({ session: true, tool: true, input: true, callId: true, key: true, repeatable: true }).shape,
+  ...ToolCall.pick({ session: true, tool: true, alias: true, input: true, callId: true, key: true, repeatable: true }).shape,
   /** Random for each invocation. A report that is sent twice is recorded once. */
   attempt: Attempt,
   /** The facts from before the tool ran. */

@@ -1,10 +1,11 @@
-import { mustWait } from '../ask.ts';
+import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
 import { runOnce, streamOnce } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
+import { warnOnce } from '../warnings.ts';
 import { watchAsync, watchNow, watchStream } from '../watch.ts';
-import { addNote, textPart } from './results.ts';
+import { addNote, findError, textPart } from './results.ts';
 
 const MAX_NOTES = 1_000;
 
@@ -24,7 +25,7 @@ export async function toolApproval(step: {
 export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): unknown {
   const toCall = (input: unknown, runtime: Fields): Call => {
     const { toolCallId: callId, abortSignal: signal } = runtime;
-    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'] };
+    return { tool: name, input, callId, signal, runtime, schema: tool['inputSchema'], findError };
   };
   if (options.watch === true) {
     // The SDK recognizes a stream only if it is returned at once, as any function that is not async may do.
@@ -36,12 +37,16 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   }
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
+  let hasAsked = false;
   const prepare = (input: unknown, context: Fields = {}): Parameters<typeof runOnce> => {
     const onNote = (note: string | undefined): void => {
       notes.set(context['toolCallId'], note);
       if (notes.size > MAX_NOTES) notes.delete(notes.keys().next().value);
     };
     const call = { ...toCall(input, context), onNote };
+    // With the application's own `toolApproval`, version 7 never calls `needsApproval`.
+    if (Boolean(options.pause) && !hasAsked && !isResumed(context))
+      warnOnce(`${name} cannot pause, because your toolApproval does not call the toolApproval of Mandate.`);
     return [options, call, (edited, actionId) => invoke(tool, 'execute', edited, { ...context, actionId })];
   };
   const execute = async (input: unknown, context?: Fields): Promise<unknown> => {
@@ -49,13 +54,12 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
     for await (const part of streamOnce(...prepare(input, context))) last = part;
     return last;
   };
-  // Version 6 asks again on resume, and denies the call if the answer has become false.
-  const needsApproval = async (input: unknown, context: Fields): Promise<unknown> =>
-    (context['messages'] as readonly Fields[])
-      .flatMap(({ content }) => (Array.isArray(content) ? (content as Fields[]) : []))
-      .some((part) => part['type'] === 'tool-approval-request' && part['toolCallId'] === context['toolCallId']) ||
-    (await mustWait(options, toCall(input, context))) ||
-    Boolean(await evaluate(tool['needsApproval'], input, context));
+  const needsApproval = async (input: unknown, context: Fields): Promise<unknown> => {
+    hasAsked = true;
+    // Version 6 asks again on resume, and denies the call if the answer has become false.
+    if (isResumed(context) || (await isWaiting(options, toCall(input, context)))) return true;
+    return Boolean(await evaluate(tool['needsApproval'], input, context));
+  };
   return {
     ...tool,
     ...(Boolean(options.pause) && { needsApproval }),
@@ -75,4 +79,10 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
       return { ...shown, value: isContent ? [textPart(note), ...(result as unknown[])] : addNote({ result, note }) };
     },
   };
+}
+
+function isResumed({ messages = [], toolCallId }: Fields): boolean {
+  return (messages as readonly Fields[])
+    .flatMap(({ content }) => (Array.isArray(content) ? (content as Fields[]) : []))
+    .some((part) => part['type'] === 'tool-approval-request' && part['toolCallId'] === toolCallId);
 }

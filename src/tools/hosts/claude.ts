@@ -1,5 +1,5 @@
 import { validate } from '../arguments.ts';
-import { mustWait } from '../ask.ts';
+import { isWaiting } from '../ask.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
@@ -32,20 +32,26 @@ export function adaptClaude(tool: Fields, name: string, options: GovernOptions):
     async [MUST_WAIT](given: unknown, callId: unknown): Promise<boolean> {
       if (options.watch === true) return false;
       const { value, issues } = await validate(schema, given);
-      return issues === undefined && mustWait(options, { tool: name, input: value, callId });
+      return issues === undefined && isWaiting(options, { tool: name, input: value, callId });
     },
     handler(input: unknown, extra: Fields = {}): Promise<unknown> {
       const callId = field(extra['_meta'], 'claudecode/toolUseId');
       const call = { tool: name, input, callId, signal: extra['signal'], runtime: extra, schema, findError };
       const run: Execute = (edited, actionId) => invoke(tool, 'handler', edited, { ...extra, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
-      return runOnce(options, call, run).then(
+      const runOrThrow: Execute = async (edited, actionId) => {
+        const result = await run(edited, actionId);
+        // The model reads the error together with what it means for a second call.
+        if (field(result, 'isError') === true) throw findError(result) ?? new Error('the tool returned an error');
+        return result;
+      };
+      return runOnce(options, call, runOrThrow).then(
         ({ result, note }) => {
           const isWhole = Array.isArray(field(result, 'content'));
           const whole = (isWhole ? result : { content: [textPart(JSON.stringify(result))] }) as { content: unknown[] };
           return note === undefined ? whole : { ...whole, content: [textPart(note), ...whole.content] };
         },
-        (error: unknown) => ({ content: [textPart(errorText(error))] }),
+        (error: unknown) => ({ content: [textPart(errorText(error))], isError: true }),
       );
     },
   };

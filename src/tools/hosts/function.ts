@@ -1,3 +1,4 @@
+import { findActivity } from '../activity.ts';
 import { runOnce, streamOnce } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import type { CallOptions } from '../tool-types.ts';
@@ -12,6 +13,12 @@ export function adaptFunction(tool: Fields, name: string, options: GovernOptions
   return (input: unknown, given: CallOptions = {}) => {
     if (!isObject(given)) throw new TypeError(`${name} is governed, so it takes its arguments in one object.`);
     const { session, callId, signal }: CallOptions = given;
+    const lost = Object.keys(given).find((each) => !['session', 'callId', 'signal'].includes(each));
+    // A workflow that passes { dryRun: true } must not pay. `context` can read further options.
+    if (lost !== undefined && typeof options.context !== 'function' && findActivity() !== undefined) {
+      const advice = 'To govern an activity, use the MandatePlugin of mandate-tools/temporal.';
+      throw new TypeError(`${name} is governed, so it would not get ${lost} from its second argument. ${advice}`);
+    }
     const own = { ...options, session: session ?? options.session };
     return run(own, { tool: name, input, callId, signal, runtime: given }, (edited, actionId) =>
       evaluate(tool, edited, { actionId, signal }),

@@ -1,18 +1,46 @@
+import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
-import { copyWith, field, invoke, isObject, isStream, tryTo, type Fields } from '../values.ts';
+import {
+  copyWith,
+  field,
+  invoke,
+  isObject,
+  isStream,
+  toText,
+  tryTo,
+  type AnyFunction,
+  type Fields,
+} from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { addNote, errorText } from './results.ts';
+import { addNoteToParts } from './results.ts';
 
 export function adaptLangChain(tool: Fields, name: string, options: GovernOptions): unknown {
   if (options.pause === true && options.watch !== true)
     throw new TypeError(`govern: to pause ${name}, pass LangGraph's function: pause: interrupt.`);
+  const refused = new WeakSet<object>();
   return copyWith(tool, {
+    async invoke(input: unknown, config?: Fields): Promise<unknown> {
+      const message: unknown = await Reflect.apply(tool['invoke'] as AnyFunction, this, [input, config]);
+      // LangChain gives each message that it makes of a result the status `success`.
+      if (isObject(input) && refused.delete(input) && isObject(message))
+        for (const fields of [message, message['lc_kwargs'] ?? {}]) Object.assign(fields, { status: 'error' });
+      return message;
+    },
     async _call(input: unknown, manager: Fields | undefined, config: Fields = {}): Promise<unknown> {
       const { toolCall, configurable, signal } = config;
       const callId = field(toolCall, 'id') ?? numberInTask(config, name, input);
       const thread = field(configurable, 'thread_id');
-      const call = { tool: name, input, callId, thread, signal, runtime: config, schema: tool['schema'] };
+      const call = {
+        tool: name,
+        input,
+        callId,
+        thread,
+        signal,
+        runtime: config,
+        schema: tool['schema'],
+        findError: findErrorMessage,
+      };
       const run: Execute = (edited, actionId) => invoke(tool, '_call', edited, manager, { ...config, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
       const running = runOnce(options, call, async (edited, actionId) => {
@@ -27,13 +55,25 @@ export function adaptLangChain(tool: Fields, name: string, options: GovernOption
       }).then(({ result, note }) => ({ result: reviveOutput(result, field(toolCall, 'id')), note }));
       // A program that calls the tool must not mistake a refusal for a result.
       if (toolCall === undefined) return (await running).result;
-      if (tool['responseFormat'] !== 'content_and_artifact') return running.then(addNote, errorText);
-      return running.then(
-        ({ result, note }) => [addNote({ result: field(result, '0'), note }), field(result, '1')],
-        (error: unknown) => [errorText(error), undefined],
-      );
+      const isPair = tool['responseFormat'] === 'content_and_artifact';
+      try {
+        const { result, note } = await running;
+        const content = isPair ? field(result, '0') : result;
+        const shown = addNoteToParts({ result: content, note }, content, (type) => typeof type === 'string');
+        return isPair ? [shown, field(result, '1')] : shown;
+      } catch (error) {
+        // `handleToolErrors` and middleware decide about the errors of a tool. A refusal must not end the run.
+        if (!(error instanceof CallError) || error.isToolError) throw error;
+        if (isObject(toolCall)) refused.add(toolCall);
+        return isPair ? [error.message, undefined] : error.message;
+      }
     },
   });
+}
+
+function findErrorMessage(result: unknown): Error | undefined {
+  const isError = field(result, 'lc_direct_tool_output') === true && field(result, 'status') === 'error';
+  return isError ? new Error(toText(field(result, 'content')), { cause: result }) : undefined;
 }
 
 const taskCounts = new WeakMap<object, Map<string, number>>();

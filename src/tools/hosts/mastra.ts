@@ -1,10 +1,10 @@
 import { validate } from '../arguments.ts';
-import { CallError } from '../errors.ts';
+import { CallError, NothingHappened } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
-import { copyWith, field, invoke, tryTo, type Fields } from '../values.ts';
+import { copyWith, field, invoke, toText, tryTo, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { addNote } from './results.ts';
+import { addNote, findError } from './results.ts';
 
 export function adaptMastra(tool: Fields, name: string, options: GovernOptions): unknown {
   if (tool['suspendSchema'] !== undefined && options.watch !== true) {
@@ -18,7 +18,19 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
       const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, Object.assign(context, { actionId }));
       const [schema, signal] = [tool['inputSchema'], context['abortSignal']];
       const thread = options.session === undefined ? findMastraThread(host, context) : undefined;
-      const call = { tool: name, input: given, callId, thread, signal, runtime: context, schema };
+      // The model knows a tool by its key in the agent's record, which only the stream of the call shows.
+      const alias = context['agent'] === undefined ? undefined : field(context['writer'], 'name');
+      const call = {
+        tool: name,
+        alias,
+        input: given,
+        callId,
+        thread,
+        signal,
+        runtime: context,
+        schema,
+        findError: findMastraError,
+      };
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(given, actionId));
       // Mastra does not parse the arguments of a resumed call, which would then be another call than the approved one.
       const isRaw = callId !== undefined && (resumeData ?? undefined) !== undefined;
@@ -34,6 +46,15 @@ export function adaptMastra(tool: Fields, name: string, options: GovernOptions):
       }
     },
   });
+}
+
+/** Mastra returns what fails a schema. Only the input and the request context are checked before the tool runs. */
+function findMastraError(result: unknown): Error | undefined {
+  if (field(result, 'error') !== true || field(result, 'validationErrors') === undefined) return findError(result);
+  // The further lines can quote the request context.
+  const [message = ''] = toText(result).split('\n');
+  const isUnstarted = /^(?:Tool input|Request context) validation failed/.test(message);
+  return new (isUnstarted ? NothingHappened : Error)(message, { cause: result });
 }
 
 const SUB_AGENT_MEMORY = JSON.stringify({ lastMessages: false, generateTitle: false });

@@ -1,13 +1,16 @@
-import { mustWait } from '../ask.ts';
+import { isWaiting } from '../ask.ts';
+import { CallError } from '../errors.ts';
 import { runOnce, type Execute } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, type Fields } from '../values.ts';
 import { watchAsync } from '../watch.ts';
-import { addNote, errorText } from './results.ts';
+import { addNoteToParts, errorText } from './results.ts';
 
 export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions): unknown {
+  // The SDK shows the model `delete_account` for `delete-account`.
+  const alias = name.replaceAll(/[^a-zA-Z0-9]/g, '_');
   const needsApproval = async (runtime: unknown, input: unknown, callId: unknown): Promise<boolean> =>
-    (await mustWait(options, { tool: name, input, callId, runtime })) ||
+    (await isWaiting(options, { tool: name, alias, input, callId, runtime })) ||
     Boolean(await evaluate(tool['needsApproval'], runtime, input, callId));
   return {
     ...tool,
@@ -16,11 +19,24 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
     async execute(input: unknown, runtime: unknown, details: Fields = {}): Promise<unknown> {
       const { toolCall, signal } = details;
       const callId = field(toolCall, 'callId');
-      const call = { tool: name, input, callId, signal, runtime, schema: tool['parameters'] };
+      const call = { tool: name, alias, input, callId, signal, runtime, schema: tool['parameters'] };
       const run: Execute = (edited, actionId) => invoke(tool, 'execute', edited, runtime, { ...details, actionId });
       if (options.watch === true) return watchAsync(options, call, (actionId) => run(input, actionId));
-      const running = runOnce(options, call, run);
-      return tool['outputSchema'] === undefined ? running.then(addNote, errorText) : (await running).result;
+      const hasFixedShape = tool['outputSchema'] !== undefined;
+      try {
+        const finished = await runOnce(options, call, run);
+        return hasFixedShape ? finished.result : addNoteToParts(finished, [finished.result].flat(), isOutputType);
+      } catch (error) {
+        // The application's `errorFunction` decides what the model reads of an error, and `null` ends the run.
+        if (error instanceof CallError && error.isToolError && tool['errorFunction'] !== undefined)
+          throw error.cause ?? error;
+        if (hasFixedShape) throw error;
+        return errorText(error);
+      }
     },
   };
+}
+
+function isOutputType(type: unknown): boolean {
+  return type === 'text' || type === 'image' || type === 'file';
 }

@@ -1,0 +1,66 @@
+import { CallError } from './errors.ts';
+import { field, invoke, isObject, toText, tryTo, type Fields } from './values.ts';
+
+// A call can outlive the Temporal activity that made it: a timeout or the end of a workflow stops no code.
+
+/** What this file reads of the `Context` of `@temporalio/activity`, which it cannot import. */
+interface ActivityContext {
+  readonly cancellationSignal: AbortSignal;
+  readonly info: {
+    readonly activityId: string;
+    readonly attempt: number;
+    readonly isLocal: boolean;
+    readonly workflowExecution?: { readonly workflowId: string; readonly runId: string };
+    readonly activityRunId?: string;
+  };
+  readonly client: Record<'workflow' | 'activity', { getHandle(id: string, runId?: string): Handle }>;
+}
+
+interface Handle {
+  describe(): Promise<Fields>;
+}
+
+const CONTEXT_STORAGE = Symbol.for('__temporal_activity_context_storage__');
+// The state of a pending activity that runs, and is neither being cancelled nor paused.
+const STARTED = 2;
+
+/** Returns the context of the activity that is running, if any. */
+export function findActivity(): ActivityContext | undefined {
+  const storage = (globalThis as Fields)[CONTEXT_STORAGE];
+  return isObject(storage) ? (invoke(storage, 'getStore') as ActivityContext | undefined) : undefined;
+}
+
+/** Returns whether this code runs in the sandbox of a workflow, which has no network. */
+export function isInWorkflow(): boolean {
+  return '__TEMPORAL__' in globalThis && typeof fetch === 'undefined';
+}
+
+export function withActivitySignal(signal: AbortSignal | undefined): AbortSignal | undefined {
+  const own = findActivity()?.cancellationSignal;
+  return own && signal ? AbortSignal.any([own, signal]) : (own ?? signal);
+}
+
+/** Throws if a call has waited in an activity that is over. It only reads, because a heartbeat would replace details. */
+export async function requireOpenActivity(actionId: string | undefined): Promise<void> {
+  const activity = findActivity();
+  // Temporal's environment for unit tests has no client.
+  if (activity === undefined || tryTo(() => activity.client) === undefined) return;
+  activity.cancellationSignal.throwIfAborted();
+  let cause: unknown;
+  if (await isOpen(activity).catch((error: unknown) => void (cause = error))) return;
+  const reason = cause === undefined ? 'has ended' : `may have ended (${toText(cause)})`;
+  throw new CallError('failed', `Not executed: the Temporal activity of this call ${reason}.`, actionId, cause);
+}
+
+async function isOpen({ info, client }: ActivityContext): Promise<boolean> {
+  const { workflowExecution: workflow, activityId, attempt } = info;
+  if (!workflow?.workflowId) {
+    const found = await client.activity.getHandle(activityId, info.activityRunId).describe();
+    return found['status'] === 'RUNNING' && found['attempt'] === attempt;
+  }
+  const { status, raw } = await client.workflow.getHandle(workflow.workflowId, workflow.runId).describe();
+  const pending = (field(raw, 'pendingActivities') ?? []) as readonly Fields[];
+  const isOwn = (each: Fields): boolean =>
+    each['activityId'] === activityId && each['attempt'] === attempt && each['state'] === STARTED;
+  return field(status, 'name') === 'RUNNING' && (info.isLocal || pending.some(isOwn));
+}
