@@ -58,7 +58,7 @@ const ALIAS = { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' };
 
 rmSync(dist, { recursive: true, force: true });
 const toolsTypes = await buildDeclarations();
-await buildToolsPackage(root, toolsTypes);
+await buildToolsPackage(root, join(dist, 'mandate-tools'), toolsTypes);
 
 const exported = Object.values(exports).flatMap(
   ({ default: file }) => /^\.\/dist\/(.+)\.js$/.exec(file ?? '')?.[1] ?? [],
@@ -140,7 +140,7 @@ function requireDeclaredImports(inputs) {
 async function buildDeclarations() {
   const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
-  const toolsTypes = { index: mergeDeclarations(join(dist, 'tools.d.ts')) };
+  const toolsTypes = { index: mergeDeclarations(join(dist, 'tools.d.ts')), temporal: mergeDeclarations(join(dist, 'temporal-plugin.d.ts')) };
   writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
   for (const file of needed) {

@@ -3,7 +3,13 @@ import { copyFileSync, existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { build } from 'esbuild';
 
-const ENTRY_POINTS = { index: 'src/tools.ts' };
+const ENTRY_POINTS = {
+  index: 'src/tools.ts',
+  temporal: 'src/temporal-plugin.ts',
+  // The plugin adds this file to the application's bundle of workflows.
+  'temporal-workflow': 'src/temporal-plugin/workflow.ts',
+};
+const PEERS = ['activity', 'common', 'worker', 'workflow'].map((name) => `@temporalio/${name}`);
 const RELATIVE_STATEMENT = /^(import|export) (type )?\{([^}]*)\} from ['"](\.[^'"]+)\.[jt]s['"];\n/gm;
 
 const README = `# mandate-tools
@@ -17,12 +23,11 @@ import { govern } from 'mandate-tools';
 const tools = govern({ refund }, { session: chatId });
 \`\`\`
 
-The manual comes with Mandate: \`docs/guides/tools.md\`.
+The manual comes with Mandate: \`docs/guides/tools.md\`, and \`docs/guides/temporal.md\` for Temporal workers.
 `;
 
-/** Writes the package to dist/mandate-tools. `types` has the declarations of each entry point. */
-export async function buildToolsPackage(root, types) {
-  const folder = join(root, 'dist', 'mandate-tools');
+/** Writes the package to a folder. `types` has the declarations of each entry point. */
+export async function buildToolsPackage(root, folder, types) {
   await build({
     entryPoints: ENTRY_POINTS,
     absWorkingDir: root,
@@ -48,8 +53,11 @@ export async function buildToolsPackage(root, types) {
     main: './index.js',
     exports: {
       '.': { types: './index.d.ts', default: './index.js' },
+      './temporal': { types: './temporal.d.ts', default: './temporal.js' },
       './package.json': './package.json',
     },
+    peerDependencies: Object.fromEntries(PEERS.map((name) => [name, '^1.14.1'])),
+    peerDependenciesMeta: Object.fromEntries(PEERS.map((name) => [name, { optional: true }])),
   };
   writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
   writeFileSync(join(folder, 'README.md'), README);

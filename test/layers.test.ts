@@ -45,6 +45,8 @@ const LAYERS: Readonly<Record<string, readonly (string | RegExp)[]>> = {
   // Loaded by every agent, and copied into projects without Mandate.
   agent: [/^(?!node:)/],
   tools: [/./],
+  // It runs in the workers of other programs, with their copy of Temporal's SDK.
+  'temporal-plugin': [/^(?!node:|@temporalio\/)/],
 };
 
 interface Import {

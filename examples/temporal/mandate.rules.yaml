@@ -1,0 +1,8 @@
+deny:
+  - { tool: refund, when: input.amount > 1000, because: refunds above 1000 go through accounting }
+allow:
+  - { tool: refund, when: input.amount <= 100 }
+ask:
+  # So short that you can watch it pass.
+  - { tool: refund, when: input.order == "hurry", deadline: 5s }
+  - { tool: refund, when: input.order != "hurry", editable: [amount] }

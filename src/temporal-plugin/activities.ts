@@ -1,0 +1,113 @@
+import { Context } from '@temporalio/activity';
+import { ApplicationFailure } from '@temporalio/common';
+import { applyEdits } from '../tools/arguments.ts';
+import { askOnce, withdraw } from '../tools/ask.ts';
+import { AccessError, CallError, hadNoEffect } from '../tools/errors.ts';
+import { addNote } from '../tools/hosts/results.ts';
+import { runCall, type ModelCall } from '../tools/own-host.ts';
+import { evaluate, field } from '../tools/values.ts';
+import { setActivityActionId } from './action-id.ts';
+import { readActivityCall, type ActivityCall } from './activity-call.ts';
+import type { PluginOptions } from './options.ts';
+import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type WaitOrder } from './protocol.ts';
+
+type Activity = (...args: unknown[]) => Promise<unknown>;
+type Options = PluginOptions<never>;
+
+// People can end each of these, whereas a failed workflow stays failed.
+const HELD: readonly string[] = ['waiting', 'unknown', 'stopped', 'unreachable'];
+// Mandate may need 15 seconds to open a request.
+const ANSWER_SECONDS = 30;
+
+/** Returns the governed activity, and the two with which its workflow waits and withdraws the request. */
+export function governActivity(name: string, activity: Activity, given: Options): Record<string, Activity> {
+  // The members of an activity tell the SDK how to decode its arguments.
+  const define = (run: (each: ActivityCall) => Promise<unknown>): Activity =>
+    Object.assign(async (...args: unknown[]) => run(readActivityCall(name, args, given)), activity);
+  return {
+    [name]: define((each) => executeActivity(each, activity, given)),
+    [name + WAIT_SUFFIX]: define(pollRequest),
+    [name + WITHDRAW_SUFFIX]: define(withdrawRequest),
+  };
+}
+
+async function executeActivity(activityCall: ActivityCall, activity: Activity, given: Options): Promise<unknown> {
+  const { call, options, toArgs } = activityCall;
+  const context = Context.current();
+  const { startToCloseTimeoutMs, heartbeatTimeoutMs = 0, heartbeatDetails } = context.info;
+  // A permission that arrives after the timeout is given back, because the workflow has gone on.
+  const timeout = startToCloseTimeoutMs > 0 ? [AbortSignal.timeout(Math.min(startToCloseTimeoutMs, 2 ** 31 - 1))] : [];
+  const signal = AbortSignal.any([context.cancellationSignal, ...timeout]);
+  const beat = (): void => context.heartbeat(heartbeatDetails);
+  const beating = heartbeatTimeoutMs > 0 ? setInterval(beat, heartbeatTimeoutMs / 3) : undefined;
+  const thrown: unknown[] = [];
+  const run = async (input: unknown, actionId: string): Promise<unknown> => {
+    clearInterval(beating);
+    setActivityActionId(actionId);
+    try {
+      return await activity(...toArgs(input));
+    } catch (error) {
+      thrown.push(error);
+      throw error;
+    }
+  };
+  try {
+    const finished = await runCall({ ...call, signal } as ModelCall<unknown>, run, options);
+    return given.forModel === true ? addNote(finished) : finished.result;
+  } catch (error) {
+    // The activity's own error keeps its type, so that retry policies and compensations work as before.
+    if (thrown.length > 0) throw thrown[0];
+    context.cancellationSignal.throwIfAborted();
+    if (!(error instanceof CallError)) throw error;
+    return refuseActivity(error, activityCall, given);
+  } finally {
+    clearInterval(beating);
+  }
+}
+
+function refuseActivity(error: CallError, { callId, canWait }: ActivityCall, given: Options): unknown {
+  const { status, message, cause, isToolError } = error;
+  const { log } = Context.current();
+  if (HELD.includes(status)) {
+    log[status === 'waiting' ? 'info' : 'warn'](`Mandate: ${message}`);
+    const order: WaitOrder = { callId, maxPollSeconds: given.maxPollSeconds ?? 60 };
+    // If no workflow waits, the activity's own retry policy does.
+    const waiting = { type: WAITING_FAILURE, nonRetryable: canWait, details: [order] };
+    throw ApplicationFailure.create({ message, category: 'BENIGN', ...waiting });
+  }
+  // A retry after an expired request would ask people again for ever.
+  const isPassing = status === 'failed' && (isToolError || (cause !== undefined && !field(cause, 'nonRetryable')));
+  const nonRetryable = !isPassing && !(error instanceof AccessError);
+  if (nonRetryable && given.forModel === true) return message;
+  if (status !== 'done') throw ApplicationFailure.create({ message, type: FAILURE_PREFIX + status, nonRetryable });
+  // A failure would make the workflow compensate, or repeat, what has happened.
+  log.warn(`Mandate: ${message}`);
+  return undefined;
+}
+
+/** Fails, and so is retried, until the activity can run or has been refused. It claims nothing. */
+async function pollRequest({ call, options }: ActivityCall): Promise<void> {
+  const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS).catch((error: unknown) => {
+    if (error instanceof AccessError || field(error, 'status') === 'unreachable') keepWaiting((error as Error).message);
+  });
+  // The activity itself reports any other error.
+  if (answer === undefined) return;
+  const { status, id = '', message = '', cause, edits } = answer;
+  if (status === 'unknown') {
+    const found = await (async () => options.lookUp?.(applyEdits(call.input, edits), id))().catch(() => undefined);
+    if (found !== undefined && found !== null) return;
+  }
+  const lacksFacts = status === 'failed' && cause !== undefined && !hadNoEffect(options, cause);
+  if (HELD.includes(status) || lacksFacts) keepWaiting(message);
+}
+
+function keepWaiting(message: string): never {
+  throw ApplicationFailure.create({ message, type: WAITING_FAILURE, category: 'BENIGN' });
+}
+
+async function withdrawRequest({ call, options }: ActivityCall): Promise<void> {
+  // Stricter rules may have replaced the first request by one with another id.
+  const { status, id } = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS);
+  if (id === undefined || (status !== 'waiting' && status !== 'ready')) return;
+  await withdraw(options, id, { session: String(evaluate(options.session)), reason: 'The workflow was cancelled.' });
+}

@@ -1,0 +1,58 @@
+import { createHash } from 'node:crypto';
+import { Context } from '@temporalio/activity';
+import { defaultPayloadConverter, type Headers } from '@temporalio/common';
+import { findKey, type Call } from '../tools/call.ts';
+import type { GovernOptions } from '../tools/options.ts';
+import { evaluate, tryTo, typeOf } from '../tools/values.ts';
+import type { PluginOptions } from './options.ts';
+import { CALL_HEADER, type CallHeader } from './protocol.ts';
+
+/** The running activity as a call of a tool. */
+export interface ActivityCall extends CallHeader {
+  readonly call: Call;
+  readonly options: GovernOptions;
+  /** Turns the judged input back into the activity's arguments. */
+  readonly toArgs: (input: unknown) => unknown[];
+}
+
+const MAX_SESSION_LENGTH = 200;
+const MAX_TIMEOUT_SECONDS = 3_600;
+const headersOfActivities = new WeakMap<Context, Headers>();
+
+/** Only an interceptor sees the headers of an activity. */
+export function rememberHeaders(context: Context, headers: Headers): void {
+  headersOfActivities.set(context, headers);
+}
+
+export function readActivityCall(tool: string, args: unknown[], given: PluginOptions<never>): ActivityCall {
+  const { activities: _names, forModel: _forModel, maxPollSeconds: _seconds, session, ...shared } = given;
+  const context = Context.current();
+  const { workflowExecution, activityId, activityRunId, startToCloseTimeoutMs } = context.info;
+  const payload = headersOfActivities.get(context)?.[CALL_HEADER];
+  // Without a header, no workflow with the plugin has scheduled this activity.
+  const header: CallHeader =
+    payload === undefined
+      ? { callId: `${workflowExecution?.runId || activityRunId}/${activityId}`, canWait: false }
+      : defaultPayloadConverter.fromPayload(payload);
+  const isOneObject = args.length === 1 && typeOf(args[0]) === 'Object';
+  const input = isOneObject ? args[0] : { args };
+  const options: GovernOptions = {
+    ...(shared as GovernOptions),
+    // The same charge in three months is three actions. A key says that it is one.
+    repeatable: shared.repeatable ?? tryTo(() => findKey(shared as GovernOptions, tool, input)) === undefined,
+    timeoutSeconds: shared.timeoutSeconds ?? Math.min(MAX_TIMEOUT_SECONDS, Math.max(10, Math.ceil(startToCloseTimeoutMs / 1_000))),
+    // The activity must learn of an outage before its own timeout, to pass the wait on to the workflow.
+    retrySeconds: shared.retrySeconds ?? Math.min(20, startToCloseTimeoutMs / 2_000 || 20),
+    session: () =>
+      (session === undefined ? toSession(workflowExecution?.workflowId || activityId) : evaluate(session, context)) as string,
+    waitSeconds: 0,
+  };
+  const toArgs = (judged: unknown): unknown[] => (isOneObject ? [judged] : (judged as { args: unknown[] }).args);
+  return { ...header, call: { tool, input, callId: header.callId, runtime: context }, options, toArgs };
+}
+
+/** Temporal's ids can be longer than a session, and can have any character. */
+function toSession(id: string): string {
+  const isFit = id.length <= MAX_SESSION_LENGTH && !/[\p{Cc}\p{Zl}\p{Zp}]/u.test(id);
+  return isFit ? id : createHash('sha256').update(id).digest('hex');
+}

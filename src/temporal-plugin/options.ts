@@ -1,0 +1,15 @@
+import type { Context } from '@temporalio/activity';
+import type { GovernOptions } from '../tools/options.ts';
+
+type ForTools = 'name' | 'session' | 'pause' | 'waitSeconds' | 'withdrawOnAbort';
+
+export interface PluginOptions<Input = Record<string, unknown>> extends Omit<GovernOptions<Input>, ForTools> {
+  /** The activities to govern. Rules know them by these names. */
+  readonly activities: readonly string[];
+  /** Default: the id of the workflow. */
+  readonly session?: string | ((activity: Context) => string) | undefined;
+  /** For activities that are the tools of a model: returns a refusal as text instead of failing, and adds notes. */
+  readonly forModel?: boolean | undefined;
+  /** The longest time between two questions to Mandate while an activity waits. Default: 60. */
+  readonly maxPollSeconds?: number | undefined;
+}

@@ -1,0 +1,102 @@
+import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { dirname, resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import type { ActivityInterceptorsFactory, BundleOptions, Worker, WorkerOptions } from '@temporalio/worker';
+import { readAccess } from '../tools/connection.ts';
+import { flushReports } from '../tools/reports.ts';
+import { toText, tryTo } from '../tools/values.ts';
+import { governActivity } from './activities.ts';
+import { rememberHeaders } from './activity-call.ts';
+import type { PluginOptions } from './options.ts';
+import { CALL_HEADER, WAIT_SUFFIX } from './protocol.ts';
+
+const OLDEST_MINOR = 14;
+
+const keepHeaders: ActivityInterceptorsFactory = (context) => ({
+  inbound: {
+    execute(input, next) {
+      rememberHeaders(context, input.headers);
+      return next(input);
+    },
+  },
+});
+
+/** Puts activities under Mandate's rules. Pass it to `Worker.create`, and to `bundleWorkflowCode` if you call that. */
+export class MandatePlugin<Input = Record<string, unknown>> {
+  readonly name = 'mandate';
+  private readonly options: PluginOptions<never>;
+
+  constructor(options: PluginOptions<Input>) {
+    const { activities, maxPollSeconds = 60 } = { ...options };
+    if (!Array.isArray(activities) || activities.some((each) => typeof each !== 'string'))
+      throw new TypeError("MandatePlugin needs the names of activities, such as { activities: ['refund'] }.");
+    if (!Number.isFinite(maxPollSeconds) || maxPollSeconds < 1)
+      throw new RangeError(`MandatePlugin: maxPollSeconds is ${maxPollSeconds}, and must be at least 1.`);
+    requirePluginSupport();
+    this.options = options;
+  }
+
+  configureWorker(worker: WorkerOptions): WorkerOptions {
+    const { options } = this;
+    if (options.watch !== true && options.activities.length > 0) requireAccess(options);
+    requireInterceptor(worker);
+    const activities: Record<string, unknown> = { ...worker.activities };
+    for (const name of options.activities) {
+      const activity = activities[name];
+      if (typeof activity !== 'function') {
+        const known = Object.keys(activities).join(', ') || 'none';
+        throw new TypeError(`MandatePlugin: this worker has no activity ${name}. It has: ${known}.`);
+      }
+      if (name + WAIT_SUFFIX in activities) throw new TypeError(`MandatePlugin: the activity ${name} is named twice.`);
+      Object.assign(activities, governActivity(name, activity as () => Promise<unknown>, options));
+    }
+    const activity = [...new Set([...(worker.interceptors?.activity ?? []), keepHeaders])];
+    return { ...worker, activities, interceptors: { ...worker.interceptors, activity } };
+  }
+
+  configureBundler(bundle: BundleOptions): BundleOptions {
+    const own = fileURLToPath(new URL('temporal-workflow.js', import.meta.url));
+    // If this package is a link, its own folder may have another copy of the SDK.
+    const sdk = tryTo(() => createRequire(resolve(bundle.workflowsPath)).resolve('@temporalio/workflow'));
+    const { webpackConfigHook: hook = (config) => config, workflowInterceptorModules = [] } = bundle;
+    return {
+      ...bundle,
+      workflowInterceptorModules: [...new Set([...workflowInterceptorModules, own])],
+      webpackConfigHook(config) {
+        if (sdk !== undefined)
+          config.module?.rules?.push({ include: dirname(own), resolve: { alias: { '@temporalio/workflow$': sdk } } });
+        return hook(config);
+      },
+    };
+  }
+
+  runWorker(worker: Worker, next: (worker: Worker) => Promise<void>): Promise<void> {
+    return next(worker).finally(flushReports);
+  }
+}
+
+/** An older SDK would ignore the plugin, and run the activities ungoverned. */
+function requirePluginSupport(): void {
+  const { version } = createRequire(import.meta.url)('@temporalio/worker/package.json') as { version: string };
+  const [major, minor = 0] = version.split('.').map(Number);
+  if (major !== 1 || minor < OLDEST_MINOR)
+    throw new Error(`MandatePlugin needs @temporalio/worker 1.${OLDEST_MINOR} or a later 1.x, and found ${version}.`);
+}
+
+function requireAccess({ url, agentKey }: PluginOptions<never>): void {
+  try {
+    readAccess({ url, agentKey });
+  } catch (cause) {
+    const reason = toText(cause).replace('Not executed: ', '').replace('Tell the user to set', 'Set');
+    throw new TypeError(`MandatePlugin: ${reason}`, { cause });
+  }
+}
+
+/** A worker cannot add an interceptor to a finished bundle. */
+function requireInterceptor({ workflowBundle: bundle }: WorkerOptions): void {
+  if (bundle === undefined) return;
+  const code = 'code' in bundle ? bundle.code : readFileSync(bundle.codePath, 'utf8');
+  if (!code.includes(CALL_HEADER))
+    throw new TypeError('MandatePlugin: the workflow bundle lacks the plugin. Pass plugins to bundleWorkflowCode too.');
+}

@@ -1,0 +1,48 @@
+import { MockActivityEnvironment } from '@temporalio/testing';
+import type { WorkerOptions } from '@temporalio/worker';
+import { expect, it, vi } from 'vitest';
+import { getActivityActionId, MandatePlugin, type PluginOptions } from '../../src/temporal-plugin.ts';
+import { govern } from '../../src/tools.ts';
+import { startServer } from '../tools/support.ts';
+
+const ACCESS = { url: 'http://127.0.0.1:1', agentKey: 'mdk_test' };
+
+function configure(options: Partial<PluginOptions>, worker: Partial<WorkerOptions> = {}): WorkerOptions {
+  const plugin = new MandatePlugin({ ...ACCESS, activities: ['refund'], ...options });
+  return plugin.configureWorker({ taskQueue: 'shop', activities: { refund: () => 1 }, ...worker });
+}
+
+it.each<[string, Partial<PluginOptions>, Partial<WorkerOptions>, RegExp]>([
+  ['an activity that it lacks', { activities: ['refnud'] }, {}, /no activity refnud. It has: refund/],
+  ['an activity that is named twice', { activities: ['refund', 'refund'] }, {}, /named twice/],
+  ['no list of activities', { activities: 'refund' as never }, {}, /names of activities/],
+  ['no time between polls', { maxPollSeconds: 0 }, {}, /at least 1/],
+  ['no agent key', { agentKey: '' }, {}, /MANDATE_AGENT_KEY/],
+  ['a bundle without the plugin', {}, { workflowBundle: { code: '' } }, /bundleWorkflowCode/],
+])('starts no worker with %s', (_, options, worker, message) => {
+  expect(() => configure(options, worker)).toThrow(message);
+});
+
+it.each([
+  ['Mandate does not answer', 1, { type: 'Mandate.waiting', nonRetryable: false }],
+  ['an argument is no JSON', 1n, { type: 'Mandate.invalid', nonRetryable: true }],
+])('does not run an activity without a workflow if %s', async (_, amount, failure) => {
+  const [url, refund] = [await startServer(({ socket }) => void socket.destroy()), vi.fn<() => void>()];
+  const { activities } = configure({ url, retrySeconds: 0 }, { activities: { refund: async () => refund() } });
+  const governed = (activities as Record<'refund', (input: object) => Promise<void>>).refund;
+
+  await expect(new MockActivityEnvironment().run(governed, { amount })).rejects.toMatchObject(failure);
+  expect(refund).not.toHaveBeenCalled();
+});
+
+it('fails an activity that needs its action on a worker without the plugin', async () => {
+  await expect(new MockActivityEnvironment().run(async () => getActivityActionId())).rejects.toThrow('does not govern');
+});
+
+it('refuses a governed function in an activity that would lose its second argument', async () => {
+  const refund = govern((input: object) => input, { ...ACCESS, name: 'refund', session: 'one' });
+
+  await expect(new MockActivityEnvironment().run(async () => refund({}, { dryRun: true } as object))).rejects.toThrow(
+    'would not get dryRun',
+  );
+});
