@@ -140,7 +140,10 @@ function requireDeclaredImports(inputs) {
 async function buildDeclarations() {
   const typescript = join(dirname(require.resolve('typescript/package.json')), 'bin', 'tsc');
   execFileSync(process.execPath, [typescript, '-p', join(root, 'tsconfig.build.json')], { stdio: 'inherit' });
-  const toolsTypes = { index: mergeDeclarations(join(dist, 'tools.d.ts')), temporal: mergeDeclarations(join(dist, 'temporal-plugin.d.ts')) };
+  const toolsTypes = {
+    index: mergeDeclarations(join(dist, 'tools.d.ts')),
+    temporal: mergeDeclarations(join(dist, 'temporal-plugin.d.ts')),
+  };
   writeFileSync(join(dist, 'tools.d.ts'), toolsTypes.index);
   const needed = new Set(Object.values(exports).flatMap(({ types }) => (types ? join(root, types) : [])));
   for (const file of needed) {

@@ -7,7 +7,7 @@ import { addNote } from '../tools/hosts/results.ts';
 import { runCall, type ModelCall } from '../tools/own-host.ts';
 import { evaluate, field } from '../tools/values.ts';
 import { setActivityActionId } from './action-id.ts';
-import { readActivityCall, type ActivityCall } from './activity-call.ts';
+import { readActivityCall, type PluginCall } from './activity-call.ts';
 import type { PluginOptions } from './options.ts';
 import { FAILURE_PREFIX, WAIT_SUFFIX, WAITING_FAILURE, WITHDRAW_SUFFIX, type WaitOrder } from './protocol.ts';
 
@@ -22,7 +22,7 @@ const ANSWER_SECONDS = 30;
 /** Returns the governed activity, and the two with which its workflow waits and withdraws the request. */
 export function governActivity(name: string, activity: Activity, given: Options): Record<string, Activity> {
   // The members of an activity tell the SDK how to decode its arguments.
-  const define = (run: (each: ActivityCall) => Promise<unknown>): Activity =>
+  const define = (run: (each: PluginCall) => Promise<unknown>): Activity =>
     Object.assign(async (...args: unknown[]) => run(readActivityCall(name, args, given)), activity);
   return {
     [name]: define((each) => executeActivity(each, activity, given)),
@@ -31,7 +31,7 @@ export function governActivity(name: string, activity: Activity, given: Options)
   };
 }
 
-async function executeActivity(activityCall: ActivityCall, activity: Activity, given: Options): Promise<unknown> {
+async function executeActivity(activityCall: PluginCall, activity: Activity, given: Options): Promise<unknown> {
   const { call, options, toArgs } = activityCall;
   const context = Context.current();
   const { startToCloseTimeoutMs, heartbeatTimeoutMs = 0, heartbeatDetails } = context.info;
@@ -65,7 +65,7 @@ async function executeActivity(activityCall: ActivityCall, activity: Activity, g
   }
 }
 
-function refuseActivity(error: CallError, { callId, canWait }: ActivityCall, given: Options): unknown {
+function refuseActivity(error: CallError, { callId, canWait }: PluginCall, given: Options): unknown {
   const { status, message, cause, isToolError } = error;
   const { log } = Context.current();
   if (HELD.includes(status)) {
@@ -86,7 +86,7 @@ function refuseActivity(error: CallError, { callId, canWait }: ActivityCall, giv
 }
 
 /** Fails, and so is retried, until the activity can run or has been refused. It claims nothing. */
-async function pollRequest({ call, options }: ActivityCall): Promise<void> {
+async function pollRequest({ call, options }: PluginCall): Promise<void> {
   const answer = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS).catch((error: unknown) => {
     if (error instanceof AccessError || field(error, 'status') === 'unreachable') keepWaiting((error as Error).message);
   });
@@ -105,7 +105,7 @@ function keepWaiting(message: string): never {
   throw ApplicationFailure.create({ message, type: WAITING_FAILURE, category: 'BENIGN' });
 }
 
-async function withdrawRequest({ call, options }: ActivityCall): Promise<void> {
+async function withdrawRequest({ call, options }: PluginCall): Promise<void> {
   // Stricter rules may have replaced the first request by one with another id.
   const { status, id } = await askOnce({ ...options, retrySeconds: 0 }, call, ANSWER_SECONDS);
   if (id === undefined || (status !== 'waiting' && status !== 'ready')) return;

@@ -8,7 +8,7 @@ import type { PluginOptions } from './options.ts';
 import { CALL_HEADER, type CallHeader } from './protocol.ts';
 
 /** The running activity as a call of a tool. */
-export interface ActivityCall extends CallHeader {
+export interface PluginCall extends CallHeader {
   readonly call: Call;
   readonly options: GovernOptions;
   /** Turns the judged input back into the activity's arguments. */
@@ -24,7 +24,7 @@ export function rememberHeaders(context: Context, headers: Headers): void {
   headersOfActivities.set(context, headers);
 }
 
-export function readActivityCall(tool: string, args: unknown[], given: PluginOptions<never>): ActivityCall {
+export function readActivityCall(tool: string, args: unknown[], given: PluginOptions<never>): PluginCall {
   const { activities: _names, forModel: _forModel, maxPollSeconds: _seconds, session, ...shared } = given;
   const context = Context.current();
   const { workflowExecution, activityId, activityRunId, startToCloseTimeoutMs } = context.info;
@@ -40,11 +40,14 @@ export function readActivityCall(tool: string, args: unknown[], given: PluginOpt
     ...(shared as GovernOptions),
     // The same charge in three months is three actions. A key says that it is one.
     repeatable: shared.repeatable ?? tryTo(() => findKey(shared as GovernOptions, tool, input)) === undefined,
-    timeoutSeconds: shared.timeoutSeconds ?? Math.min(MAX_TIMEOUT_SECONDS, Math.max(10, Math.ceil(startToCloseTimeoutMs / 1_000))),
+    timeoutSeconds:
+      shared.timeoutSeconds ?? Math.min(MAX_TIMEOUT_SECONDS, Math.max(10, Math.ceil(startToCloseTimeoutMs / 1_000))),
     // The activity must learn of an outage before its own timeout, to pass the wait on to the workflow.
     retrySeconds: shared.retrySeconds ?? Math.min(20, startToCloseTimeoutMs / 2_000 || 20),
     session: () =>
-      (session === undefined ? toSession(workflowExecution?.workflowId || activityId) : evaluate(session, context)) as string,
+      (session === undefined
+        ? toSession(workflowExecution?.workflowId || activityId)
+        : evaluate(session, context)) as string,
     waitSeconds: 0,
   };
   const toArgs = (judged: unknown): unknown[] => (isOneObject ? [judged] : (judged as { args: unknown[] }).args);

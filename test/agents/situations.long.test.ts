@@ -2,7 +2,7 @@ import { randomUUID } from 'node:crypto';
 import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { execa } from 'execa';
-import { afterAll, beforeAll, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, it } from 'vitest';
 import { CallWorld } from '../support/call-world.ts';
 import { createFrameworkProject, type FrameworkProject } from './support/frameworks.ts';
 import { startModel } from './support/model.ts';
@@ -85,61 +85,71 @@ async function runAll(host: string): Promise<{ bare: Endings; governed: Endings;
 const saying = (text: string): unknown => expect.stringContaining(text);
 const ONCE = [{ amount: 5, currency: 'EUR' }];
 
-describe.each(['ai7', 'ai6', 'openai', 'langgraph', 'mastra'])('%s', (host) => {
-  let { bare, governed, warnings } = {} as Awaited<ReturnType<typeof runAll>>;
-  beforeAll(async () => {
-    ({ bare, governed, warnings } = await runAll(host));
-  });
+const HOSTS = ['ai7', 'ai6', 'openai', 'langgraph', 'mastra'];
+const runs = new Map<string, ReturnType<typeof runAll>>();
 
-  it('ends an allowed call as it does without Mandate', () => {
-    expect(bare.result).toMatchObject({ inputs: ONCE, told: [saying('refunded')] });
-    expect(governed.result).toEqual(bare.result);
-  });
+function endingsOf(host: string): ReturnType<typeof runAll> {
+  const run = runs.get(host) ?? runAll(host);
+  runs.set(host, run);
+  return run;
+}
 
-  it('answers a repeat with the result and a note', () => {
-    expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('already executed')] });
-  });
+it.each(HOSTS)('%s ends an allowed call as it does without Mandate', async (host) => {
+  const { bare, governed } = await endingsOf(host);
 
-  it('tells the model a denial, which is an error in LangChain', () => {
-    const status = host === 'langgraph' ? 'error' : undefined;
+  expect(bare.result).toMatchObject({ inputs: ONCE, told: [saying('refunded')] });
+  expect(governed.result).toEqual(bare.result);
+});
 
-    expect(governed.denial).toEqual({ inputs: [], told: [saying('it is too much')], status });
-  });
+it.each(HOSTS)('%s answers a repeat with the result and a note', async (host) => {
+  const { bare, governed } = await endingsOf(host);
 
-  it('does not run a retry after an error', () => {
-    const told = [saying('not known whether'), saying('not known whether')];
+  expect(governed.repeat).toMatchObject({ inputs: ONCE, told: [bare.repeat.told[0], saying('already executed')] });
+});
 
-    expect(governed.thrownError).toMatchObject({ inputs: ONCE, told });
-  });
+it.each(HOSTS)('%s tells the model a denial, which is an error in LangChain', async (host) => {
+  const { governed } = await endingsOf(host);
+  const status = host === 'langgraph' ? 'error' : undefined;
 
-  // OpenAI Agents has no way to return an error.
-  if (host !== 'openai')
-    it('passes a returned error on, and does not call it executed', () => {
-      const told = [bare.returnedError.told[0], saying('not known whether')];
+  expect(governed.denial).toEqual({ inputs: [], told: [saying('it is too much')], status });
+});
 
-      expect(governed.returnedError).toMatchObject({ inputs: ONCE, told });
-    });
+it.each(HOSTS)('%s does not run a retry after an error', async (host) => {
+  const { governed } = await endingsOf(host);
+  const told = [saying('not known whether'), saying('not known whether')];
 
-  if (host === 'openai' || host === 'langgraph') {
-    it("keeps the application's handling of errors, also for the retry", () => {
-      expect(bare.hiddenError.told).toEqual([saying('Sorry.'), saying('Sorry.')]);
-      expect(governed.hiddenError).toEqual({ ...bare.hiddenError, inputs: ONCE });
-    });
+  expect(governed.thrownError).toMatchObject({ inputs: ONCE, told });
+});
 
-    it('keeps the parts of a repeated result', () => {
-      expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
-      expect(governed.parts.told[1]).not.toContain('note');
-    });
-  }
+// OpenAI Agents has no way to return an error.
+it.each(['ai7', 'ai6', 'langgraph', 'mastra'])('%s passes a returned error on, and records it', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+  const told = [bare.returnedError.told[0], saying('not known whether')];
 
-  if (host === 'openai' || host === 'mastra')
-    it('denies a tool by the name that the model used', () => {
-      expect(bare.renamed.inputs).toEqual(ONCE);
-      expect(governed.renamed).toMatchObject({ inputs: [], told: [saying('it is forbidden')] });
-    });
+  expect(governed.returnedError).toMatchObject({ inputs: ONCE, told });
+});
 
-  if (host === 'ai7')
-    it("warns that the application's own toolApproval prevents a pause", () => {
-      expect(warnings).toContain('refund cannot pause');
-    });
+it.each(['openai', 'langgraph'])("%s keeps the application's handling of errors, also for a retry", async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.hiddenError.told).toEqual([saying('Sorry.'), saying('Sorry.')]);
+  expect(governed.hiddenError).toEqual({ ...bare.hiddenError, inputs: ONCE });
+});
+
+it.each(['openai', 'langgraph'])('%s keeps the parts of a repeated result', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(governed.parts.told).toEqual([bare.parts.told[0], saying('already executed')]);
+  expect(governed.parts.told[1]).not.toContain('note');
+});
+
+it.each(['openai', 'mastra'])('%s denies a tool by the name that the model used', async (host) => {
+  const { bare, governed } = await endingsOf(host);
+
+  expect(bare.renamed.inputs).toEqual(ONCE);
+  expect(governed.renamed).toMatchObject({ inputs: [], told: [saying('it is forbidden')] });
+});
+
+it("ai7 warns that the application's own toolApproval prevents a pause", async () => {
+  expect((await endingsOf('ai7')).warnings).toContain('refund cannot pause');
 });

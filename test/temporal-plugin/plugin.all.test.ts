@@ -96,7 +96,12 @@ describe.concurrent('an activity', () => {
 
   it('fails once with a denial or its own error, and keeps a second argument', async () => {
     const rehearse = ['rehearse', { amount: 5 }, { dryRun: true }];
-    const handle = await start([refund(9_000), refund(5, { fault: 'declined' }), rehearse, ['tool', { amount: 9_000 }]]);
+    const handle = await start([
+      refund(9_000),
+      refund(5, { fault: 'declined' }),
+      rehearse,
+      ['tool', { amount: 9_000 }],
+    ]);
 
     expect(await handle.result()).toMatchObject([
       { failure: 'Mandate.denied', message: expect.stringContaining('it is too much') },
@@ -126,7 +131,11 @@ describe.concurrent('an activity', () => {
 
   it('from before the plugin replays with it', async () => {
     const args = [[['governed', { amount: 5 }]]];
-    const handle = await client.workflow.start('calls', { taskQueue: `${taskQueue}-bare`, workflowId: randomUUID(), args });
+    const handle = await client.workflow.start('calls', {
+      taskQueue: `${taskQueue}-bare`,
+      workflowId: randomUUID(),
+      args,
+    });
     await handle.result();
 
     expect([paidBy(handle), await replay(handle)]).toEqual([['5'], expect.stringContaining('replayed')]);

@@ -51,7 +51,7 @@ it.each([
 });
 
 it("marks a refusal and a returned error as errors for Claude's SDK", async () => {
-  const handler = (_: object) => Promise.resolve({ isError: true, content: [{ type: 'text', text: 'declined' }] });
+  const handler = (_input: object) => Promise.resolve({ isError: true, content: [{ type: 'text', text: 'declined' }] });
   const call = (name: string) => govern({ name, inputSchema: {}, handler }, access()).handler({});
 
   expect(await Promise.all([call('erase'), call('ping')])).toMatchObject([

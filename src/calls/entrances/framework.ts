@@ -16,7 +16,8 @@ export function createFrameworkEntrance(
         toRuling(judgeTool({ tool: name, input, context }, loaded), { loaded, folder: '' });
       const [own, other] = [judgeAs(tool), alias === undefined ? undefined : judgeAs(alias)];
       // The second name only restricts. If no line names it, the tool's own lines decide.
-      const isRestricted = other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;
+      const isRestricted =
+        other !== undefined && other.rule !== '' && !isUnrestricted(other) && other.line !== own.line;
       const ruling = isRestricted ? combineRulings(own, other) : own;
       return context === undefined ? ruling : { ...ruling, facts: listFacts(loaded.rules, tool) };
     },

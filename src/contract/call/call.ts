@@ -159,7 +159,8 @@ export type WithdrawalAnswer = z.infer<typeof WithdrawalAnswer>;
  * done. It opens no request, claims nothing and uses no budget.
  */
 export const WatchedCall = z.strictObject({
-  ...ToolCall.pick({ session: true, tool: true, alias: true, input: true, callId: true, key: true, repeatable: true }).shape,
+  ...ToolCall.pick({ session: true, tool: true, alias: true, input: true, callId: true, key: true, repeatable: true })
+    .shape,
   /** Random for each invocation. A report that is sent twice is recorded once. */
   attempt: Attempt,
   /** The facts from before the tool ran. */

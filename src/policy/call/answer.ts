@@ -58,7 +58,12 @@ export function describeCall(request: CallRequest, callId: string, result?: Json
         ...(result === undefined ? { message: explainMissingResult(request) } : { result }),
       };
     case 'completed_with_error':
-      return { status: 'failed', id, message: `This call did not take effect: ${error} You may call it again.`, error: draft.error ?? '' };
+      return {
+        status: 'failed',
+        id,
+        message: `This call did not take effect: ${error} You may call it again.`,
+        error: draft.error ?? '',
+      };
     case 'rejected':
     case 'expired':
     case 'cancelled':

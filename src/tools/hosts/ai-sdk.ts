@@ -1,6 +1,6 @@
 import { isWaiting } from '../ask.ts';
 import type { Call } from '../call.ts';
-import { runOnce, streamOnce } from '../execute.ts';
+import { streamOnce } from '../execute.ts';
 import type { GovernOptions } from '../options.ts';
 import { evaluate, field, invoke, isStreaming, typeOf, type Fields } from '../values.ts';
 import { warnOnce } from '../warnings.ts';
@@ -38,7 +38,7 @@ export function adaptAiSdk(tool: Fields, name: string, options: GovernOptions): 
   // The application gets the result with its exact type, so notes reach the model on another way.
   const notes = new Map<unknown, string | undefined>();
   let hasAsked = false;
-  const prepare = (input: unknown, context: Fields = {}): Parameters<typeof runOnce> => {
+  const prepare = (input: unknown, context: Fields = {}): Parameters<typeof streamOnce> => {
     const onNote = (note: string | undefined): void => {
       notes.set(context['toolCallId'], note);
       if (notes.size > MAX_NOTES) notes.delete(notes.keys().next().value);

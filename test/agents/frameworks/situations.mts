@@ -25,7 +25,9 @@ function pay<Failure>(input: object, { tool }: Situation, failure: Failure): Fai
 }
 
 function wrap<Tool>(tool: Tool, { session }: Situation, more: GovernOptions = {}): Tool {
-  return session === undefined ? tool : (govern(tool as never, { session, retrySeconds: 200, ...more } as never) as Tool);
+  return session === undefined
+    ? tool
+    : (govern(tool as never, { session, retrySeconds: 200, ...more } as never) as Tool);
 }
 
 const HOSTS = {
@@ -47,7 +49,12 @@ const HOSTS = {
     const { createOpenAICompatible } = await import('ai6-openai-compatible');
     const refund = tool({ inputSchema: Refund, execute: async (input) => pay(input, situation, mcpError) });
     const model = createOpenAICompatible(provider)('scripted');
-    return generateText({ model, tools: wrap({ refund }, situation), prompt: situation.prompt, stopWhen: stepCountIs(4) });
+    return generateText({
+      model,
+      tools: wrap({ refund }, situation),
+      prompt: situation.prompt,
+      stopWhen: stepCountIs(4),
+    });
   },
 
   async openai(situation: Situation): Promise<unknown> {
@@ -72,7 +79,8 @@ const HOSTS = {
     const refund = tool((input, config) => pay(input, situation, toError('card declined', config.toolCall?.id)), about);
     const hiding = createMiddleware({
       name: 'hiding',
-      wrapToolCall: (request, next) => Promise.resolve(next(request)).catch(() => toError('Sorry.', request.toolCall.id)),
+      wrapToolCall: (request, next) =>
+        Promise.resolve(next(request)).catch(() => toError('Sorry.', request.toolCall.id)),
     });
     const { messages } = await createAgent({
       model: new ChatOpenAI({ model: 'scripted', apiKey: provider.apiKey, configuration: provider }),

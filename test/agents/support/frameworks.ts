@@ -57,7 +57,9 @@ export async function createFrameworkProject(): Promise<FrameworkProject> {
   cpSync(AGENTS, folder, { recursive: true });
   cpSync(join(ROOT, 'src', 'mandate_tools.py'), join(folder, 'mandate_tools.py'));
   await build({
-    entryPoints: [...FRAMEWORKS.filter((each) => each !== 'python'), 'situations'].map((each) => join(folder, `${each}.mts`)),
+    entryPoints: [...FRAMEWORKS.filter((each) => each !== 'python'), 'situations'].map((each) =>
+      join(folder, `${each}.mts`),
+    ),
     alias: { 'mandate/tools': join(ROOT, 'src', 'tools.ts') },
     packages: 'external',
     bundle: true,
