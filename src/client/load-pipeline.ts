@@ -8,10 +8,9 @@ import { MandateError } from './error.ts';
  */
 export async function loadPipeline(file: string): Promise<Pipeline> {
   // Programs that do not read files should not load the parser.
-  const { readValidPipeline } = await import('../pipeline/load-pipeline.ts');
-  const { readConfig } = await import('../config/config.ts');
+  const { readPipelineIn } = await import('../pipeline/load-pipeline.ts');
   try {
-    return await readValidPipeline(file, readConfig(process.env));
+    return await readPipelineIn(process.env, file);
   } catch (cause) {
     if (!(cause instanceof Error) || cause.name !== 'InvalidPipelineFile') throw cause;
     const { faults = [] } = cause as { readonly faults?: MandateError['faults'] };

@@ -1,4 +1,4 @@
-import type { Config } from '../config/config.ts';
+import { readConfig, type Config } from '../config/config.ts';
 import { loadConfiguredKinds } from '../config/kinds.ts';
 import { findClosestName } from '../contract/closest-name.ts';
 import { createFault, type Fault } from '../contract/issues.ts';
@@ -15,6 +15,11 @@ export async function readValidPipeline(file: string, config: Config): Promise<P
   const faults = parsed.faults ?? (await validateWithConfig(parsed.pipeline, config));
   if (parsed.faults === undefined && faults.length === 0) return parsed.pipeline;
   throw new InvalidPipelineFile(describeFirstPipelineFaults(file, source, faults), faults);
+}
+
+/** Does the same for the library, which has variables but does not know Mandate's settings. */
+export async function readPipelineIn(env: NodeJS.ProcessEnv, file: string): Promise<Pipeline> {
+  return readValidPipeline(file, readConfig(env));
 }
 
 async function validateWithConfig(pipeline: Pipeline, config: Config): Promise<readonly Fault[]> {
