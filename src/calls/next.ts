@@ -50,6 +50,8 @@ export interface Situation {
     /** Why people's approval no longer counts. */
     readonly lapse?: string | undefined;
     readonly mayClaim: boolean;
+    /** Set for a call that neither claims nor waits, while a pause holds its action. */
+    readonly isPaused?: boolean;
     /** The budget that has no room for the call. */
     readonly exceeded?: string | undefined;
     readonly restore?: RestoreObstacle | undefined;
@@ -122,7 +124,13 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (approval.restore?.why === 'not_covered') return { do: 'ask', action, ruling, reason: approval.restore.reason };
   if (approval.exceeded !== undefined) return { do: 'ask', action, ruling, exceeded: approval.exceeded };
   if (approval.mayClaim) return { do: 'claim', action, ruling };
+  if (approval.isPaused === true) return toPaused(action.state);
   return toReady(action.state.requestId, findEdits(action.state.draft));
+}
+
+function toPaused({ requestId: id, draft }: CallRequest): CallStep {
+  const message = `Not executed yet: ${draft.deferred?.reason ?? 'the agent is paused.'}`;
+  return { do: 'answer', answer: { status: 'waiting', id, message, ...omitUndefined({ edits: findEdits(draft) }) } };
 }
 
 /** Returns the step of a call that must not learn of another session's action, or not yet. It leaves the action alone. */

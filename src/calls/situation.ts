@@ -44,7 +44,19 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   const exceeded = charges && (await store.budgets.findExceeded(call.agent, charges))?.text;
   const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
   const lapse = await explainLapse(action.state, store);
-  return { ...known, ruling, approval: { claim, lapse, mayClaim, exceeded, restore } };
+  const isPaused = await isStillPaused(call, action.state, deps);
+  return { ...known, ruling, approval: { claim, lapse, mayClaim, exceeded, restore, isPaused } };
+}
+
+/** A claim finds out by itself whether a pause has ended. A caller that only asks would be sent to claim in vain. */
+async function isStillPaused(
+  { attemptDigest, given }: Call,
+  { draft }: CallRequest,
+  { store }: CallDeps,
+): Promise<boolean> {
+  if (attemptDigest !== undefined || given.waitSeconds > 0 || draft.deferred?.result !== 'frozen') return false;
+  const stop = await store.claims.findStopOfEffects(draft.request);
+  return stop !== undefined && stop.kind !== 'revoked';
 }
 
 /** Returns whether a call's facts are about other arguments, or are too old to decide about an approved action. */

@@ -71,8 +71,12 @@ export class MandatePlugin<Input = Record<string, unknown>> {
     };
   }
 
-  runWorker(worker: Worker, next: (worker: Worker) => Promise<void>): Promise<void> {
-    return next(worker).finally(flushReports);
+  async runWorker(worker: Worker, next: (worker: Worker) => Promise<void>): Promise<void> {
+    try {
+      await next(worker);
+    } finally {
+      await flushReports();
+    }
   }
 }
 

@@ -37,7 +37,9 @@ export function interceptors(): WorkflowInterceptors {
   function nextCallId({ activityType, args }: Pick<ActivityInput, 'activityType' | 'args'>): string {
     const call = hashCall(activityType, args);
     counts.set(call, (counts.get(call) ?? 0) + 1);
-    return `${workflowInfo().originalExecutionRunId}/${call}/${counts.get(call)}`;
+    // Unlike the run's own id, these two survive a reset. Older SDKs have no `originalExecutionRunId`.
+    const { firstExecutionRunId, continuedFromExecutionRunId = '' } = workflowInfo();
+    return `${firstExecutionRunId}/${continuedFromExecutionRunId}/${call}/${counts.get(call)}`;
   }
 
   return {

@@ -32,7 +32,7 @@ export function findActivity(): ActivityContext | undefined {
 
 /** Returns whether this code runs in the sandbox of a workflow, which has no network. */
 export function isInWorkflow(): boolean {
-  return '__TEMPORAL__' in globalThis && typeof fetch === 'undefined';
+  return '__TEMPORAL__' in globalThis;
 }
 
 export function withActivitySignal(signal: AbortSignal | undefined): AbortSignal | undefined {

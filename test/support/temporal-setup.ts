@@ -24,7 +24,17 @@ declare module 'vitest' {
 const POOLS = ['pool-1', 'pool-2', 'pool-3', 'pool-4'];
 const KILLED = ['kill-1', 'kill-2', 'kill-3', 'kill-4', 'kill-5', 'kill-6', 'kill-7', 'kill-8', 'kill-9'];
 // For tests with workers in other processes. Workflows that they leave open must not reach the next file's workers.
-const SPARE = ['bare', 'proven', 'cli-mail', 'cli-worker', 'monitoring', 'pods', 'private-files', ...KILLED];
+const SPARE = [
+  'bare',
+  'unserved',
+  'proven',
+  'cli-mail',
+  'cli-worker',
+  'monitoring',
+  'pods',
+  'private-files',
+  ...KILLED,
+];
 
 /** Starts one Temporal server and bundles the workflows once for all tests. Each test file uses its own namespace. */
 export async function setup(project: TestProject): Promise<() => Promise<void>> {

@@ -187,10 +187,28 @@ describe.concurrent('an activity', () => {
   });
 });
 
+it('names the cause if a workflow calls govern', async () => {
+  const result = await client.workflow.execute('callsGovern', { taskQueue, workflowId: randomUUID() });
+
+  expect(result).toContain('cannot run in a Temporal workflow');
+});
+
+it('waits without a growing history while its agent is paused', async () => {
+  const agent = { scope: 'agent', agent: 'support' } as const;
+  const order = { by: 'ana', reason: 'a drill', time: new Date().toISOString() };
+  await world.mandate.store.pauses.pause(agent, order);
+  const handle = await start([refund(5)]);
+  const lengths = [await polled(handle, 2), await polled(handle, 4)];
+  await world.mandate.store.pauses.resume(agent, order);
+
+  expect([lengths[1], await handle.result(), paidBy(handle)]).toEqual([lengths[0], [5], ['5']]);
+});
+
 it('waits while Mandate is down', async () => {
   await world.stopServer();
   const handle = await start([refund(5)], { seconds: 8 });
-  await polled(handle, 2).finally(() => world.startServer());
+  await polled(handle, 2);
+  await world.startServer();
 
   expect([await handle.result(), paidBy(handle)]).toEqual([[5], ['5']]);
 });

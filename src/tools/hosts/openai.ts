@@ -29,7 +29,7 @@ export function adaptOpenAi(tool: Fields, name: string, options: GovernOptions):
       } catch (error) {
         // The application's `errorFunction` decides what the model reads of an error, and `null` ends the run.
         if (error instanceof CallError && error.isToolError && tool['errorFunction'] !== undefined)
-          throw error.cause ?? error;
+          throw (error.cause ?? error) as Error;
         if (hasFixedShape) throw error;
         return errorText(error);
       }

@@ -1,4 +1,5 @@
 import { fileURLToPath } from 'node:url';
+import { Client } from '@temporalio/client';
 import { NativeConnection, Worker } from '@temporalio/worker';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newId } from '../../../src/lib/new-id.ts';
@@ -51,4 +52,18 @@ describe('a request from the workflow of another program', () => {
     });
     expect((await requestOf(10)).status.name).toBe('FAILED');
   });
+});
+
+it('fails with the cause in a namespace that Mandate does not serve', async () => {
+  const [namespace, taskQueue] = ['unserved', `others-${newId()}`];
+  const workflowsPath = fileURLToPath(new URL('../children/asks-people.ts', import.meta.url));
+  const worker = await Worker.create({ connection, namespace, taskQueue, workflowsPath });
+  const { workflow } = new Client({ connection: mandate.client.connection, namespace });
+  const ask = (options: object): Promise<unknown> =>
+    workflow
+      .execute('asksImpatiently', { taskQueue, workflowId: newId(), args: [aRequest(), options] })
+      .catch((error: unknown) => error);
+  const failure = { cause: { type: 'NoWorker', message: expect.stringContaining('namespace unserved') } };
+
+  expect(await worker.runUntil(Promise.all([ask({}), ask({ requestId: newId() })]))).toMatchObject([failure, failure]);
 });
