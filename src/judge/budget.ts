@@ -1,18 +1,6 @@
 import { digestBudgetKey, overlapsBudget, toBudgetKey } from './budget-name.ts';
-import { describeLine, NOT_LOADED, type Evaluate, type RuleLine } from './rule-line.ts';
+import { describeLine, NOT_LOADED, type Budget, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { ClientToolCall } from './tools.ts';
-
-/** How much a line allows within a sliding window. */
-export interface Budget {
-  /** A CEL expression for the amount of a call. Default: each call counts as 1. */
-  readonly sum?: string;
-  /** A CEL expression whose values each have their own total, such as the customer. */
-  readonly by?: string;
-  readonly max: number;
-  /** The window as the file writes it. */
-  readonly per: string;
-  readonly seconds: number;
-}
 
 /** The limit of a budget. Amounts are whole millionths, so that sums are exact. */
 export interface BudgetLimit {
@@ -41,7 +29,7 @@ export type BudgetUses = readonly BudgetUse[];
 /** Larger amounts have no exact number of millionths. */
 export const MAX_BUDGET = 1e9;
 
-export const MAX_BY_LENGTH = 1_000;
+const MAX_BY_LENGTH = 1_000;
 
 /**
  * Returns what a call takes from the budgets of lines, or why it cannot be counted. Undefined if they have none. `file`
@@ -130,17 +118,4 @@ export function describeUses(uses: BudgetUses): string {
 export function describeBudget({ sum, by, max, per }: Budget): string {
   const unit = sum === undefined ? (max === 1 ? 'call' : 'calls') : `of ${sum}`;
   return `${max} ${unit} per ${per}${by === undefined ? '' : ` for each ${by}`}`;
-}
-
-/** Returns what a call takes from one budget of a line, or why it cannot be counted. */
-export function measureBudget(
-  line: RuleLine,
-  budget: Budget,
-  call: ClientToolCall,
-  evaluate = NOT_LOADED,
-): BudgetUse | string {
-  const measured = measure(budget, call, evaluate);
-  return typeof measured === 'string'
-    ? `the budget cannot count this call, because ${measured}`
-    : { ...toLimit(line, budget, []), ...measured };
 }

@@ -2,6 +2,7 @@ import { findClosestName } from '../contract/closest-name.ts';
 import { listSpellings, listToolGlobs, matchesTool, toServerName } from '../contract/tool-name.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
+import { listBudgetExpressions } from './budget.ts';
 import { covers } from './cover.ts';
 import { explainDeadLine } from './dead-line.ts';
 import { compareLines, quoteLine } from './line-conflicts.ts';
@@ -102,7 +103,7 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools].flatMap(([tool, names]) => (namesTool(line, tool) ? [...names] : []));
   if (line.kind === 'run') seen.push('command');
   const inTitle = listPlaceholders(line.title ?? '').flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []);
-  const named = [...[line.when, line.budget?.sum].flatMap(readArguments), ...inTitle, ...(line.terms?.editable ?? [])];
+  const named = [...[line.when, ...listBudgetExpressions(line)].flatMap(readArguments), ...inTitle, ...(line.terms?.editable ?? [])];
   return [...new Set(named)].flatMap((name) => {
     const meant = findMeant(name, seen);
     return meant === undefined ? [] : [`no call of ${line.text} had the argument "${name}"; did you mean ${meant}?`];

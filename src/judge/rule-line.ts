@@ -1,12 +1,20 @@
 import { exceedsGlobLimits } from '../contract/glob.ts';
 import { matchesName, matchesTool, splitNames } from '../contract/tool-name.ts';
-import type { Budget } from './budget.ts';
 import type { Permission } from './rules.ts';
 import type { LineTerms } from './terms.ts';
 import type { ClientToolCall } from './tools.ts';
 
-export type { BudgetUse } from './budget.ts';
-export { completeTerms, mergeTerms, namesPeople, type LineTerms } from './terms.ts';
+/** How much a line allows within a sliding window. */
+export interface Budget {
+  /** A CEL expression for the amount of a call. Default: each call counts as 1. */
+  readonly sum?: string;
+  /** A CEL expression whose values each have their own total, such as the customer. */
+  readonly by?: string;
+  readonly max: number;
+  /** The window as the file writes it. */
+  readonly per: string;
+  readonly seconds: number;
+}
 
 /** The names that lead to a fact, such as `order` and `status`. Without names, all facts. */
 export type FactPath = readonly string[];
@@ -33,7 +41,7 @@ export interface RuleLine {
   readonly facts?: readonly FactPath[];
   /** Set by `applyCondition`: why `when` cannot be evaluated. It may quote facts. */
   readonly fault?: string;
-  readonly budget?: Budget;
+  readonly budget?: Budget | Budget[];
   readonly terms?: LineTerms;
 }
 

@@ -8,9 +8,9 @@ import type { Context } from './context.ts';
 import { findGuardrailFile } from './detect/guardrails.ts';
 import { addMoves } from './hook/moves.ts';
 import { createLocalContext, toPosixPath } from './local-context.ts';
-import { combineTerms, mergeTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
+import { combineTerms, mergeTerms, namesPeople, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { judgeCall, type LoadedRules } from './rule-set.ts';
-import { isFreeEdit, judgeTool, type ToolJudgement } from './tool-rules.ts';
+import { judgeTool, type ToolJudgement } from './tool-rules.ts';
 
 const PATH_FIELD = /path|file|dir|folder|source|dest|target|^(?:to|from|src|dst)$/i;
 
@@ -24,7 +24,7 @@ export function judgeServerCall(
   getContext: GetContext = () => createLocalContext(tool.folder, true),
 ): ToolJudgement {
   const after = judgeInput(tool, input, loaded, getContext);
-  if (after.verdict === 'deny' || isFreeEdit(after) || isDeepStrictEqual(input, given)) return after;
+  if (after.verdict === 'deny' || permitsAnyEdit(after) || isDeepStrictEqual(input, given)) return after;
   if (satisfies(judgeInput(tool, given, loaded, getContext).terms, after.terms)) return after;
   return { ...after, verdict: 'deny', because: 'the edited arguments need other approvers or more approvals' };
 }

@@ -6,7 +6,7 @@ import { citeLine, explainLine, namesTool, type FactPath, type RuleLine } from '
 import type { LoadedRules, RuleSet } from './rule-set.ts';
 import type { Permission } from './rules.ts';
 import { bindConditions, meetCondition, meetConditionWithoutFacts, type LineMatch } from './matching.ts';
-import { combineTerms, namesPeople, satisfies, type LineTerms } from './terms.ts';
+import { combineTerms, permitsAnyEdit, satisfies, type LineTerms } from './terms.ts';
 import { renderTitle } from './title.ts';
 import type { ClientToolCall } from './tools.ts';
 import { citeLines, weighLines, type Weighing } from './weigh.ts';
@@ -134,18 +134,7 @@ export function refuseEdit(
 ): string | undefined {
   const after = judgeTool({ ...call, input: edited }, loaded);
   if (after.verdict === 'deny') return `Rule ${after.rule} denies the edited arguments: ${after.because}.`;
-  if (isFreeEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
+  if (permitsAnyEdit(after) || satisfies(judgeTool(call, loaded).terms, after.terms)) return undefined;
   const rule = after.rule === '' ? '' : ` (rule ${after.rule})`;
   return `The edited arguments need other approvers or more approvals${rule}. Reject the call with a reason, so that the agent makes a new one.`;
 }
-
-/** Returns whether any approver may edit a call into one with this judgement. The approvers of a budget guard it. */
-export function isFreeEdit({
-  verdict,
-  budget,
-  terms,
-}: Pick<ToolJudgement, 'verdict' | 'terms'> & { readonly budget?: BudgetUses | undefined }): boolean {
-  return verdict === 'allow' && (budget === undefined || !namesPeople(terms));
-}
-
-export { satisfies };

@@ -1,12 +1,18 @@
 import { omitUndefined } from '../contract/omit-undefined.ts';
-import { MAX_BUDGET, type Budget } from '../judge/budget.ts';
+import { MAX_BUDGET } from '../judge/budget.ts';
+import type { Budget } from '../judge/rule-line.ts';
 import { parseExpression } from './expression.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseSeconds } from './fields.ts';
 
 const BUDGET_FIELDS = ['sum', 'max', 'per', 'by'];
+const MAX_BUDGETS = 10;
 
-export function parseBudget(value: unknown): Budget {
-  return parseOne(value, ['budget']);
+/** Parses the field `budget`, which has one budget or a list. */
+export function parseBudgets(value: unknown): Budget | Budget[] {
+  if (!Array.isArray(value)) return parseOne(value, ['budget']);
+  if (value.length === 0 || value.length > MAX_BUDGETS)
+    throw new LineFault(`a list in "budget" must have 1 to ${MAX_BUDGETS} budgets`, 'budget');
+  return value.map((each, index) => parseOne(each, ['budget', index]));
 }
 
 function parseOne(value: unknown, path: LineFault['path']): Budget {
@@ -18,11 +24,7 @@ function parseOne(value: unknown, path: LineFault['path']): Budget {
   if (typeof max !== 'number' || !(max > 0 && max <= MAX_BUDGET))
     throw new LineFault(`"max" must be a number above 0 and at most ${MAX_BUDGET}`, ...path, 'max');
   if (Array.isArray(by))
-    throw new LineFault(
-      `"by" must be one expression; join two values as in input.shop + '/' + input.user`,
-      ...path,
-      'by',
-    );
+    throw new LineFault(`"by" must be one expression; join two values as in input.shop + '/' + input.user`, ...path, 'by');
   return {
     ...omitUndefined({
       sum: sum === undefined ? undefined : parseExpression(sum, 'sum', path),

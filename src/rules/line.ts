@@ -11,7 +11,7 @@ import { quoteInvalidValue } from '../policy/plain-text.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { ANYTHING } from '../policy/run/template-context.ts';
 import { listPlaceholders, validateTemplate } from '../policy/run/template.ts';
-import { parseBudget } from './budget.ts';
+import { parseBudgets } from './budget.ts';
 import { parseExpression } from './expression.ts';
 import { describeUnknownWord, isPlainObject, LineFault, parseNames, type Fields } from './fields.ts';
 import { parseTerms, TERMS } from './terms.ts';
@@ -46,7 +46,7 @@ export function parseRuleLine(verdict: RuleLine['verdict'], entry: unknown, appr
     throw new LineFault('the field "because" must be a text that explains the rule');
   checkFieldsApply(verdict, kind, entry);
   const when = entry['when'] === undefined ? undefined : parseExpression(entry['when'], 'when');
-  const budget = entry['budget'] === undefined ? undefined : parseBudget(entry['budget']);
+  const budget = entry['budget'] === undefined ? undefined : parseBudgets(entry['budget']);
   const pattern = { verdict, kind: findKind(verdict, text) ?? kind, text };
   return {
     ...pattern,

@@ -42,9 +42,20 @@ describe('a call of a tool', () => {
   it('takes exact millionths from its budget, beyond which the next ask line applies', () => {
     expect(refund(0.07)).toMatchObject({
       verdict: 'allow',
-      budget: { amount: 70_000, max: 500_000_000, seconds: 86_400 },
+      budget: [{ amount: 70_000, max: 500_000_000, seconds: 86_400 }],
       terms: ORDINARY,
     });
+  });
+
+  it('takes from each budget of a list, and asks unless "by" has a single value', () => {
+    const rules = parseCodingAgentRules(
+      'rules.yaml',
+      'allow: [{ tool: pay, budget: [{ max: 1, per: 1h, by: input.to }, { max: 9, per: 1h }] }]',
+    );
+    const pay = (to: unknown) => judgeTool({ tool: 'pay', input: { to } }, { rules });
+
+    expect(pay('ana')).toMatchObject({ verdict: 'allow', budget: [{ max: 1e6, by: 'ana' }, { max: 9e6 }] });
+    for (const to of [null, '', ['ana'], {}]) expect(pay(to).verdict).toBe('ask');
   });
 
   it('keeps the approvers of the ask line if the allow line sets only a deadline', () => {
@@ -174,7 +185,7 @@ ask:
   });
 
   it('goes to the server with its budget, unless another part needs a person', () => {
-    expect(decide('ls && npm publish')).toMatchObject({ verdict: 'ask', budget: { amount: 1e6, max: 3e6 } });
+    expect(decide('ls && npm publish')).toMatchObject({ verdict: 'ask', budget: [{ amount: 1e6, max: 3e6 }] });
     expect(decide('npm publish && git push origin b')).not.toHaveProperty('budget');
   });
 
@@ -220,6 +231,8 @@ it.each([
   ['ask', 'when:', 4, 'must be an expression'],
   ['ask', 'budget: { max: 1, per: 1h }', 4, 'belongs to a line in allow'],
   ['allow', 'budget: 500', 4, 'must have the form'],
+  ['allow', 'budget: []', 4, 'must have 1 to 10 budgets'],
+  ['allow', 'budget: [{ max: 1, per: 1h, by: [input.a] }]', 4, 'must be one expression'],
   ['allow', 'budget: { max: -1, per: 1h }', 4, '"max" must be'],
   ['allow', 'budget: { max: 1, per: 24 }', 4, '"per" must be'],
   ['allow', 'budget: { max: 1, per: 1h, sum: input.a > 1 }', 4, 'must return a number'],

@@ -1,7 +1,6 @@
 import type { HookDecision } from '../../calls/entrances/hook.ts';
 import { MandateError } from '../../client/error.ts';
 import type { HookMessage } from '../../contract/agent/team-hook.ts';
-import type { BudgetUse, BudgetUses } from '../../judge/budget.ts';
 import { judgeExampleCalls } from '../../judge/corpus.ts';
 import type { RuleDecision } from '../../judge/hook/decide.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
@@ -62,7 +61,7 @@ function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): H
   return {
     ...decision,
     ...(terms && { terms: combineTerms([terms].flat()) }),
-    ...(budget && { budget: join(budget) }),
+    ...(budget && { budget: [budget].flat() }),
   };
 }
 
@@ -70,11 +69,7 @@ function readDecision({ decision: { terms, budget, ...decision } }: TeamCall): H
 function pickStricter(hook: HookDecision, own: HookDecision): HookDecision {
   if (hook.verdict === 'ask' && hook.budget === undefined) return hook;
   const { budget, ...asking } = { ...own, verdict: 'ask', because: `on your team's server, ${own.because}` } as const;
-  return budget === undefined ? asking : { ...asking, budget: join(hook.budget ?? [], budget) };
-}
-
-function join(...budgets: (BudgetUse | BudgetUses)[]): NonNullable<HookDecision['budget']> {
-  return budgets.flat() as never;
+  return budget === undefined ? asking : { ...asking, budget: [...(hook.budget ?? []), ...budget] };
 }
 
 /**
