@@ -82,6 +82,8 @@ describe('mandate restored', () => {
     expect(listed.stdout.split('\n').map((line) => line.split('  ')[1] ?? line)).toEqual([
       ...lost,
       'The database lacks the results of the workflows listed above. Store the results with: mandate restored --accept',
+      expect.stringMatching(/^Restrictions made after \d/),
+      expect.stringMatching(/^Before you resume/),
     ]);
     for (const { stdout } of [paused, stillStopped]) {
       expect(stdout).toMatch(
