@@ -103,7 +103,11 @@ function checkArguments(line: RuleLine, { tools }: KnownNames): string[] {
   const seen = [...tools].flatMap(([tool, names]) => (namesTool(line, tool) ? [...names] : []));
   if (line.kind === 'run') seen.push('command');
   const inTitle = listPlaceholders(line.title ?? '').flatMap((name) => /^input\.([^.]+)/.exec(name)?.[1] ?? []);
-  const named = [...[line.when, ...listBudgetExpressions(line)].flatMap(readArguments), ...inTitle, ...(line.terms?.editable ?? [])];
+  const named = [
+    ...[line.when, ...listBudgetExpressions(line)].flatMap(readArguments),
+    ...inTitle,
+    ...(line.terms?.editable ?? []),
+  ];
   return [...new Set(named)].flatMap((name) => {
     const meant = findMeant(name, seen);
     return meant === undefined ? [] : [`no call of ${line.text} had the argument "${name}"; did you mean ${meant}?`];

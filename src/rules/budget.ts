@@ -24,7 +24,11 @@ function parseOne(value: unknown, path: LineFault['path']): Budget {
   if (typeof max !== 'number' || !(max > 0 && max <= MAX_BUDGET))
     throw new LineFault(`"max" must be a number above 0 and at most ${MAX_BUDGET}`, ...path, 'max');
   if (Array.isArray(by))
-    throw new LineFault(`"by" must be one expression; join two values as in input.shop + '/' + input.user`, ...path, 'by');
+    throw new LineFault(
+      `"by" must be one expression; join two values as in input.shop + '/' + input.user`,
+      ...path,
+      'by',
+    );
   return {
     ...omitUndefined({
       sum: sum === undefined ? undefined : parseExpression(sum, 'sum', path),

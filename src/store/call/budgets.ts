@@ -20,7 +20,7 @@ export interface Charge extends BudgetLimit {
 }
 
 /** A charge, and what its budget has spent before it. */
-export interface Tally {
+export interface BudgetTotal {
   readonly charge: Charge;
   readonly account: Account;
   readonly spent: number;
@@ -81,12 +81,16 @@ async function readCharges(db: Kysely<Tables>, draftId: string): Promise<Charge[
   }));
 }
 
-export function findExceededCharge(tallies: readonly Tally[]): Charge | undefined {
+export function findExceededCharge(tallies: readonly BudgetTotal[]): Charge | undefined {
   return tallies.find(({ charge, spent }) => spent + charge.amount > charge.max)?.charge;
 }
 
 /** Returns what each budget has spent in the period before a time, with what it inherits. Changes nothing. */
-export async function readTallies(db: Kysely<Tables>, spender: Spender, charges: readonly Charge[]): Promise<Tally[]> {
+export async function readTallies(
+  db: Kysely<Tables>,
+  spender: Spender,
+  charges: readonly Charge[],
+): Promise<BudgetTotal[]> {
   if (charges.length === 0) return [];
   const owners = charges.map((charge) => getOwner(spender, charge));
   const listed = listKnownBudgets(db, owners);
@@ -123,7 +127,7 @@ async function sumSpent(db: Kysely<Tables>, { owner, key, part, start }: Account
 export async function useBudgets(
   tx: Transaction<Tables>,
   { draftId, time }: { readonly draftId: string; readonly time: string },
-  tallies: readonly Tally[],
+  tallies: readonly BudgetTotal[],
 ): Promise<void> {
   // Two files can have the same line. Its limits are checked apart, but the call counts once.
   const distinct = new Map(tallies.map((each) => [JSON.stringify([each.account.owner, each.account.key]), each]));

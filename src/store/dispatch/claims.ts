@@ -3,7 +3,7 @@ import type { LimitAlert, LimitAnswer } from '../../contract/dispatch/limits.ts'
 import { isHookCall, subjectOf, type Aimed } from '../../contract/dispatch/subject.ts';
 import { selectHookLimits } from '../../policy/dispatch/limits.ts';
 import type { RestoreObstacle } from '../../policy/dispatch/obstacle.ts';
-import { findExceededCharge, readTallies, useBudgets, type Charge, type Tally } from '../call/budgets.ts';
+import { findExceededCharge, readTallies, useBudgets, type Charge, type BudgetTotal } from '../call/budgets.ts';
 import { tryMarkingEachAttestationUsed } from './attestations.ts';
 import { toClaim, toClaimRow, toSettlementColumns, type Claim, type ClaimRequest, type Settlement } from './claim.ts';
 import type { Database } from '../database/database.ts';
@@ -118,7 +118,7 @@ function createClaimEnd(
   claim: ClaimRequest & Aimed,
   charges: readonly Charge[],
 ): ClaimEnd {
-  let tallies: Tally[] = [];
+  let tallies: BudgetTotal[] = [];
   return {
     async check() {
       [, tallies] = await Promise.all([requireUnstopped(tx, claim), readTallies(tx, claim, charges)]);
