@@ -3,7 +3,7 @@ import { MandateError } from '../../client/error.ts';
 import { parseAgentKey } from '../../policy/approval/token.ts';
 import type { Store } from '../../store/open.ts';
 
-type KeyStore = Pick<Store, 'tokens' | 'principals'>;
+type KeyStore = Pick<Store, 'tokens'>;
 
 /** The agent that has sent a key. */
 export interface KeyHolder {
@@ -37,20 +37,19 @@ export async function checkAgentKey(keyId: string, store: KeyStore): Promise<voi
 
 async function findHolder(
   keyId: string,
-  { tokens, principals }: KeyStore,
+  { tokens }: KeyStore,
   isGenuine: (publicKey: string) => boolean,
 ): Promise<KeyHolder> {
-  const stored = await tokens.get(keyId);
-  const owner =
-    stored !== undefined && isGenuine(stored.publicKey) ? await principals.get(stored.principal) : undefined;
-  if (stored === undefined || owner?.kind !== 'agent') throw createRefusal('This Mandate does not know the agent key');
-  const holder = { id: owner.id, keyId };
+  const stored = await tokens.getAgentKey(keyId);
+  if (stored === undefined || !isGenuine(stored.publicKey))
+    throw createRefusal('This Mandate does not know the agent key');
+  const holder = { id: stored.principal, keyId };
   if (stored.revokedAt !== null) throw new LapsedKey(holder, `Agent key ${keyId} was revoked at ${stored.revokedAt}`);
   if (stored.expiresAt <= new Date().toISOString())
     throw new LapsedKey(holder, `Agent key ${keyId} expired at ${stored.expiresAt}`);
-  if (owner.disabledAt !== null) {
-    const fix = `An operator enables it with: mandate people enable ${owner.id}`;
-    throw new LapsedKey(holder, `The agent ${owner.id} was disabled at ${owner.disabledAt}`, fix);
+  if (stored.disabledAt !== null) {
+    const fix = `An operator enables it with: mandate people enable ${holder.id}`;
+    throw new LapsedKey(holder, `The agent ${holder.id} was disabled at ${stored.disabledAt}`, fix);
   }
   return holder;
 }

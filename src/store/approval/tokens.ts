@@ -9,6 +9,9 @@ import { addIdleTimeout } from './login-sessions.ts';
 /** Contains the public key, which can only verify proofs. */
 export type StoredToken = Tables['tokens'];
 
+type AgentKey = Pick<StoredToken, 'principal' | 'publicKey' | 'expiresAt' | 'revokedAt'> &
+  Pick<Tables['principals'], 'disabledAt'>;
+
 type NewToken = Omit<StoredToken, 'createdAt' | 'revokedAt'>;
 type Issued = 'issued' | 'id_taken' | 'unknown_principal' | 'disabled';
 export type TokenIssued = Issued | 'not_a_person';
@@ -63,6 +66,18 @@ export function createTokens(database: Database) {
       const row = await database.read((db) => selectTokensWithSessionUse(db).where('id', '=', id).executeTakeFirst());
       return row && limitToSessionExpiry(row);
     },
+
+    /** Returns an agent's key with the state of its agent, in one statement because each call checks its key. */
+    getAgentKey: (id: string): Promise<AgentKey | undefined> =>
+      database.read((db) =>
+        db
+          .selectFrom('tokens')
+          .innerJoin('principals', 'principals.id', 'tokens.principal')
+          .select(['principal', 'publicKey', 'expiresAt', 'revokedAt', 'disabledAt'])
+          .where('tokens.id', '=', id)
+          .where('kind', '=', 'agent')
+          .executeTakeFirst(),
+      ),
 
     /** Returns all tokens or those of a principal, the oldest first. */
     async list({ principal }: { principal?: string | undefined } = {}): Promise<TokenRecord[]> {
