@@ -75,7 +75,7 @@ export function statusText(status: ShownStatus): string {
   );
   const problems = [...own, ...ofAgents];
   const local: readonly Row[] = [
-    ['Mandate', error !== undefined && server === 'unreachable' ? 'does not answer' : SERVER[server]],
+    ['Mandate', error !== undefined && server === 'unreachable' ? 'cannot be used' : SERVER[server]],
     ['page', page],
     ['for colleagues', status.shared],
     ...(error === undefined ? listActivityRows(status) : [['not known', error] as const]),
