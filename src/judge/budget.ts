@@ -26,6 +26,12 @@ export interface BudgetUse extends BudgetLimit {
 /** What one call takes from all budgets that count for it. Never empty. */
 export type BudgetUses = readonly BudgetUse[];
 
+/** Returns the budgets of a judgement as `mandate judge --json` prints them. Programs read the first one as `budget`. */
+export function toBudgetFields(uses: BudgetUses | undefined): { budget?: BudgetUse; budgets?: BudgetUses } {
+  const [budget] = uses ?? [];
+  return uses === undefined || budget === undefined ? {} : { budget, budgets: uses };
+}
+
 /** Larger amounts have no exact number of millionths. */
 export const MAX_BUDGET = 1e9;
 

@@ -3,7 +3,7 @@ import { readConfig } from '../../config/config.ts';
 import { JsonObject } from '../../contract/json.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
-import { describeUses } from '../../judge/budget.ts';
+import { describeUses, toBudgetFields } from '../../judge/budget.ts';
 import { listApproverSets } from '../../judge/terms.ts';
 import { explainTool, formatLineNotes } from '../../judge/explain.ts';
 import { findProjectFolder } from '../../judge/project.ts';
@@ -76,14 +76,14 @@ export async function printToolJudgement(inputText: string, options: ToolOptions
       'effect',
       isIrreversible === undefined || verdict === 'deny' ? undefined : isIrreversible ? 'irreversible' : 'reversible',
     ],
-    ['budget', budget && `${describeUses([budget].flat())}; beyond that, a person decides`],
+    ['budget', budget && `${describeUses(budget)}; beyond that, a person decides`],
     ['approvers', sets.length === 0 ? undefined : sets.join('; and ')],
     ['deadline', asked.timeoutSeconds === undefined ? undefined : formatDuration(asked.timeoutSeconds * 1_000)],
     ['editable', asked.editable?.join(', ')],
     ['file', describeSource(source)],
     ['not for', names === '' ? undefined : `${names}, with other rules. Test those with: --agent NAME`],
   ];
-  printAnswer(json, { ...judgement, matching, source: describeSource(source) }, () =>
+  printAnswer(json, { ...judgement, ...toBudgetFields(budget), matching, source: describeSource(source) }, () =>
     formatTwoColumns(rows.map(([name, text]) => [name, text && escapeControls(text)])),
   );
   process.exitCode = verdict === 'allow' ? EXIT.ok : EXIT.denied;

@@ -7,6 +7,7 @@ import { parseYaml } from '../../files/yaml.ts';
 import { joinFaultLines, listFaults } from '../../contract/issues.ts';
 import { parseStrictJsonInput } from '../../contract/strict-json.ts';
 import { errorMessage } from '../../contract/text.ts';
+import { toBudgetFields } from '../../judge/budget.ts';
 import { judgeExampleCalls, type ExpectedCall } from '../../judge/corpus.ts';
 import { explainCall, formatLineNotes } from '../../judge/explain.ts';
 import { addMoves } from '../../judge/hook/moves.ts';
@@ -102,8 +103,10 @@ async function printJudgements(command: string | undefined, options: JudgeOption
   const judgement = judgeCall(call, context, rules);
   const matching = explainCall(call, context, rules);
   const notes = formatLineNotes(matching).map((note) => `  ${escapeControls(note)}`);
-  printAnswer(json, { ...judgement, matching, ...(off !== undefined && { note: off }) }, () =>
-    withNote([judgementText(judgement), ...notes].join('\n')),
+  printAnswer(
+    json,
+    { ...judgement, ...toBudgetFields(judgement.budget), matching, ...(off !== undefined && { note: off }) },
+    () => withNote([judgementText(judgement), ...notes].join('\n')),
   );
   process.exitCode = judgement.verdict === 'allow' ? EXIT.ok : EXIT.denied;
 }

@@ -42,3 +42,12 @@ it('names the line of each unknown or missing verdict', async () => {
     ].join('\n'),
   });
 });
+
+it('prints the first budget of a call as an object, and all as a list', async () => {
+  const file = join(cli.folder, 'budgets.yaml');
+  await writeFile(file, 'version: 2\nallow: [{ tool: pay, budget: [{ max: 1, per: 1h }, { max: 5, per: 1d }] }]');
+
+  const { stdout } = await cli.run(['judge', '--rules', file, '--tool', 'pay', '{}', '--json']);
+
+  expect(JSON.parse(stdout)).toMatchObject({ budget: { seconds: 3_600 }, budgets: [{}, { seconds: 86_400 }] });
+});
