@@ -54,7 +54,7 @@ export async function prepareRestrictions(environment: Environment, round: strin
       for (const { agent, agentKey } of agents) {
         const options = { name: 'pay', session: agent, url: serverUrls[0], agentKey, waitSeconds: 1 };
         // The books of this receiver's webhooks are closed by now.
-        const pay = govern((_: { amount: number }) => receiver.send('/ok', agent), options);
+        const pay = govern((_input: { amount: number }) => receiver.send('/ok', agent), options);
         await pay({ amount: ALLOWED_AMOUNT }, { callId: randomUUID() }).catch((error: unknown) => {
           if (!(error instanceof CallError)) throw error;
         });

@@ -56,6 +56,7 @@ async function sendOnce(url: URL, { body, ...request }: HttpOutgoing): Promise<H
 }
 
 async function findProxy(url: URL): Promise<Dispatcher | undefined> {
+  // oxlint-disable-next-line no-restricted-properties -- A proxy belongs to the process, and undici reads it there too.
   const { env } = process;
   if (!(env['HTTPS_PROXY'] || env['https_proxy'] || env['HTTP_PROXY'] || env['http_proxy'])) return undefined;
   const { createProxyAgent, needsProxy } = await import('../lib/http/proxy.ts');

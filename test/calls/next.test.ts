@@ -64,7 +64,7 @@ function approved(action: StoredCall, ruling: Ruling, more: Partial<Situation['a
     approval: { claim: { expiresAtMs: NOW + 1 }, mayClaim: true, ...more },
   };
 }
-const STOP: Given = { stop: { what: 'support', by: 'olga', reason: '' } as Situation['stop'] };
+const STOP: Given = { stop: { what: 'support', by: 'olga', reason: '' } };
 const TRIED: Given = { progress: { stage: 'tried', joinedId: 'id' } };
 const MAY_READ: Given = { access: { mayReadArguments: true } };
 const MAY_NOT_READ: Given = { access: { denial: DENY, mayReadArguments: false } };
@@ -113,6 +113,6 @@ it.each<[string, Call, Given, string]>([
 ])('chooses the next step when %s', (_, call, situation, expected) => {
   const step = nextCallStep(call, { progress: START, ...situation }, NOW);
 
-  if (step.do === 'answer') expect(`answer ${step.answer.status}`).toBe(expected);
-  else expect(step.do === 'deny' && step.action !== undefined ? 'deny and withdraw' : step.do).toBe(expected);
+  const name = step.do === 'deny' && step.action !== undefined ? 'deny and withdraw' : step.do;
+  expect(step.do === 'answer' ? `answer ${step.answer.status}` : name).toBe(expected);
 });

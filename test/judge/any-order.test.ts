@@ -88,7 +88,7 @@ it('never gives a milder verdict or drops an approver because a restriction is a
     for (const sample of selectSamples({ lines: [added] })) {
       const [before, after] = [toOutcome(judge(rulesBefore, sample)), toOutcome(judge(rulesAfter, sample))];
       const isLifted = before.verdict === 'deny' && added.verdict === 'ask' && sample.rule && spellsOut(added, sample);
-      expect(rate(after), sample.text).toBeGreaterThanOrEqual(isLifted ? 1 : rate(before));
+      expect(rate(after), `for ${sample.text}`).toBeGreaterThanOrEqual(isLifted ? 1 : rate(before));
       expect(before.approvers.filter((name) => after.verdict !== 'deny' && !after.approvers.includes(name))).toEqual(
         [],
       );
@@ -139,8 +139,8 @@ it('judges a file without version as release 0.2.0 did, or more strictly by a na
       const [before = Number.NaN, judgement] = [verdicts[SAMPLES.indexOf(sample)], judge(rules, sample)];
       const after = rate(toOutcome(judgement));
       const correction = after > before ? nameCorrection(file, sample, before, judgement) : undefined;
-      if (correction === undefined) expect(after, `${JSON.stringify(sample)}\n${writeFile(file)}`).toBe(before);
-      else corrections.add(correction);
+      if (correction !== undefined) corrections.add(correction);
+      expect(after === before || correction !== undefined, `${JSON.stringify(sample)}\n${writeFile(file)}`).toBe(true);
     }
   }
   expect(corrections.size).toBe(3);

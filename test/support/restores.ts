@@ -69,19 +69,19 @@ export function useRestores(createDatabaseUrl: () => Promise<string | undefined>
       compare,
       /** Restores a backup into a new database. */
       install,
-      async backUp(source = store): Promise<string> {
+      backUp: async (source = store): Promise<string> => {
         const folder = join(root, randomUUID());
         await createBackup(configs.get(source) ?? config, folder);
         return folder;
       },
       /** Restores a backup, and compares it with Temporal as each process does first. */
-      async restore(backup: string): Promise<Store> {
+      restore: async (backup: string): Promise<Store> => {
         const restored = await install(backup);
         await compare(restored);
         return restored;
       },
       /** Waits until Temporal lists this many copies, and returns them. */
-      async listCopies(count: number): Promise<Copy[]> {
+      listCopies: async (count: number): Promise<Copy[]> => {
         const ids = await until(`${count} copies`, async () => {
           const listed: string[] = [];
           for await (const { activityId } of client.activity.list(`ActivityType = "${RESTRICTION_COPY}"`))
@@ -95,7 +95,7 @@ export function useRestores(createDatabaseUrl: () => Promise<string | undefined>
           }),
         );
       },
-      async startCopy(id: string, input: unknown): Promise<void> {
+      startCopy: async (id: string, input: unknown): Promise<void> => {
         const options = { id, args: [input], taskQueue: CALLS_QUEUE, scheduleToCloseTimeout: 1_000 };
         await client.activity.start(RESTRICTION_COPY, options);
       },

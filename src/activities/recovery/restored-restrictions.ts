@@ -23,11 +23,15 @@ export async function readRestoredRestrictions({
   ledger,
 }: Pick<Store, 'gaps' | 'globalStops' | 'ledger'>): Promise<RestoredRestrictions | undefined> {
   const [gap, stop] = [await gaps.get(), await globalStops.getGlobalStop()];
-  const restoredAt = [gap?.until, stop?.since].toSorted()[0];
+  const restoredAt = findEarliest([gap?.until, stop?.since]);
   if (restoredAt === undefined) return undefined;
   const entries = (await ledger.listEntries({ run: RESTRICTIONS_RUN })).filter(({ time }) => time >= restoredAt);
   const moments = entries.map(({ body: { since } }) => (typeof since === 'string' ? since : undefined));
-  const [unknownSince] = [gap?.from, ...moments].toSorted();
+  const unknownSince = findEarliest([gap?.from, ...moments]);
   if (unknownSince === undefined) return undefined;
   return { restored: entries.flatMap(({ body }) => RestoredRestriction.safeParse(body).data ?? []), unknownSince };
+}
+
+function findEarliest(times: readonly (string | undefined)[]): string | undefined {
+  return times.filter((time) => time !== undefined).toSorted()[0];
 }

@@ -46,7 +46,7 @@ it.each([
     waitSeconds: 0,
   };
   const [decision] = judgeExampleCalls([call], parseCodingAgentRules('rules.yaml', allowWithin(100))) as [Judgement];
-  const adopted = adoptDecision(HookMessage.shape.call.parse({ ...call, decision })!, {
+  const adopted = adoptDecision(HookMessage.shape.call.parse({ ...call, decision }), {
     rules: parseCodingAgentRules('rules.yaml', text),
   });
 

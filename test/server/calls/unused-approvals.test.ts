@@ -89,8 +89,9 @@ describe('taking an approval back', () => {
 
   it.each([false, true])('works after a claim was given back (inherited: %s)', async (isInherited) => {
     const { id, call } = await interrupt();
-    if (isInherited) expect(await world.call({ ...call, attempt: undefined })).toMatchObject({ status: 'ready' });
+    const polled = isInherited ? await world.call({ ...call, attempt: undefined }) : undefined;
 
+    expect(polled?.status).toBe(isInherited ? 'ready' : undefined);
     expect(await world.client.takeBack({ requestId: id, by: 'ana' })).toMatchObject({ outcome: 'accepted' });
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
   });
