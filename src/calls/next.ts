@@ -21,10 +21,12 @@ import { currentAction, isFinalStatus } from '../policy/dispatch/draft-state.ts'
 import { findObstacle, type ClaimFacts, type Obstacle, type RestoreObstacle } from '../policy/dispatch/obstacle.ts';
 import type { SessionStatus } from '../store/agent/agent-sessions.ts';
 import type { StoredCall } from '../store/call/tool-calls.ts';
+import type { WatchedRun } from '../store/call/watched-calls.ts';
 import { toQuestion, type Call } from './call.ts';
 import { isFromOtherSession, type Access } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { isUnrestricted, type Ruling } from './ruling.ts';
+import { refuseAfterWatched } from './watched-key.ts';
 
 /** Everything that the next step of a call depends on. */
 export interface Situation {
@@ -44,6 +46,8 @@ export interface Situation {
   readonly isStale?: true;
   /** Set until the action is claimed or has ended. */
   readonly ruling?: Ruling;
+  /** Set with `ruling` if a watched call has run under the same key. */
+  readonly watched?: WatchedRun | undefined;
   /** Set while the action is approved. */
   readonly approval?: {
     readonly claim: ClaimFacts;
@@ -106,6 +110,8 @@ export function nextCallStep(call: Call, situation: Situation, nowMs: number): C
   if (situation.isStale === true) return toLookUp(call, situation, nowMs);
   if (ruling?.verdict === 'deny')
     return { do: 'deny', action: situation.access === undefined ? action : undefined, ruling };
+  const refusal = situation.watched && refuseAfterWatched(call, situation.watched);
+  if (refusal !== undefined) return { do: 'answer', answer: refusal };
   if (action === undefined) return toCreation(call, situation, ruling as Ruling);
   if (ruling === undefined) return nextStepAfterClaim(call, action, nowMs);
 

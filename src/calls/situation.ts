@@ -20,6 +20,7 @@ import { isFromOtherSession, judgeAccess } from './other-session.ts';
 import type { Progress } from './progress.ts';
 import { findBudget, raiseRuling, type Ruling } from './ruling.ts';
 import { applyToolApproval, findSessionApproval } from './session-approval.ts';
+import { describeWatchedRun, findWatchedRun } from './watched-key.ts';
 
 type Found = Pick<Situation, 'stop' | 'action' | 'latest' | 'sessionApproval' | 'sameArguments'>;
 
@@ -34,8 +35,9 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   const known = { progress, ...found, access };
   if ((action !== undefined && !isUnclaimed(action.state)) || hasFailed || access?.denial !== undefined) return known;
   if (isContextStale(call, known)) return { ...known, isStale: true };
-  const ruling = await judge(call, known, deps);
-  if (action?.state.draft.status !== 'approved') return { ...known, ruling };
+  const watched = await findWatchedRun(call, deps);
+  const ruling = await judge(call, { ...known, watched }, deps);
+  if (action?.state.draft.status !== 'approved') return { ...known, watched, ruling };
   const claim = await readClaimFacts(toApproved(action), deps);
   const mayClaim = call.attemptDigest !== undefined && call.connection.signal?.aborted !== true;
   const budget = findBudget(action.state, ruling);
@@ -45,7 +47,7 @@ export async function readSituation(call: Call, progress: Progress, deps: CallDe
   const restore = mayClaim ? undefined : findRestoreObstacle(action.state, await store.gaps.get());
   const lapse = await explainLapse(action.state, store);
   const isPaused = await isStillPaused(call, action.state, deps);
-  return { ...known, ruling, approval: { claim, lapse, mayClaim, exceeded, restore, isPaused } };
+  return { ...known, watched, ruling, approval: { claim, lapse, mayClaim, exceeded, restore, isPaused } };
 }
 
 /** A claim finds out by itself whether a pause has ended. A caller that only asks would be sent to claim in vain. */
@@ -69,13 +71,14 @@ function isContextStale({ given, attemptDigest }: Call, { action, progress }: Si
 }
 
 async function judge(call: Call, situation: Situation, deps: CallDeps): Promise<Ruling> {
-  const { action, progress } = situation;
+  const { action, progress, watched } = situation;
   const input =
     action === undefined ? { ...call.given.input, ...progress.replaced?.edits } : getArguments(action.state.draft);
   const judged = await call.entrance.judge(input);
   const doneAt = call.given.repeatable === 'ask' ? findExecution(situation) : undefined;
   const concern = `An equal call was already executed at ${doneAt}. An approval executes it again.`;
-  const ruling = doneAt === undefined ? judged : { ...judged, doneAt, concern };
+  const first = watched === undefined ? judged : { ...judged, concern: describeWatchedRun(watched) };
+  const ruling = doneAt === undefined ? first : { ...judged, doneAt, concern };
   return applyToolApproval(call, raiseRuling(ruling, call.action, deps.approvalRules), deps);
 }
 

@@ -12,7 +12,7 @@ type Place = Pick<WatchRecord, 'id' | 'time' | 'agent'>;
 
 const NO_FACTS: Verdict = { would: 'fail', rule: '', because: 'the look-up of the context has failed' };
 
-/** Records what the gate would have done with a call that has already run. Nothing in this record affects other calls. */
+/** Records what the gate would have done with a call that has already run. Only its key affects governed calls. */
 export async function watchCall(
   agent: string,
   { outcome: reported, error: _error, ...watched }: WatchedCall,

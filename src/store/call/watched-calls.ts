@@ -23,6 +23,8 @@ export interface WatchRecord {
   readonly charges?: readonly Charge[] | undefined;
 }
 
+export type WatchedRun = Pick<WatchRecord, 'time' | 'outcome'>;
+
 /** The calls that agents have executed without permission, and only reported. */
 export function createWatchedCalls(database: Database) {
   return {
@@ -55,6 +57,20 @@ export function createWatchedCalls(database: Database) {
           .where('id', '<>', id)
           .where('would', 'in', ['allow', 'ask'])
           .where('outcome', '<>', 'failed')
+          .orderBy('time', 'desc')
+          .limit(1)
+          .executeTakeFirst(),
+      ),
+
+    /** Returns a call of this identity that has had an effect, or else may have had one, whatever the rules said. */
+    findRun: (identity: string): Promise<WatchedRun | undefined> =>
+      database.read((db) =>
+        db
+          .selectFrom('watched_calls')
+          .select(['time', 'outcome'])
+          .where('identity', '=', identity)
+          .where('outcome', 'in', ['happened', 'unknown'])
+          .orderBy('outcome')
           .orderBy('time', 'desc')
           .limit(1)
           .executeTakeFirst(),

@@ -72,6 +72,21 @@ describeOnSharedDatabases('watched calls', (useDatabase) => {
     expect(await world.call(refund(90))).toMatchObject({ status: 'run' });
   });
 
+  it.each([
+    ['happened', { context: { shipped: false } }, 'conflict'],
+    ['happened', { context: { shipped: true } }, 'denied'],
+    ['happened', { repeatable: 'ask' }, 'waiting'],
+    ['happened', { repeatable: true }, 'run'],
+    ['happened', { key: 'another order' }, 'run'],
+    ['unknown', {}, 'waiting'],
+    ['failed', {}, 'run'],
+  ] as const)('counts for its key, even if it would be denied: after %s, %j gets %s', async (outcome, more, status) => {
+    const call = { tool: 'cancel', key: randomUUID(), input: {}, context: { shipped: false } };
+    expect(await watch({ ...call, outcome, context: { shipped: true } })).toEqual(['deny']);
+
+    expect(await world.call({ ...call, session: randomUUID(), ...more })).toMatchObject({ status });
+  });
+
   it('refuses a report without a key or an outcome', async () => {
     const call = { session: 's', tool: 'note', input: {}, attempt: randomUUID() };
 
