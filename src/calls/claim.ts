@@ -12,7 +12,7 @@ import { isIdentifiedByArguments, digestContext, identifyEdited, type Call } fro
 import { buildCallUpdate, changeCall, yieldToEqualCall, type Changed } from './change.ts';
 import { getCopyId, storeCopy } from './copy.ts';
 import type { CallDeps } from './deps.ts';
-import { GIVEN_BACK, isGivenBack, giveBackUndelivered, LOST_CLAIM } from './give-back.ts';
+import { GIVEN_BACK, isGivenBack, giveBackUndelivered } from './give-back.ts';
 import { listFactRecords } from './log.ts';
 import { markUnknown } from './report.ts';
 import { citeRuling, findBudget, type Ruling } from './ruling.ts';
@@ -144,10 +144,12 @@ function permitStart({ state: { requestId: id, draft } }: StoredCall): CallAnswe
   return { status: 'run', id, ...more, startWithinMs };
 }
 
+const LOST_CLAIM = 'The database was restored to a time before an earlier execution of this call.';
+
 /** An earlier claim of the action is not in the database, so the database was restored. */
 async function refuseLostClaim({ state }: StoredCall, deps: CallDeps): Promise<'changed'> {
   const { client, store } = deps;
-  await markUnknown(state, LOST_CLAIM, deps);
+  await markUnknown(state, LOST_CLAIM, deps, { hasLostClaim: true });
   const id = await getCopyId(state.requestId, store);
   const lost = { id, runId: '', type: 'toolCall', closedAt: new Date().toISOString() } as const;
   const { namespace } = client.options;

@@ -15,7 +15,8 @@ import { endWorkflow } from './workflow.ts';
 
 export const UNSTARTED = 'The tool was not started, because its caller did not get the permission in time.';
 
-export const LOST_CLAIM = 'The database was restored to a time before an earlier execution of this call.';
+// Format 4 stores a lost claim only as this error. It is stored data, so it must never be reworded.
+const LOST_CLAIM_IN_FORMAT_4 = 'The database was restored to a time before an earlier execution of this call.';
 
 export const GIVEN_BACK = {
   status: 'failed',
@@ -86,8 +87,9 @@ export async function giveBack(
 }
 
 /** The holder of a second claim in a restored database cannot know how the first one went. */
-function isOpenClaim({ status, error }: CallDraft): boolean {
-  return status === 'executing' || (status === 'needs_reconciliation' && error !== LOST_CLAIM);
+function isOpenClaim({ status, error, call }: CallDraft): boolean {
+  const hasLostClaim = call.hasLostClaim === true || error === LOST_CLAIM_IN_FORMAT_4;
+  return status === 'executing' || (status === 'needs_reconciliation' && !hasLostClaim);
 }
 
 async function notifyTemporal(id: string, deps: OutcomeDeps): Promise<void> {

@@ -6,6 +6,7 @@ import type { Json, JsonObject } from '../contract/json.ts';
 import { sanitizeError } from '../lib/without-secrets.ts';
 import { describeCall } from '../policy/call/answer.ts';
 import { isCall, type CallRequest } from '../policy/call/call-request.ts';
+import type { CallState } from '../policy/call/call-state.ts';
 import { describeOverdue } from '../policy/call/unknown-groups.ts';
 import { draftIdentity, isFinalStatus } from '../policy/dispatch/draft-state.ts';
 import { NO_WORKFLOW, type StoredCall } from '../store/call/tool-calls.ts';
@@ -72,9 +73,14 @@ export async function findCall(agent: string, id: string, { requests }: Store): 
 }
 
 /** Marks the outcome of a claimed call as unknown, and starts the workflow that takes a person's settlement. */
-export async function markUnknown(request: CallRequest, error: string, deps: OutcomeDeps): Promise<void> {
+export async function markUnknown(
+  request: CallRequest,
+  error: string,
+  deps: OutcomeDeps,
+  marks?: Pick<CallState, 'hasLostClaim'>,
+): Promise<void> {
   const why = sanitizeError(error);
-  await markOutcomeUnknown(request.requestId, why, { call: 'report/unknown' }, deps);
+  await markOutcomeUnknown(request.requestId, why, { call: 'report/unknown' }, deps, marks);
   // Workers start a missing workflow later.
   await wakeWorkflow(deps.client, request).catch(() => undefined);
 }

@@ -1,4 +1,5 @@
 import type { RequestProgress } from '../../contract/approval/request-progress.ts';
+import type { CallState } from '../../policy/call/call-state.ts';
 import { draftIdentity } from '../../policy/dispatch/draft-state.ts';
 import type { StoredRequest } from '../../store/approval/requests.ts';
 import type { ActivityCall } from '../approval/activity-call.ts';
@@ -64,6 +65,7 @@ export function markOutcomeUnknown(
   error: string,
   { call }: Pick<ActivityCall, 'call'>,
   { store, limits }: Pick<ExecutorDeps, 'store' | 'limits'>,
+  marks?: Pick<CallState, 'hasLostClaim'>,
 ): Promise<RequestProgress> {
   const nowMs = Date.now();
   const unknown = { draftId: id, outcome: 'unknown', by: 'witness', time: new Date(nowMs).toISOString() } as const;
@@ -75,6 +77,9 @@ export function markOutcomeUnknown(
       buildDraftUpdate(state, nowMs, (draft) => {
         draft.addLimitAlertNotifications(alerts);
         draft.markUnknown(error, nowMs);
+        const { call: stored } = draft.draft;
+        if (marks !== undefined && stored !== undefined)
+          draft.draft = { ...draft.draft, call: { ...stored, ...marks } };
       }),
   );
 }

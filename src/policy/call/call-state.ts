@@ -66,6 +66,8 @@ interface CallClaim {
   readonly editedIdentity?: string | undefined;
   /** Set if the call must not be repeated. A unique index then keeps other actions from claiming the same arguments. */
   readonly isSole?: true | undefined;
+  /** Set if a restore has lost an earlier claim of the action. Its holder cannot give this one back. */
+  readonly hasLostClaim?: true;
   /** How often the holder has asked for its claim again, because an answer was lost. */
   readonly repeats?: number;
   /** One version of the action for each request of the holder whose answer `run` was never sent. */

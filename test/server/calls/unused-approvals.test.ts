@@ -1,6 +1,7 @@
 import { randomUUID } from 'node:crypto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { createServerToolEntrance } from '../../../src/calls/entrances/mcp.ts';
+import { findCall, markUnknown } from '../../../src/calls/report.ts';
 import { ALLOWED_FOR } from '../../../src/contract/agent/agent-call.ts';
 import {
   ToolCall,
@@ -11,6 +12,7 @@ import {
 } from '../../../src/contract/call/call.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
+import { createCallDeps } from '../../support/call-deps.ts';
 import { CallWorld } from '../../support/call-world.ts';
 
 let world: CallWorld;
@@ -48,6 +50,25 @@ async function expectNewRequest({ call, id }: Asked): Promise<void> {
   expect(answer.status).toBe('waiting');
   expect(answer.id).not.toBe(id);
 }
+
+it.each([
+  ['an overdue claim', 'No report.', undefined, 'completed_with_error'],
+  ['a lost claim, whatever its error says', 'No report.', { hasLostClaim: true }, 'needs_reconciliation'],
+  [
+    'a lost claim of format 4',
+    'The database was restored to a time before an earlier execution of this call.',
+    undefined,
+    'needs_reconciliation',
+  ],
+] as const)('decides whether to give back %s', async (_, error, marks, status) => {
+  const [{ id, call }, attempt] = [await approve(), randomUUID()];
+  await world.call({ ...call, attempt });
+  const claimed = await findCall('support', id, world.mandate.store);
+  await markUnknown(claimed!.state, error, createCallDeps(world.mandate), marks);
+
+  await world.report(id, { attempt, outcome: 'failed', unstarted: true });
+  expect(await world.client.draft(id)).toMatchObject({ status });
+});
 
 describe('withdrawing a request', () => {
   const withdraw = async (id: string, body: Withdrawal = {}, key = world.key): Promise<WithdrawalAnswer> =>
