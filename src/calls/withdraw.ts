@@ -1,5 +1,6 @@
 import { cancelUnstartedParts } from '../activities/approval/request-change.ts';
 import type { Withdrawal, WithdrawalAnswer } from '../contract/call/call.ts';
+import { ApprovalLifecycle } from '../policy/approval/approval-lifecycle.ts';
 import { createEmptyChanges } from '../policy/approval/request-state.ts';
 import { isUnclaimed, type CallRequest } from '../policy/call/call-request.ts';
 import { getCallStatus, keepsApproval, type CallStatus } from '../policy/call/call-status.ts';
@@ -38,7 +39,10 @@ export async function withdrawOwnRequest(
 async function saveWithdrawal(action: StoredCall, why: string, { client, store }: OutcomeDeps): Promise<Changed> {
   const changes = createEmptyChanges();
   const nowMs = Date.now();
-  const ended = cancelUnstartedParts(action.state, why, changes, nowMs) as CallRequest;
+  const asked = action.state.question && new ApprovalLifecycle(action.state, action.state.question, changes);
+  asked?.withdraw(why, nowMs);
+  const told = { ...action.state, ...(asked && { question: asked.question }) };
+  const ended = cancelUnstartedParts(told, why, changes, nowMs) as CallRequest;
   // An interrupted action has already ended. Its approval expires now, so that no call inherits it.
   const draft = { ...ended.draft, error: why, expiresAtMs: nowMs, call: { ...ended.draft.call, toldTo: '' } };
   const state = { ...ended, draft };

@@ -70,7 +70,13 @@ export function emptyRequest({ question, draft, ...identity }: RequestState): Re
   };
 }
 
-function emptyQuestion({ subject, approval, lastRefusal: _refusal, ...question }: ApprovalQuestion): ApprovalQuestion {
+function emptyQuestion({
+  subject,
+  approval,
+  lastRefusal: _refusal,
+  withdrawal: _withdrawal,
+  ...question
+}: ApprovalQuestion): ApprovalQuestion {
   const { risk: _risk, ...about } = subject;
   const emptyVote = (vote: Vote): Vote => ({ ...vote, ...(vote.reason !== undefined && { reason: REMOVED }) });
   return {

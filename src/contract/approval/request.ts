@@ -112,6 +112,8 @@ export const InboxItem = z.object({
   votes: z.array(DecisionRecord).readonly(),
   /** Why the latest refused decision does not count. Senders of signals receive no other answer. */
   lastRefusal: z.string().exactOptional(),
+  /** Says which agent has withdrawn the request, and why. */
+  withdrawal: z.string().exactOptional(),
   status: ApprovalStatus,
   /**
    * The `onTimeout` option that was applied, if `status` is `expired`. With `approve`, the action was approved

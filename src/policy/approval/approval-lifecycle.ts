@@ -174,12 +174,19 @@ export class ApprovalLifecycle {
     };
     this.question = { ...this.question, approval: next };
     // Channels update the message that said "approved".
-    this.addNotification('approval_ended', [], `${this.question.subject.title}: ${requestStatusText(next)}.`);
+    this.notifyOfEnd();
   }
 
   /** Cancels the request, if it is open. */
   cancel(nowMs: number): void {
     this.transition(cancelRequest(this.approval, nowMs));
+  }
+
+  /** Cancels the request for its agent, and tells approvers why, also if they have already approved. */
+  withdraw(why: string, nowMs: number): void {
+    this.question = { ...this.question, withdrawal: why };
+    if (isEnded(this.approval)) this.notifyOfEnd();
+    else this.cancel(nowMs);
   }
 
   /** Restores the result that the request's workflow reports, after the database was restored from an older backup. */
@@ -301,7 +308,7 @@ export class ApprovalLifecycle {
         ...omitUndefined({ default: next.default, rejectedIn: this.question.rejectedIn }),
         ...(refused > MAX_RECORDED_REFUSALS ? { refusedMessages: refused } : {}),
       });
-      this.addNotification('approval_ended', [], `${title}: ${requestStatusText(next)}.`);
+      this.notifyOfEnd();
       this.grantStandingApproval(next);
       this.grantPromotion(next);
     }
@@ -352,6 +359,11 @@ export class ApprovalLifecycle {
     const { requestId } = this.asker;
     const about = { requestId, ...markCall(this.approval.terms.action) };
     this.changes.facts.push({ type, run: this.run, agent: this.agent, body: { ...about, ...body } });
+  }
+
+  private notifyOfEnd(): void {
+    const { subject, withdrawal = `${requestStatusText(this.approval)}.` } = this.question;
+    this.addNotification('approval_ended', [], `${subject.title}: ${withdrawal}`);
   }
 
   private notifyOfDelay(message: string): void {

@@ -12,7 +12,7 @@ export function toInboxItem(
   { requestId, workflowId, createdAtMs }: RequestIdentity,
   question: ApprovalQuestion,
 ): InboxItem {
-  const { subject, approval, nonDelegable, lastRefusal } = question;
+  const { subject, approval, nonDelegable, lastRefusal, withdrawal } = question;
   const { terms, action, digest, digests, status } = approval;
   const { context, reminders: _reminders, channels: _channels, run: runId, ...about } = subject;
   const { nonDelegable: proposed, ...others } = context;
@@ -43,7 +43,7 @@ export function toInboxItem(
     needs: remainingVotes(approval),
     votes: toVoteRecords(approval),
     status,
-    ...omitUndefined({ default: approval.default, lastRefusal }),
+    ...omitUndefined({ default: approval.default, lastRefusal, withdrawal }),
     overdue: status === 'suspended',
   };
 }

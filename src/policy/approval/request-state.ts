@@ -40,6 +40,8 @@ export interface ApprovalQuestion {
   readonly refused: number;
   /** Why the last refused decision did not count. */
   readonly lastRefusal?: string;
+  /** Says which agent has withdrawn the request, and why. */
+  readonly withdrawal?: string;
   /** The earlier request in which people rejected the same action, if that ended this one. */
   readonly rejectedIn?: string;
   /** The earlier request in which people approved the same call, if an outage kept it from running. */

@@ -58,6 +58,7 @@ export function requestText(item: InboxItem, timeText: (iso: string) => string, 
     isOpen(item)
       ? ['deadline', `${timeText(item.deadline)}; then ${timeoutEffectText(item)}`]
       : ['status', closedStatusText(item, timeText)],
+    ['ended', escapeOptional(item.withdrawal)],
   ]);
 }
 

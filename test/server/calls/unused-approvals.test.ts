@@ -10,14 +10,16 @@ import {
   type ToolCallInput,
   type Withdrawal,
 } from '../../../src/contract/call/call.ts';
+import { requestText } from '../../../src/policy/approval/request-text.ts';
 import { loadRulesText } from '../../../src/rules/file.ts';
 import { issueAgentKey } from '../../support/agent-key.ts';
 import { createCallDeps } from '../../support/call-deps.ts';
 import { CallWorld } from '../../support/call-world.ts';
+import { until } from '../../support/until.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: 'approvers: [ana, ben, cy]' });
+  world = await CallWorld.start({ rules: 'approvers: [ana, ben, cy]', env: { MANDATE_APPROVAL_NOTIFY: 'log' } });
 });
 afterAll(() => world.stop());
 
@@ -86,6 +88,21 @@ describe('withdrawing a request', () => {
       expect(await withdraw(id, { session: call.session })).toEqual({ status: 'withdrawn', id });
     expect((await world.client.inbox()).map(({ requestId }) => requestId)).not.toContain(id);
     await expectNewRequest(asked);
+  });
+
+  it.each([
+    ['waits', ask],
+    ['is approved', approve],
+  ])('tells approvers the reason if it %s', async (_, start) => {
+    const { store } = world.mandate;
+    const { id } = await start();
+    await until('the question', async () => (await store.requests.get(id))?.state.question);
+    await withdraw(id, { reason: 'the customer has left' });
+
+    const why = 'Withdrawn by agent support: "the customer has left"';
+    expect(requestText(await world.client.request(id), String)).toContain(why);
+    const told = (await store.notifications.listAbout(id)).filter(({ message }) => message.endsWith(why));
+    expect(told).toMatchObject([{ class: 'approval_ended' }]);
   });
 
   it('is refused to other agents and sessions, and after the claim', async () => {
