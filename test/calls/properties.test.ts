@@ -16,11 +16,13 @@ import { START, type Progress } from '../../src/calls/progress.ts';
 import { reportOutcome } from '../../src/calls/report.ts';
 import { raiseRuling, type Ruling } from '../../src/calls/ruling.ts';
 import { Wait } from '../../src/calls/wait.ts';
+import { withdrawOwnRequest } from '../../src/calls/withdraw.ts';
 import { startWorkflow } from '../../src/calls/workflow.ts';
 import { answerTeamCall } from '../../src/cli/agent/team-hook.ts';
 import { createMandate } from '../../src/client.ts';
 import { loadRulesText } from '../../src/rules/file.ts';
 import { ToolCall, type CallAnswer, type ToolCallInput } from '../../src/contract/call/call.ts';
+import { digestOf } from '../../src/contract/canonical.ts';
 import { Limits } from '../../src/contract/dispatch/limits.ts';
 import type { JsonObject } from '../../src/contract/json.ts';
 import { decideCall } from '../../src/judge/hook/decide.ts';
@@ -28,7 +30,7 @@ import { satisfies } from '../../src/judge/terms.ts';
 import type { LoadedRules } from '../../src/judge/rule-set.ts';
 import { MinimumApprovalRules } from '../../src/policy/approval/approval-rules.ts';
 import type { RequestState } from '../../src/policy/approval/request-state.ts';
-import type { CallRequest } from '../../src/policy/call/call-request.ts';
+import { getArguments, type CallRequest } from '../../src/policy/call/call-request.ts';
 import { adoptDecision } from '../../src/server/agent-calls/team-call.ts';
 import { startPageServer, type PageServer } from '../../src/server/server.ts';
 import { issueAgentKey } from '../support/agent-key.ts';
@@ -149,6 +151,8 @@ function rate({ verdict, budget }: Ruling): number {
 class Caller {
   answer: CallAnswer['status'] | undefined;
   id = '';
+  /** The approvers' edits in the last answer. */
+  edits: JsonObject | undefined;
   /** The last request for which the caller has waited. */
   asked: CallRequest | undefined;
   readonly call: Call;
@@ -171,7 +175,13 @@ class Caller {
     const result =
       step.do === 'wait' ? { status: 'waiting' as const } : await takeStep(step, call, new Wait(call, its), its);
     if (result === 'changed' || !('status' in result)) this.progress = remember(this.progress, step, result);
-    else Object.assign(this, { answer: result.status, id: 'id' in result ? result.id : '', progress: START });
+    else
+      Object.assign(this, {
+        answer: result.status,
+        id: 'id' in result ? result.id : '',
+        edits: 'edits' in result ? result.edits : undefined,
+        progress: START,
+      });
   }
 
   async finish(): Promise<CallAnswer['status']> {
@@ -244,12 +254,10 @@ it('applied rules keep each restriction of both files', async () => {
       const keepsPeople = both.verdict === 'deny' || !alone.terms.approvers || rate(alone) === 3;
       expect(rate(both)).toBeLessThanOrEqual(rate(alone));
       expect(keepsPeople || satisfies(both.terms, alone.terms)).toBe(true);
-      if (rate(both) === 2)
-        expect(both.budget).toEqual(
-          expect.arrayContaining(
-            [...(alone.budget ?? [])].map((use) => expect.objectContaining({ name: use.name, max: use.max })),
-          ),
-        );
+      const kept = rate(both) === 2 ? (alone.budget ?? []) : [];
+      expect(both.budget ?? []).toEqual(
+        expect.arrayContaining(kept.map(({ name, max }) => expect.objectContaining({ name, max }))),
+      );
     }
   });
   await fc.assert(property, { seed, numRuns: 250 });
@@ -479,5 +487,109 @@ it('no sequence of steps claims an action twice, or repeats a call that may have
     }
   });
   await fc.assert(property, { seed, numRuns: 24, endOnFailure: true });
+  expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
+});
+
+const SESSIONS = ['kim', 'lea', 'max'];
+const aKeyEvent = fc.record({
+  do: fc.oneof(
+    { weight: 5, arbitrary: fc.constantFrom('call', 'call', 'step', 'all step') },
+    { weight: 2, arbitrary: fc.constantFrom('approve', 'edit') },
+    { weight: 3, arbitrary: fc.constantFrom('change input', 'change facts', 'withdraw', 'happened', 'failed') },
+  ),
+  caller: aCaller,
+});
+type KeyEvent = typeof aKeyEvent extends fc.Arbitrary<infer Value> ? Value : never;
+
+it('sessions that share a key run it once, with the recorded arguments, and read nothing that is denied', async () => {
+  const seen = { claims: 0, edited: 0, withdrawn: 0, shared: 0, refused: 0 };
+  const events = fc.array(aKeyEvent, { minLength: 20, maxLength: 30 });
+  const property = fc.asyncProperty(fc.constantFrom('allow', 'ana', 'ana'), events, async (line, sequence) => {
+    const agent = `agent-${randomUUID()}`;
+    const rules = loadRulesText('rules.yaml', `deny: [{ tool: pay, when: context.isStranger }]\n${RULES[line]}`);
+    const send = (call: Partial<ToolCallInput>): Caller =>
+      new Caller(
+        enter('framework', agent, { ...call, key: 'order 7', attempt: randomUUID() }, () => rules),
+        deps,
+      );
+    const callers = SESSIONS.map((session) =>
+      send({ session, input: { amount: 90 }, context: { isStranger: session === 'max' } }),
+    );
+    const holders = new Map<string, Caller>();
+    const [failed, withdrawn] = [new Set<string>(), new Set<string>()];
+
+    const check = async (caller: Caller): Promise<void> => {
+      const { answer, id, edits, call } = caller;
+      const isDenied = call.given.context?.['isStranger'] === true;
+      const draft = id ? (await deps.store.requests.get(id))?.state.draft : undefined;
+      if (answer === 'denied' && holders.size > 0) seen.refused += 1;
+      if (answer === undefined || draft === undefined) return;
+      const readsOthers = draft.call?.sessionId !== call.sessionId && (answer !== 'ready' || edits !== undefined);
+      expect(readsOthers && isDenied).toBe(false);
+      if (readsOthers) seen.shared += 1;
+      if (answer !== 'run') return;
+      const payload = { ...call.given.input, ...edits };
+      const claims = await deps.store.ledger.listEntries({ run: draft.request.run, type: 'effect.claimed' });
+      const digests = claims.filter(({ body }) => body['draftId'] === id).map(({ body }) => body['digest']);
+      expect(isDenied).toBe(false);
+      expect(getArguments(draft)).toEqual(payload);
+      expect(digests).toEqual([digestOf({ ...call.action, payload })]);
+      expect([undefined, caller]).toContain(holders.get(id));
+      holders.set(id, caller);
+      seen.claims += 1;
+      if (edits !== undefined) seen.edited += 1;
+    };
+
+    for (const event of sequence) {
+      const caller = callers[event.caller] as Caller;
+      const { given } = caller.call;
+      const { edits: _edits, ...unedited } = given;
+      switch (event.do) {
+        case 'call':
+          await caller.advance();
+          await caller.finish();
+          break;
+        case 'step':
+          await caller.advance();
+          break;
+        case 'all step':
+          await Promise.all(callers.map((each) => each.advance()));
+          break;
+        case 'approve':
+        case 'edit':
+          await caller.approve('ana', event.do === 'edit' ? { amount: 10 } : undefined);
+          break;
+        case 'change input':
+          callers[event.caller] = send({ ...unedited, input: { amount: given.input['amount'] === 90 ? 30 : 90 } });
+          break;
+        case 'change facts':
+          callers[event.caller] = send({ ...given, context: { isStranger: given.context?.['isStranger'] !== true } });
+          break;
+        case 'withdraw': {
+          const id = caller.asked?.requestId ?? caller.id;
+          if ((await withdrawOwnRequest({ agent, id }, {}, deps)).status === 'withdrawn') withdrawn.add(id);
+          break;
+        }
+        default:
+          if (holders.get(caller.id) !== caller) break;
+          await caller.report(event.do);
+          if ((await deps.store.requests.get(caller.id))?.state.draft?.status === 'completed_with_error')
+            failed.add(caller.id);
+      }
+      for (const [index, each] of callers.entries()) {
+        await check(each);
+        // A client that reads `ready` looks up the facts of the edited arguments, and asks again.
+        const { edits: _before, ...call } = each.call.given;
+        if (each.answer === 'ready') callers[index] = send({ ...call, ...(each.edits && { edits: each.edits }) });
+      }
+      expect([...holders.keys()].filter((id) => !failed.has(id)).length).toBeLessThanOrEqual(1);
+      expect([...holders.keys()].filter((id) => withdrawn.has(id))).toEqual([]);
+    }
+    seen.withdrawn += withdrawn.size;
+  });
+  const byKim = (...list: KeyEvent['do'][]): KeyEvent[] => list.map((each) => ({ do: each, caller: 0 }));
+  const story = byKim('call', 'withdraw', 'call', 'edit', 'call', 'call', 'happened');
+  const byOthers = [1, 1, 2].map((caller): KeyEvent => ({ do: 'call', caller }));
+  await fc.assert(property, { seed, examples: [['ana', [...story, ...byOthers]]], numRuns: 20, endOnFailure: true });
   expect(Object.entries(seen).filter(([, count]) => count === 0)).toEqual([]);
 });
