@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import os from 'node:os';
 import path from 'node:path';
 import { Client, Connection } from '@temporalio/client';
@@ -49,6 +49,8 @@ export interface MandateOptions {
   /** Default: the configuration file's rules, or rules that allow everything. */
   readonly approvalRules?: Config['approvalRules'];
   readonly env?: Record<string, string>;
+  /** The content of the SQLite file to start with. Default: an empty database. */
+  readonly database?: Buffer;
   /** Roles to start immediately. Default: all. */
   readonly roles?: readonly WorkerRole[];
 }
@@ -68,7 +70,8 @@ export async function openMandate(where: Where, options: MandateOptions = {}): P
     approvalRules: options.approvalRules ?? (options.env?.['MANDATE_CONFIG'] ? read.approvalRules : LAX),
   };
   const file = path.join(folder, 'mandate.db');
-  if (config.databaseUrl === undefined) await writeMigratedSqlite(file);
+  if (options.database !== undefined) await writeFile(file, options.database);
+  else if (config.databaseUrl === undefined) await writeMigratedSqlite(file);
   const store = await openStore(
     config.databaseUrl === undefined ? { file } : { url: config.databaseUrl },
     config.notifications.approvals.notify,
