@@ -168,8 +168,8 @@ export function toCallState(call: Call, ruling: Ruling): Omit<CallState, 'repeti
 /** Returns a call as its session lists it. */
 export function toRecord(
   { sessionId }: Call,
-  { question, folder, rule, line, rulesVersion, because, contextDigest }: Omit<CallState, 'repetition'>,
+  { question, folder, rule, line, lines, rulesVersion, because, contextDigest }: Omit<CallState, 'repetition'>,
 ): Omit<RecordedCall, 'id' | 'result'> {
-  const decided = { rule, line, rulesVersion, because, contextDigest };
+  const decided = { rule, line, lines, rulesVersion, because, contextDigest };
   return { sessionId, folder, time: new Date().toISOString(), call: question.title, ...decided };
 }

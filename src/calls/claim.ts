@@ -55,7 +55,7 @@ async function saveClaim(
   const before = { ...state, draft: { ...draft, request: { ...draft.request, timeoutSeconds: given.timeoutSeconds } } };
   const claim = toClaimRequest(before, nowMs);
   // The line that allows the claim may differ from the one that allowed the action.
-  const { rule, line, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
+  const { rule, line, lines, rulesVersion, because } = isAllowedByLine(state) ? citeRuling(ruling) : draft.call;
   const claimed = {
     contextDigest: digestContext(call),
     editedIdentity: identifyEdited(call, draft),
@@ -79,7 +79,7 @@ async function saveClaim(
         if (!result.claimed) return applyClaimRefusal(changing, result, claim.signed.draft, nowMs);
         const approval = { digest: claim.digest, keyId: UNSIGNED, approvedBy: draft.approvedBy ?? '' };
         changing.recordExecutionStart(approval, [], result.use, nowMs);
-        return { holder, callId, sessionId, store: given.store, rule, line, rulesVersion, because, ...claimed };
+        return { holder, callId, sessionId, store: given.store, rule, line, lines, rulesVersion, because, ...claimed };
       });
       if (unsaved === undefined) update.changes.judged.push(...listFactRecords(state.requestId, call, ruling));
       ({ state } = update);

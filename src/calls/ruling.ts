@@ -12,7 +12,7 @@ import { minimumRuleForCall, type MinimumApprovalRules } from '../policy/approva
 import { isAllowedByLine, type CallRequest } from '../policy/call/call-request.ts';
 import type { CallState } from '../policy/call/call-state.ts';
 
-type Citation = Pick<CallState, 'rule' | 'line' | 'rulesVersion' | 'because'>;
+type Citation = Pick<CallState, 'rule' | 'line' | 'lines' | 'rulesVersion' | 'because'>;
 
 /** The rules that have judged a call. */
 export interface RulesSource {
@@ -24,7 +24,16 @@ export interface RulesSource {
 /** What the rules say about a call now, at any entrance. */
 export interface Ruling extends Pick<
   CallState,
-  'rule' | 'line' | 'because' | 'concern' | 'rules' | 'serverTool' | 'followsApplied' | 'doneAt' | 'offersSession'
+  | 'rule'
+  | 'line'
+  | 'lines'
+  | 'because'
+  | 'concern'
+  | 'rules'
+  | 'serverTool'
+  | 'followsApplied'
+  | 'doneAt'
+  | 'offersSession'
 > {
   readonly verdict: Permission;
   /** Missing if a hook on another machine has decided. */
@@ -52,12 +61,13 @@ export interface Ruling extends Pick<
 /** Converts a judgement by the rules of a source. A call that no line matches asks. */
 export function toRuling(judgement: ToolJudgement, source: RulesSource, serverTool?: ServerTool): Ruling {
   const { loaded } = source;
-  const { verdict, rule, line, because, terms, budget, isIrreversible, title } = judgement;
+  const { verdict, rule, line, lines, because, terms, budget, isIrreversible, title } = judgement;
   const decided = line === undefined ? undefined : loaded.rules.lines.find((each) => each.line === line);
   return {
     verdict: verdict === 'unmatched' ? 'ask' : verdict,
     rule,
     line,
+    lines,
     source,
     because,
     terms,
@@ -92,10 +102,11 @@ function formatEditRules(rules: RuleSet, serverTool: ServerTool | undefined): st
 export function citeRuling({
   rule,
   line,
+  lines,
   source,
   because,
-}: Pick<Ruling, 'rule' | 'line' | 'source' | 'because'>): Citation {
-  return { rule, line, rulesVersion: source?.loaded.version, because };
+}: Pick<Ruling, 'rule' | 'line' | 'lines' | 'source' | 'because'>): Citation {
+  return { rule, line, lines, rulesVersion: source?.loaded.version, because };
 }
 
 /** Makes an allowed call ask if it has a concern, or if the operator's approval rules require people. */

@@ -65,13 +65,14 @@ export function toPlace({ folder }: HookCall, { run }: Partial<CallQuestion>): J
 }
 
 function toHookRuling(decision: HookDecision): Ruling {
-  const { verdict, rule, line, source, because, budget, isFaulty = false } = decision;
+  const { verdict, rule, line, lines, source, because, budget, isFaulty = false } = decision;
   const { editable: _editable, ...terms } = decision.terms ?? {};
   return {
     // A hook passes a call with a budget on as one that asks, because only the server knows what is left.
     verdict: verdict === 'ask' && budget !== undefined ? 'allow' : verdict,
     rule,
     line,
+    lines,
     source,
     because: redactSecrets(because),
     terms,

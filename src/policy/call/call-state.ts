@@ -36,6 +36,8 @@ interface CallJudgement {
   readonly rule: string;
   /** The number of the line that decided. Built-in rules and defaults have none. */
   readonly line?: number | undefined;
+  /** The numbers of all lines that have counted, if there are several. */
+  readonly lines?: number[] | undefined;
   /** The digest of the rules file that decided. */
   readonly rulesVersion?: string | undefined;
   readonly because: string;

@@ -26,6 +26,8 @@ export interface RecordedCall extends Omit<AgentSessionCall, 'status'> {
   /** The line that decided, and the version of its file. */
   readonly line?: number | undefined;
   readonly rulesVersion?: string | undefined;
+  /** The numbers of all lines that have counted, if there are several. */
+  readonly lines?: number[] | undefined;
   readonly contextDigest?: string | undefined;
 }
 
@@ -191,8 +193,8 @@ async function recordCallOnce(database: Database, tx: Transaction<Tables>, recor
 export function toCallFact(recorded: RecordedCall): LedgerFact {
   const { sessionId, id, result, time, folder, call, rule, because, requestId: request, line, rulesVersion } = recorded;
   const run = codingAgentSessionLedgerRun(sessionId);
-  const { contextDigest } = recorded;
-  const body = { call, folder, rule, because, ...omitUndefined({ request, line, rulesVersion, contextDigest }) };
+  const { lines, contextDigest } = recorded;
+  const body = { call, folder, rule, because, ...omitUndefined({ request, line, lines, rulesVersion, contextDigest }) };
   return { entryId: `${run}/${id}`, run, agent: null, type: `call.${result}`, time, body };
 }
 

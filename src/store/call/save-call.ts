@@ -57,6 +57,7 @@ export async function saveCall(
     folder,
     rule,
     line,
+    lines: call.lines,
     rulesVersion,
     because,
     contextDigest,

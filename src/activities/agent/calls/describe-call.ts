@@ -25,13 +25,13 @@ function findText(input: HookCall['input'], ...fields: readonly string[]): strin
 }
 
 /** The line that has decided about a call, and the rules that contain it. */
-interface Cause extends Pick<CallState, 'rule' | 'line' | 'because'> {
+interface Cause extends Pick<CallState, 'rule' | 'line' | 'lines' | 'because'> {
   readonly source?: { readonly loaded: LoadedRules } | undefined;
 }
 
 export function toRecordedCall(
   call: HookCall,
-  { rule, line, source, because }: Cause,
+  { rule, line, lines, source, because }: Cause,
 ): Omit<RecordedCall, 'id' | 'result' | 'requestId'> {
   return {
     sessionId: toSessionId(call),
@@ -40,6 +40,7 @@ export function toRecordedCall(
     call: createCallTitle(call),
     rule,
     line,
+    lines,
     rulesVersion: source?.loaded.version,
     because: redactSecrets(because),
   };

@@ -145,13 +145,13 @@ export class TurnCalls {
 function recordCall(
   changing: AgentLifecycle,
   call: HookCall,
-  { verdict, rule, line, because }: RuleDecision,
+  { verdict, rule, line, lines, because }: RuleDecision,
   rulesVersion: string | undefined,
 ): void {
   const { phase } = changing.agent;
   const title = createCallTitle(call);
   addUsage(changing, { calls: 1 });
-  const why = verdict === 'allow' ? {} : { rule, because, ...omitUndefined({ line, rulesVersion }) };
+  const why = verdict === 'allow' ? {} : { rule, because, ...omitUndefined({ line, lines, rulesVersion }) };
   changing.addFact('agent.event', { phase, event: 'call', tool: call.tool, title, verdict, ...why });
   // An agent cannot know which of its client's tools count as reading.
   if (verdict !== 'deny' || rule === 'plan') return;
