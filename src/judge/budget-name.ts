@@ -23,12 +23,13 @@ export function digestBudgetKey(key: string): string {
 
 /** Returns whether the lines of two keys can be about the same tool or program, or both about files. */
 export function overlapsBudget(key: string, other: string): boolean {
-  const [a, b] = [readSubject(key), readSubject(other)];
+  const [a, b] = [readBudgetSubject(key), readBudgetSubject(other)];
   if (a.kind !== b.kind) return false;
   return a.kind === 'write' || a.names.some((name) => b.names.some((each) => mayEqual(name, each)));
 }
 
-function readSubject(key: string): { readonly kind: string; readonly names: readonly string[] } {
+/** Returns the part of a key that decides which others it overlaps. */
+export function readBudgetSubject(key: string): { readonly kind: string; readonly names: readonly string[] } {
   const [, kind = '', pattern = ''] = /^(\w+) (.*?) (?:when|:) /s.exec(key) ?? [];
   if (kind === 'run') return { kind, names: [pattern.split(' ', 1).join('')] };
   // A tool can be written with or without its server.

@@ -1,4 +1,4 @@
-import { digestBudgetKey, overlapsBudget, toBudgetKey } from './budget-name.ts';
+import { digestBudgetKey, overlapsBudget, readBudgetSubject, toBudgetKey } from './budget-name.ts';
 import { describeLine, NOT_LOADED, type Budget, type Evaluate, type RuleLine } from './rule-line.ts';
 import type { ClientToolCall } from './tools.ts';
 
@@ -83,8 +83,7 @@ function measure(
 /** Returns the limit of one of a line's budgets. */
 export function toLimit(line: RuleLine, budget: Budget, file: readonly RuleLine[]): BudgetLimit {
   const name = nameBudget(line, budget);
-  const key = toBudgetKey(name);
-  const peers = listKeys(file).flatMap((each) => (overlapsBudget(key, each.key) ? each.digest : []));
+  const peers = listPeers(toBudgetKey(name), file);
   return { name, max: Math.round(budget.max * 1e6), seconds: budget.seconds, text: describeBudget(budget), peers };
 }
 
@@ -93,6 +92,18 @@ function nameBudget(line: RuleLine, { sum, by, seconds }: Budget): string {
   const isShorter = listBudgets(line).some((each) => each.sum === sum && each.by === by && each.seconds > seconds);
   const more = `${by === undefined ? '' : ` @by ${by}`}${isShorter ? ` @per ${seconds}` : ''}`;
   return `${line.kind} ${describeLine(line)}: ${sum ?? 'calls'}${more}`;
+}
+
+const PEERS = new WeakMap<readonly RuleLine[], Map<string, string[]>>();
+
+/** Budgets for the same calls have the same peers, so the file is searched once for all of them. */
+function listPeers(key: string, file: readonly RuleLine[]): string[] {
+  const known = PEERS.get(file) ?? new Map<string, string[]>();
+  const subject = JSON.stringify(readBudgetSubject(key));
+  const peers =
+    known.get(subject) ?? listKeys(file).flatMap((each) => (overlapsBudget(key, each.key) ? each.digest : []));
+  PEERS.set(file, known.set(subject, peers));
+  return peers;
 }
 
 const KEYS = new WeakMap<readonly RuleLine[], readonly { readonly key: string; readonly digest: string }[]>();

@@ -56,10 +56,29 @@ function dropImplied(sets: readonly LineApprovers[]): LineApprovers[] {
   const sorted = [...new Map(sets.map((set) => [JSON.stringify([set.approvers, set.quorum ?? 1, set.quorum]), set]))]
     .toSorted(([a], [b]) => (a < b ? -1 : 1))
     .map(([, set]) => set);
+  const listCandidates = indexByRarestName(sorted);
   return sorted.filter(
     (set, index) =>
-      !sorted.some((other, at) => at !== index && implies(other, set) && (at < index || !implies(set, other))),
+      !listCandidates(set).some(
+        ([at, other]) => at !== index && implies(other, set) && (at < index || !implies(set, other)),
+      ),
   );
+}
+
+type NumberedSet = readonly [number, LineApprovers];
+
+/** Returns a function that lists the sets that may lie within a set, so that not all pairs need to be compared. */
+function indexByRarestName(sets: readonly LineApprovers[]): (set: LineApprovers) => NumberedSet[] {
+  const counts = new Map<string, number>();
+  for (const name of sets.flatMap(listNames)) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const byName = new Map<string | undefined, NumberedSet[]>();
+  for (const [at, set] of sets.entries()) {
+    const [rarest] = listNames(set).toSorted((a, b) => (counts.get(a) ?? 0) - (counts.get(b) ?? 0));
+    const group = byName.get(rarest) ?? [];
+    group.push([at, set]);
+    byName.set(rarest, group);
+  }
+  return (set) => [undefined, ...listNames(set)].flatMap((name) => byName.get(name) ?? []);
 }
 
 /** Returns each set of approvers that must reach its quorum. */
