@@ -1,5 +1,5 @@
 import { findClosestName } from '../contract/closest-name.ts';
-import { listSpellings, listToolGlobs, matchesTool, toServerName } from '../contract/tool-name.ts';
+import { listSpellings, listToolGlobs, matchesTool, splitNames, toServerName } from '../contract/tool-name.ts';
 import { listPaths } from '../policy/run/condition.ts';
 import { listPlaceholders } from '../policy/run/template.ts';
 import { listBudgetExpressions } from './budget.ts';
@@ -9,6 +9,7 @@ import { compareLines, quoteLine } from './line-conflicts.ts';
 import { namesTool, type RuleLine } from './rule-line.ts';
 import { toApprovers, type LineTerms } from './terms.ts';
 import type { RuleSet } from './rule-set.ts';
+import { isKnownTool } from './tools.ts';
 
 /** The names that exist. Except for groups, a name is reported only if it resembles one, so they need not be complete. */
 export interface KnownNames {
@@ -40,6 +41,7 @@ export function lintRules(rules: RuleSet, known: KnownNames): readonly Finding[]
       explainDeadLine(each),
       checkBuiltInRules(each, inherited, rules),
       checkUnknownServer(each, known),
+      checkOwnServer(each, known),
       ...checkTools(each, known),
       ...checkArguments(each, known),
       ...checkFacts(each, known),
@@ -65,6 +67,17 @@ function checkUnknownServer(line: RuleLine, { tools }: KnownNames): string | und
   return server === undefined || missed === undefined
     ? undefined
     : `"${server}" does not apply to Cursor's calls such as ${missed}, which name no server; name the server's tools too`;
+}
+
+/** Claude's Agent SDK shows a program's own tools as those of a server, but they reach Mandate without its name. */
+function checkOwnServer({ verdict, text }: RuleLine, { tools }: KnownNames): string | undefined {
+  const server = splitNames(text).find((name) => /^mcp__(?:(?!__)[\w-])+(?:__\*)?$/.test(name));
+  if (verdict === 'allow' || server === undefined) return undefined;
+  const seen = [...tools.keys()];
+  const governed = seen.find((tool) => !tool.includes('/') && !isKnownTool(tool));
+  return governed === undefined || seen.some((tool) => matchesTool(server, tool))
+    ? undefined
+    : `no tool of "${server}" was seen, and governed tools such as ${governed} have no server; if the line is for those, name them`;
 }
 
 function checkTools(line: RuleLine, { tools }: KnownNames): string[] {

@@ -134,3 +134,11 @@ it('reports a whole server once Cursor has called a tool without naming its serv
     ).length;
   expect(['bank/*', 'mcp__bank', 'mcp__bank__*', 'bank/pay', '*/*'].map(count)).toEqual([1, 1, 1, 0, 0]);
 });
+
+it('reports a restriction of a whole server that cannot hold governed tools', () => {
+  const count = (line: string): number => lint(line).filter((text) => text.includes('such as refund have no')).length;
+  const denied = ['mcp__shop', 'mcp__shop__*', 'mcp__shop__refund', 'mcp__github', 'mcp__bank', 'shop/*'];
+
+  expect(denied.map((tool) => count(`deny: [{ tool: "${tool}" }]`))).toEqual([1, 1, 0, 0, 0, 0]);
+  expect(count('allow: [{ tool: mcp__shop }]')).toBe(0);
+});
