@@ -4,7 +4,9 @@ import { dirname, join } from 'node:path';
 import Database from 'libsql';
 import { afterAll, expect, it } from 'vitest';
 import { pastReportText, judgePastCalls } from '../../src/cli/agent/past-calls.ts';
+import { toVersion2 } from '../../src/cli/rules/compare-versions.ts';
 import { DEFAULT_RULES } from '../../src/judge/rule-set.ts';
+import { parseCodingAgentRules } from '../../src/rules/file.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'mandate-past-'));
 const project = join(home, 'shop');
@@ -80,4 +82,33 @@ it('counts a denied call with "# ask:" as asked, in the folder that the client w
   const report = judgePastCalls(till, home, 0, DEFAULT_RULES, { CLAUDE_CONFIG_DIR: join(home, 'work') });
   expect(report).toMatchObject({ denied: 0, asked: 1 });
   expect(pastReportText(report)).toMatch(/^1 call in 1 session:/);
+});
+
+function recordCommands(name: string, commands: readonly (readonly [command: string, timestamp?: string])[]): string {
+  const cwd = join(home, name);
+  const lines = commands.map(([command, timestamp], id) => ({
+    cwd,
+    timestamp,
+    message: { content: [{ type: 'tool_use', id: `c${id}`, name: 'Bash', input: { command } }] },
+  }));
+  record(`.claude/projects/${name}/1.jsonl`, lines);
+  return cwd;
+}
+
+it('judges each call at its own time', () => {
+  const folder = recordCommands('clock', [
+    ['make friday', '2021-01-01T12:00:00Z'],
+    ['make monday', '2021-01-04T12:00:00Z'],
+  ]);
+  const rules = parseCodingAgentRules('r.yaml', 'deny: [{ run: make, when: now.getDayOfWeek("UTC") == 5 }]');
+
+  expect(judgePastCalls(folder, home, 0, rules)).toMatchObject({ allowed: 1, stopped: [{ call: 'make friday' }] });
+});
+
+it('counts the calls that version 2 would judge otherwise', () => {
+  const folder = recordCommands('order', [['make test'], ['make deploy'], ['ls']]);
+  const rules = parseCodingAgentRules('r.yaml', 'allow: [make test]\ndeny: [make]');
+
+  expect(judgePastCalls(folder, home, 0, rules, {}, toVersion2(rules)).version2).toEqual({ calls: 3, changed: 1 });
+  expect([toVersion2(DEFAULT_RULES), toVersion2({ ...rules, version: 2 })]).toEqual([undefined, undefined]);
 });

@@ -10,7 +10,7 @@ import type { PastCall, ReadSessions } from '../shared/sessions.ts';
 
 const CALLS = `
   SELECT part.session_id AS session, part.id, part.data ->> '$.tool' AS tool, part.data -> '$.state.input' AS input,
-    session.directory AS folder
+    session.directory AS folder, part.time_created AS timeMs
   FROM part JOIN session ON session.id = part.session_id
   WHERE part.time_created >= ? AND part.data ->> '$.type' = 'tool'
   ORDER BY part.id`;
@@ -21,6 +21,7 @@ interface CallRow {
   readonly tool: string;
   readonly input: string | null;
   readonly folder: string;
+  readonly timeMs: number;
 }
 
 export const sessions: ReadSessions = ({ home, env, sinceMs }) => {
@@ -31,9 +32,9 @@ export const sessions: ReadSessions = ({ home, env, sinceMs }) => {
   const calls = new Map<string, PastCall[]>();
   const database = new Database(file, { readonly: true });
   try {
-    for (const { session, id, tool, input, folder } of database.prepare(CALLS).all(sinceMs) as CallRow[]) {
+    for (const { session, id, tool, input, folder, timeMs } of database.prepare(CALLS).all(sinceMs) as CallRow[]) {
       const message = { tool_name: tool, tool_input: JSON.parse(input ?? '{}') as unknown, cwd: folder };
-      const call = { ...readHookCall('opencode', JSON.stringify(message)), id };
+      const call = { ...readHookCall('opencode', JSON.stringify(message)), id, timeMs };
       calls.set(session, [...(calls.get(session) ?? []), call]);
     }
     return [...calls.values()];

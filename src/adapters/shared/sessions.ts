@@ -10,6 +10,8 @@ export interface PastCall extends ClientToolCall {
   readonly id: string;
   readonly folder?: string | undefined;
   readonly branch?: string | undefined;
+  /** When the call was made, in milliseconds. */
+  readonly timeMs?: number | undefined;
 }
 
 interface Search {
@@ -42,7 +44,8 @@ function readSessionFile(file: string, readLine: ReadLine): readonly PastCall[] 
   for (const text of readLines(file)) {
     const line = parseEntry(text);
     if (line['type'] === 'session_meta') session = asEntry(line['payload']);
-    for (const call of readLine(line, session)) calls.set(call.id, call);
+    const timeMs = Date.parse(asString(line['timestamp']) ?? '') || undefined;
+    for (const call of readLine(line, session)) calls.set(call.id, { ...call, timeMs });
   }
   return [...calls.values()];
 }

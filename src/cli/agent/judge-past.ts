@@ -7,7 +7,8 @@ import { DEFAULT_RULES, describeRulesOff, type LoadedRules } from '../../judge/r
 import { escapeControls, quoteInvalidValue } from '../../policy/plain-text.ts';
 import { chooseSource, describeSource, findAppliedSource } from '../../policy/rule-source.ts';
 import { findRulesFile, RULES_FILE } from '../../rules/file.ts';
-import type { Candidate, ReplayReport } from '../rules/replay.ts';
+import { addComparedCall, comparisonText, NOT_COMPARED, toVersion2 } from '../rules/compare-versions.ts';
+import { judgeRecordedCall, type Candidate, type ReplayReport } from '../rules/replay.ts';
 import { usageError } from '../errors.ts';
 import { abbreviateNameList, printAnswer, printToStderr } from '../output.ts';
 import { readRulesInForce } from '../rules/agent-rules.ts';
@@ -37,17 +38,28 @@ export async function printPastJudgements(past: string, options: PastOptions): P
       given: past,
     });
   const judged: Judged = new Map();
-  const recorded = await replay(days, options, judged).catch((error: unknown) => {
+  let compared = NOT_COMPARED;
+  const compare = async (call: PastToolCall, candidate: Candidate): Promise<void> => {
+    const rules = toVersion2(candidate.loaded.rules);
+    if (rules === undefined) return;
+    const after = await judgeRecordedCall(call, { ...candidate, loaded: { ...candidate.loaded, rules } });
+    compared = addComparedCall(compared, await judgeRecordedCall(call, candidate), after);
+  };
+  const recorded = await replay(days, options, judged, compare).catch((error: unknown) => {
     // The sessions of coding agents need no server.
     if (agent !== undefined) throw error;
     printToStderr(`Warning: ${escapeControls(explainNoReplay(error))}`);
     return undefined;
   });
+  const sinceMs = Date.now() - days * MS_PER_DAY;
   const sessions =
     agent === undefined
-      ? judgePastCalls(project, getHomeFolder(), Date.now() - days * MS_PER_DAY, loaded.rules, process.env)
+      ? judgePastCalls(project, getHomeFolder(), sinceMs, loaded.rules, process.env, toVersion2(loaded.rules))
       : undefined;
-  printAnswer(json, { ...sessions, recorded }, () => {
+  const { calls, changed } = sessions?.version2 ?? NOT_COMPARED;
+  const version2 =
+    calls + compared.calls === 0 ? undefined : { calls: calls + compared.calls, changed: changed + compared.changed };
+  printAnswer(json, { ...sessions, recorded, version2 }, () => {
     const hasRecorded = recorded !== undefined && (recorded.calls + recorded.pruned > 0 || sessions === undefined);
     const hasSessions = sessions !== undefined && (sessions.calls > 0 || !hasRecorded);
     const sources = [...judged].map(([source, agents]) =>
@@ -56,13 +68,19 @@ export async function printPastJudgements(past: string, options: PastOptions): P
     return [
       ...(hasSessions ? [pastReportText(sessions), describeRulesOff(loaded.rules)] : []),
       ...(hasRecorded ? [[...sources, replayText(recorded, days)].join('\n')] : []),
+      version2 && comparisonText(version2),
     ]
       .filter((text) => text !== undefined)
       .join('\n\n');
   });
 }
 
-async function replay(days: number, options: PastOptions, judged: Judged): Promise<ReplayReport> {
+async function replay(
+  days: number,
+  options: PastOptions,
+  judged: Judged,
+  inspect: (call: PastToolCall, candidate: Candidate) => Promise<void>,
+): Promise<ReplayReport> {
   const { project, loaded, agent } = options;
   const config = readConfig(process.env);
   const { sources } = await readRulesInForce(config);
@@ -82,6 +100,7 @@ async function replay(days: number, options: PastOptions, judged: Judged): Promi
   return replayPastCalls(config, {
     days,
     agent,
+    inspect,
     choose(call) {
       const chosen = choose(call);
       if (chosen !== undefined) judged.set(chosen.source, (judged.get(chosen.source) ?? new Set()).add(call.agent));

@@ -1,12 +1,13 @@
 import { ADAPTERS } from '../../adapters/adapters.ts';
 import { CLIENT_IDS } from '../../contract/coding-clients.ts';
-import { decideCall } from '../../judge/hook/decide.ts';
+import { decideCall, type RuleDecision } from '../../judge/hook/decide.ts';
 import { createLocalContext, toPosixPath } from '../../judge/local-context.ts';
 import type { RuleSet } from '../../judge/rule-set.ts';
 import type { Permission } from '../../judge/rules.ts';
 import { escapeControls } from '../../policy/plain-text.ts';
 import { countText } from '../../policy/review/phrases.ts';
 import { redactSecrets } from '../../policy/secrets.ts';
+import { addComparedCall, NOT_COMPARED, type VersionComparison } from '../rules/compare-versions.ts';
 
 interface Stopped {
   readonly count: number;
@@ -23,6 +24,7 @@ export interface PastReport {
   readonly denied: number;
   readonly asked: number;
   readonly stopped: readonly Stopped[];
+  readonly version2?: VersionComparison | undefined;
 }
 
 const MAX_CALL_LENGTH = 100;
@@ -36,30 +38,32 @@ export function pastReportText({ sessions, calls, allowed, denied, asked, stoppe
   return [summary, ...lines].join('\n');
 }
 
-/** Judges the calls that coding agents have recorded since a time, in milliseconds. */
+/** Judges the calls that coding agents have recorded since a time, in milliseconds, and compares `upgraded` rules. */
 export function judgePastCalls(
   project: string,
   home: string,
   sinceMs: number,
   rules: RuleSet,
   env: NodeJS.ProcessEnv = {},
+  upgraded?: RuleSet,
 ): PastReport {
   const context = createLocalContext(project, true);
   const counts = { allow: 0, deny: 0, ask: 0 };
   const stopped = new Map<string, Stopped>();
   let sessions = 0;
+  let version2: VersionComparison | undefined;
   const search = { project, home, env, sinceMs };
   for (const recorded of CLIENT_IDS.flatMap((client) => ADAPTERS[client].sessions?.(search) ?? [])) {
     const calls = recorded
       .map((call) => ({ ...call, folder: toPosixPath(call.folder ?? project) }))
       .filter(({ folder }) => isInsideProject(folder, toPosixPath(project)));
     if (calls.length > 0) sessions += 1;
-    for (const { folder, branch = context.branch, tool, input } of calls) {
-      const { verdict, rule } = decideCall(
-        { tool, input },
-        { ...context, folder, branch },
-        { ...rules, isShadow: false },
-      );
+    for (const { folder, branch = context.branch, tool, input, timeMs: now = Date.now() } of calls) {
+      const decide = (each: RuleSet): RuleDecision =>
+        decideCall({ tool, input }, { ...context, folder, branch }, { ...each, isShadow: false, now });
+      const decision = decide(rules);
+      if (upgraded !== undefined) version2 = addComparedCall(version2 ?? NOT_COMPARED, decision, decide(upgraded));
+      const { verdict, rule } = decision;
       counts[verdict] += 1;
       if (verdict === 'allow') continue;
       const command = input['command'] ?? input['cmd'];
@@ -70,7 +74,7 @@ export function judgePastCalls(
   }
   const calls = counts.allow + counts.deny + counts.ask;
   const found = [...stopped.values()].sort((one, other) => other.count - one.count);
-  return { sessions, calls, allowed: counts.allow, denied: counts.deny, asked: counts.ask, stopped: found };
+  return { sessions, calls, allowed: counts.allow, denied: counts.deny, asked: counts.ask, stopped: found, version2 };
 }
 
 export function isInsideProject(folder: string, project: string): boolean {

@@ -105,11 +105,13 @@ function toCallRules(
   };
 }
 
-/** Returns whether an earlier line always decides instead of a built-in one. No line lifts `change-guardrails`. */
+/** Returns whether a line of the file always decides instead of a built-in one. No line allows `change-guardrails`. */
 function isOverridden(line: RuleLine, lines: readonly RuleLine[]): boolean {
-  const first = lines.find(({ kind, text, when }) => kind === line.kind && text === line.text && when === undefined);
-  const isKept = line.text === 'change-guardrails' && first?.verdict === 'allow';
-  return DEFAULT_RULES.lines.includes(line) && first !== line && !isKept;
+  if (!DEFAULT_RULES.lines.includes(line)) return false;
+  const own = lines.filter(
+    (each) => each !== line && each.kind === line.kind && each.text === line.text && !each.when && !each.except,
+  );
+  return own.length > 0 && !(line.text === 'change-guardrails' && own.some(({ verdict }) => verdict === 'allow'));
 }
 
 /** Formats the rules in the order of the file. Without `isDetailed`, built-in rules are only named. */

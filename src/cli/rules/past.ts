@@ -16,6 +16,8 @@ interface ReplayOptions {
   readonly agent: string | undefined;
   /** Returns undefined for a call that the rules do not reach. */
   readonly choose: (call: PastToolCall) => Candidate | undefined;
+  /** Gets each call that the rules reach. */
+  readonly inspect?: (call: PastToolCall, candidate: Candidate) => Promise<void>;
 }
 
 /** A replay, and the watched calls that would not have run under any rules. */
@@ -28,7 +30,8 @@ export const MS_PER_DAY = 24 * 3600 * 1000;
 const PAGE = 200;
 
 /** Judges the recorded calls of governed tools and MCP servers again. Reads them over the API or from the database. */
-export async function replayPastCalls(config: Config, { days, agent, choose }: ReplayOptions): Promise<RecordedReport> {
+export async function replayPastCalls(config: Config, options: ReplayOptions): Promise<RecordedReport> {
+  const { days, agent, choose, inspect } = options;
   const replay = createReplay();
   const query = { since: new Date(Date.now() - days * MS_PER_DAY).toISOString(), limit: PAGE, ...(agent && { agent }) };
   let [pruned, repeats, failedLookUps] = [0, 0, 0];
@@ -46,6 +49,7 @@ export async function replayPastCalls(config: Config, { days, agent, choose }: R
         // The gate answers a repeat before it asks the rules, so it takes nothing from a budget either.
         if (call.isRepeat === true) repeats += 1;
         else await replay.add(call, text === undefined ? undefined : loadRulesText(RULES_FILE, text), candidate);
+        await inspect?.(call, candidate);
       }
       after = next;
     } while (after !== undefined);

@@ -85,18 +85,22 @@ async function judgeBoth(
   recorded: LoadedRules | undefined,
   candidate: Candidate,
 ): Promise<[Verdict, Verdict]> {
+  const { loaded, applied } = candidate;
+  const { verdict, rule, line, serverTool } = call;
+  const was = { verdict, rule, line, because: '', budget: findRecordedBudget(call, recorded) };
+  // Built-in rules also read the checkout, which has changed since.
+  const isSame = applied === undefined && loaded.faults === undefined && loaded.version === call.rulesVersion;
+  return [was, serverTool !== undefined && isSame ? was : await judgeRecordedCall(call, candidate)];
+}
+
+/** Judges a call as of its time. */
+export async function judgeRecordedCall(call: PastToolCall, candidate: Candidate): Promise<Ruling> {
   const now = Date.parse(call.time);
   const [loaded, applied] = [atTime(candidate.loaded, now), candidate.applied && atTime(candidate.applied, now)];
-  const { verdict, rule, line, serverTool, input } = call;
-  const was = { verdict, rule, line, because: '', budget: findRecordedBudget(call, recorded) };
-  if (serverTool === undefined) {
-    const judgement = judgeTool(call, loaded);
-    return [was, toRuling(judgement, { loaded, folder: '' })];
-  }
-  // Built-in rules also read the checkout, which has changed since.
-  if (applied === undefined && loaded.faults === undefined && loaded.version === call.rulesVersion) return [was, was];
+  const { serverTool, input } = call;
+  if (serverTool === undefined) return toRuling(judgeTool(call, loaded), { loaded, folder: '' });
   const session = { folder: call.folder, loadRules: async () => loaded, loadAppliedRules: async () => applied };
-  return [was, await createServerToolEntrance(session, serverTool, input).judge(input)];
+  return createServerToolEntrance(session, serverTool, input).judge(input);
 }
 
 function findRecordedBudget(call: PastToolCall, recorded: LoadedRules | undefined): BudgetUses | undefined {

@@ -83,6 +83,31 @@ it('lists what another file would change, also over the API and before apply', a
   expect((await mandate(['apply', 'generous.yaml', '--dry-run'], team)).stdout).toContain('2 deny → allow');
 });
 
+it('counts the recorded calls that version 2 would judge otherwise', async () => {
+  write('allow: [{ tool: refund, when: input.amount < 65 }]\ndeny: [{ tool: refund }]', 'ordered.yaml');
+  const { stdout } = await mandate(['judge', '--past', '14d', '--rules', 'ordered.yaml', '--agent', 'support']);
+
+  expect(stdout).toContain('With "version: 2", 2 of 4 calls would get another verdict');
+});
+
+it('judges a call at another time, and says why each line counts', async () => {
+  const friday = 'when: now.getDayOfWeek("Europe/Berlin") == 5';
+  write(
+    `version: 2\nallow: [make, { tool: pay }]\ndeny: [{ run: make, ${friday} }, { tool: pay, ${friday} }]`,
+    'week.yaml',
+  );
+
+  for (const call of [['make'], ['--tool', 'pay', '{}']]) {
+    const judge = (time: string) => mandate(['judge', ...call, '--rules', 'week.yaml', '--at', time]);
+    expect(await judge('2021-01-07T22:30Z')).toMatchObject({ exitCode: 0 });
+    expect(await judge('2021-01-07T23:30Z')).toMatchObject({
+      exitCode: 3,
+      stdout: expect.stringMatching(/line 2, allow .*a\s+denial\s+always\s+wins/s),
+    });
+    expect(await judge('2021-02-30T12:00Z')).toMatchObject({ exitCode: 2, stdout: '' });
+  }
+});
+
 it('counts calls without a fact apart, and warns of its spelling', async () => {
   write(rules(50, 'stauts'), 'misspelt.yaml');
 
