@@ -1,7 +1,10 @@
+version: 2
+extends: built-in
+
 deny:
   - { tool: refund, when: input.amount > 1000, because: refunds above 1000 go through accounting }
 allow:
-  - { tool: refund, when: input.amount <= 100 }
+  - { tool: refund, when: input.order != "hurry" && input.amount > 0 && input.amount <= 100 }
 ask:
   # So short that you can watch it pass.
   - { tool: refund, when: input.order == "hurry", deadline: 5s }

@@ -439,11 +439,11 @@ export const TABLES = {
   call_facts: {
     requestId: asKey(text),
     digest: asKey(text),
-    /** Set for the facts on which a person has decided. `digest` is then that of the name. */
-    seenBy: asNullable(text),
     /** When a caller last sent them. */
     time: text,
     content: text,
+    /** Set for the facts on which a person has decided. `digest` is then that of the name. */
+    seenBy: asNullable(text),
   },
 
   /** What would have become of the calls that agents only report. */

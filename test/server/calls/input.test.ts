@@ -137,8 +137,8 @@ it('lets a standing approval cover a call as often as it was granted', async () 
     expiresAt: new Date(Date.now() + 3_600_000).toISOString(),
     reason: 'a trial',
   };
-  await world.client.grant({ requester: 'ana', mandate, approval: { approvers: [{ id: 'ben' }] } });
-  await world.client.decide(id, { by: 'ben', verdict: 'approve' });
+  await world.client.grant({ requester: 'ben', mandate, approval: { approvers: [{ id: 'ana' }] } });
+  await world.client.decide(id, { by: 'ana', verdict: 'approve' });
 
   expect(await world.call(aCall('covered'))).toMatchObject({ status: 'run' });
   expect(await world.call(aCall('covered'))).toMatchObject({ status: 'waiting' });

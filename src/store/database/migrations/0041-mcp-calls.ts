@@ -11,7 +11,7 @@ export const mcpCalls: Migration = {
 const STATEMENTS = `
 create table mcp_calls (
   id text not null primary key, scope text not null, digest text not null, identity text not null,
-  message text not null, answered integer not null, rejected_in text, changed_at text not null, details text not null
+  message text not null, answered bigint not null, rejected_in text, changed_at text not null, details text not null
 );
 create index mcp_calls_by_digest on mcp_calls (digest);
 create index mcp_calls_by_identity on mcp_calls (identity);
