@@ -16,7 +16,11 @@ export const OVERLAPS = `(() => {
     if (isFixed) continue;
     const range = document.createRange();
     range.selectNodeContents(walker.currentNode);
-    for (const rect of range.getClientRects()) boxes.push({ rect, text: textContent.trim().slice(0, 40) });
+    // A title that is cut after two lines still has boxes for the further ones, which nobody sees.
+    const cutAt = getComputedStyle(parent).overflowY === 'hidden' ? parent.getBoundingClientRect().bottom : Infinity;
+    for (const rect of range.getClientRects()) {
+      if (rect.top + rect.height / 2 < cutAt) boxes.push({ rect, text: textContent.trim().slice(0, 40) });
+    }
   }
   // Line boxes touch each other.
   const slack = 3;

@@ -66,14 +66,14 @@ it('rejects a wrong, expired or personal key, and that of a disabled agent', asy
   const wrong = ['', 'x', key.slice(0, -1), key.slice(0, 21) + other.key.slice(21), token, `mdk${token.slice(3)}`];
   for (const given of wrong) expect(await authenticate(given)).toMatch(/^NotSignedIn: .*Tell the person/);
 
-  const expired = { ...store, tokens: { ...store.tokens, get: expire } };
+  const expired = { ...store, tokens: { ...store.tokens, getAgentKey: expire } };
   await expect(authenticateAgent(`Bearer ${key}`, expired)).rejects.toThrow('expired');
   await store.principals.update('billing', { active: false }, { by: 'ana', time: new Date().toISOString() });
   expect(await authenticate(key)).toContain('mandate people enable billing');
 });
 
-async function expire(id: string): ReturnType<Store['tokens']['get']> {
-  const token = await store.tokens.get(id);
+async function expire(id: string): ReturnType<Store['tokens']['getAgentKey']> {
+  const token = await store.tokens.getAgentKey(id);
   return token && { ...token, expiresAt: '2020-01-01T00:00:00.000Z' };
 }
 

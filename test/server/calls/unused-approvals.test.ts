@@ -19,7 +19,14 @@ import { until } from '../../support/until.ts';
 
 let world: CallWorld;
 beforeAll(async () => {
-  world = await CallWorld.start({ rules: 'approvers: [ana, ben, cy]', env: { MANDATE_APPROVAL_NOTIFY: 'log' } });
+  world = await CallWorld.start({ rules: 'approvers: [ana, ben, cy]' });
+  const route = {
+    route: 'approval_ended',
+    channels: ['log'],
+    draftId: 'route',
+    time: new Date().toISOString(),
+  } as const;
+  await world.mandate.store.routes.changeRoute(route, () => []);
 });
 afterAll(() => world.stop());
 
@@ -127,9 +134,9 @@ describe('taking an approval back', () => {
 
   it.each([false, true])('works after a claim was given back (inherited: %s)', async (isInherited) => {
     const { id, call } = await interrupt();
-    const polled = isInherited ? await world.call({ ...call, attempt: undefined }) : undefined;
+    const next = isInherited ? await world.call({ ...call, attempt: undefined }) : undefined;
+    expect(next?.status).toBe(isInherited ? 'ready' : undefined);
 
-    expect(polled?.status).toBe(isInherited ? 'ready' : undefined);
     expect(await world.client.takeBack({ requestId: id, by: 'ana' })).toMatchObject({ outcome: 'accepted' });
     expect(await world.call(call)).toMatchObject({ status: 'rejected' });
   });
