@@ -75,7 +75,7 @@ describe.skipIf(inject('ntfy') === '')('decisions on phones, through a real ntfy
     const { title = `Send note ${(asked += 1)}` } = overrides;
     const approvers = [{ id: 'ana' }, { id: 'ben' }, { id: 'cleo' }];
     const handle = await ask(mandate.client, { title, approvers, ...overrides });
-    const isAbout = (message: PhoneMessage): boolean => message.title === title;
+    const isAbout = (message: PhoneMessage): boolean => message.title?.split(' (edited')[0] === title;
     return { handle, requestId: requestIdOf(handle.workflowId), isAbout };
   }
   const hasButtons = ({ actions = [] }: PhoneMessage): boolean => actions.some(({ label }) => label === 'Approve');

@@ -92,7 +92,7 @@ describe.skipIf(inject('chromium') === '')('a tool call in a browser', () => {
 
     const text = await read(page);
     expect(text).toMatch(
-      /Cancel order A-9.*cancel when context\.order\.status != 'open'.*order\.status\s+shipped.*Decides/s,
+      /Cancel order A-9.*tool: cancel, when: context\.order\.status != 'open'.*order\.status\s+shipped.*Decides/s,
     );
     expect(text).not.toContain('fragile');
     await page.getByText('All facts').click();
