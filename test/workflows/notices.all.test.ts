@@ -51,7 +51,7 @@ describe('those who are asked', () => {
     expect(await handle.result()).toMatchObject({ status: 'approved' });
     expect(await told('approval_ended')).toMatchObject({
       to: ['ana', 'ben'],
-      message: 'Send a note: approved.',
+      message: 'Send a note (edited: text: "Ship it on Tuesday."): approved.',
       details: { status: 'approved' },
     });
     operator.answer(204);
