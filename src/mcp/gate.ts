@@ -46,6 +46,8 @@ export interface AskedCall {
   /** Missing if the server does not list the tool. */
   readonly definition?: Tool | undefined;
   readonly continues?: ContinuedCall | undefined;
+  /** The keys of open calls whose client has received a request for input, and so has no reason to retry. */
+  readonly rounds?: readonly string[] | undefined;
 }
 
 /** The open call that `check_request` has named. */

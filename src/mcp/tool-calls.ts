@@ -75,7 +75,8 @@ export class ToolCaller {
       return answerCall(packet, refuse(`${served?.upstream.explain(definition)} ${NOT_SENT}`));
     const mismatch = headers && findHeaderMismatch(packet, headers, definition?.inputSchema);
     if (mismatch !== undefined) return refuseHeader(packet, mismatch);
-    const call = { client, attempt: randomUUID(), name, ...readInput(packet), definition, continues };
+    const rounds = [...this.rounds].filter((round) => round.name === name).map(({ run }) => run.permit.key);
+    const call = { client, attempt: randomUUID(), name, ...readInput(packet), definition, continues, rounds };
     const misspelled = findMisspelledArgument(call.input, definition?.inputSchema);
     if (misspelled !== undefined) {
       const why = `the argument ${JSON.stringify(misspelled)} differs from a declared one only in case`;

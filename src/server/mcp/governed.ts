@@ -13,7 +13,7 @@ import type { Exchange, McpShared } from './session.ts';
 const REPORT_SECONDS = 900;
 
 /** A call that needs permission. */
-export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInput'> {
+export interface McpCall extends Pick<CallMessage, 'tool' | 'input' | 'exactInput' | 'rounds'> {
   readonly entrance: Entrance;
   /** The digest of the tool's definition. An approval covers only that. */
   readonly definition: string;

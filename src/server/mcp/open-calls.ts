@@ -21,6 +21,8 @@ export interface CallMessage extends Pick<McpCallRow, 'scope' | 'session' | 'def
   readonly signal: AbortSignal;
   /** The call that the client has named. */
   readonly key?: string | undefined;
+  /** The keys of calls that wait for their client's input. An equal message is not their retry. */
+  readonly rounds?: readonly string[] | undefined;
 }
 
 /** A call that a message has begun or continued, as it stood then. */
@@ -55,9 +57,11 @@ export class OpenCalls {
     return this.inTurn(digest, async () => {
       const created = createRow(given, digest);
       const stored = named && (await mcpCalls.get(named.key));
+      const mayBeRetried = ({ key, isAwaited }: EqualCall): boolean =>
+        !isAwaited || given.rounds?.includes(key) !== true;
       const match = stored
         ? { continues: stored }
-        : matchCall(created, await this.listEqual(given, created), Date.now());
+        : matchCall(created, (await this.listEqual(given, created)).filter(mayBeRetried), Date.now());
       const found: StoredMcpCall = 'continues' in match ? match.continues : { ...created, ...match };
       const { message, lastSession, changedMs } = created;
       // People may have lifted a rejection.

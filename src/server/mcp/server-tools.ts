@@ -15,7 +15,7 @@ import type { Exchange, McpSession } from './session.ts';
 
 /** Lets a call pass that only reads, and governs all others. */
 export async function decideServerTool(
-  { name, input, exactInput, definition, continues }: AskedCall & { readonly input: JsonObject },
+  { name, input, exactInput, definition, continues, rounds }: AskedCall & { readonly input: JsonObject },
   target: NonNullable<Greeting['target']>,
   exchange: Exchange,
 ): Promise<RelayStep> {
@@ -50,7 +50,15 @@ export async function decideServerTool(
   )
     return { do: 'read', lease: passBreaker(session, name) };
   const hasSchema = definition?.outputSchema !== undefined;
-  const call = { tool, input, exactInput, entrance, definition: sha256Hex(formatDefinition(definition)), hasSchema };
+  const call = {
+    tool,
+    input,
+    exactInput,
+    rounds,
+    entrance,
+    definition: sha256Hex(formatDefinition(definition)),
+    hasSchema,
+  };
   const step = await governCall(call, exchange, continues);
   if (step.do === 'run' && definition !== undefined && concern !== undefined)
     pinDefinition(session, target.id, definition);
